@@ -2,7 +2,10 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets;
 
-/// <summary>The requests of consul-k8s, which cannot run in tests. The fields are those of its endpoints controller in the releases 1.0.0 and 2.0.3.</summary>
+/// <summary>
+/// The requests of consul-k8s, which cannot run in tests. The fields are those of its endpoints controller in the
+/// releases 1.0.0 and 2.0.3.
+/// </summary>
 internal static class ConsulK8s
 {
     /// <summary>Returns the body of <c>catalog/register</c> for an instance or its sidecar.</summary>
@@ -13,7 +16,15 @@ internal static class ConsulK8s
     /// <param name="address">The Pod's address.</param>
     /// <param name="service">The name of the service.</param>
     /// <param name="isSidecar">Whether to register the proxy of the instance.</param>
-    public static JsonObject Registration(string node, string space, string pod, string? uid, string address, string service, bool isSidecar)
+    public static JsonObject Registration(
+        string node,
+        string space,
+        string pod,
+        string? uid,
+        string address,
+        string service,
+        bool isSidecar
+    )
     {
         string name = isSidecar ? $"{service}-sidecar-proxy" : service;
         string id = $"{pod}-{name}";

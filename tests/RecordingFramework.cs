@@ -4,10 +4,14 @@ using Xunit.Sdk;
 
 namespace ConsulPets;
 
-/// <summary>Runs tests as xUnit does. For tests/scenarios.sh, it also records each result, and leaves out the cases that have passed.</summary>
+/// <summary>
+/// Runs tests as xUnit does. For tests/scenarios.sh, it also records each result, and leaves out the cases that have
+/// passed.
+/// </summary>
 public class RecordingFramework(IMessageSink messages) : XunitTestFramework(messages)
 {
-    protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName) => new Executor(assemblyName, this);
+    protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName) =>
+        new Executor(assemblyName, this);
 
     protected virtual XunitTestAssemblyRunner CreateRunner(
         ITestAssembly assembly,
@@ -31,7 +35,12 @@ public class RecordingFramework(IMessageSink messages) : XunitTestFramework(mess
                 (testCases, executionMessageSink) = (files.CasesToRun(testCases), files);
             }
 
-            using XunitTestAssemblyRunner runner = framework.CreateRunner(TestAssembly, testCases, executionMessageSink, executionOptions);
+            using XunitTestAssemblyRunner runner = framework.CreateRunner(
+                TestAssembly,
+                testCases,
+                executionMessageSink,
+                executionOptions
+            );
             await runner.RunAsync();
         }
     }

@@ -4,7 +4,10 @@ using static System.FormattableString;
 
 namespace ConsulPets;
 
-/// <summary>Writes the result of each case as soon as it ends, so that a killed run loses none. tests/scenarios.sh reads the files.</summary>
+/// <summary>
+/// Writes the result of each case as soon as it ends, so that a killed run loses none. tests/scenarios.sh reads the
+/// files.
+/// </summary>
 internal sealed class ResultFiles(string folder, IMessageSink next) : Xunit.LongLivedMarshalByRefObject, IMessageSink
 {
     private static readonly Lock Writing = new();
@@ -13,7 +16,10 @@ internal sealed class ResultFiles(string folder, IMessageSink next) : Xunit.Long
     /// <summary>Null if the run is not recorded.</summary>
     public static string? Folder => Variable("FOLDER");
 
-    /// <summary>True if the script asks for the list of cases. A theory must not be skipped then, because xUnit would list it without its rows.</summary>
+    /// <summary>
+    /// True if the script asks for the list of cases. A theory must not be skipped then, because xUnit would list it
+    /// without its rows.
+    /// </summary>
     public static bool IsListing => Variable("LIST") is not null;
 
     /// <summary>Notes a namespace, which the next run deletes if this one is killed.</summary>
@@ -25,16 +31,26 @@ internal sealed class ResultFiles(string folder, IMessageSink next) : Xunit.Long
         }
     }
 
-    /// <summary>Returns the cases whose last result is not a pass. If the script asks for the list of cases, it writes the list, and returns none.</summary>
+    /// <summary>
+    /// Returns the cases whose last result is not a pass. If the script asks for the list of cases, it writes the list,
+    /// and returns none.
+    /// </summary>
     public IXunitTestCase[] CasesToRun(IEnumerable<IXunitTestCase> cases)
     {
         if (Variable("LIST") is { } list)
         {
-            File.WriteAllLines(list, cases.Select(static test => $"{test.UniqueID}\t{test.TestMethod.TestClass.Class.Name}\t{test.DisplayName}"));
+            File.WriteAllLines(
+                list,
+                cases.Select(static test =>
+                    $"{test.UniqueID}\t{test.TestMethod.TestClass.Class.Name}\t{test.DisplayName}"
+                )
+            );
             return [];
         }
 
-        ILookup<string, string[]> earlier = File.ReadLines(results).Select(static line => line.Split('\t')).ToLookup(static fields => fields[0]);
+        ILookup<string, string[]> earlier = File.ReadLines(results)
+            .Select(static line => line.Split('\t'))
+            .ToLookup(static fields => fields[0]);
         return [.. cases.Where(test => earlier[test.UniqueID].LastOrDefault() is not [_, "passed", ..])];
     }
 
@@ -48,13 +64,19 @@ internal sealed class ResultFiles(string folder, IMessageSink next) : Xunit.Long
                 { TestsRun: > 0, TestsSkipped: 0 } => "passed",
                 _ => "skipped",
             };
-            Append(results, Invariant($"{test.UniqueID}\t{result}\t{end.ExecutionTime:0.0}\t{Variable("CONSUL")}\t{Variable("COMMIT")}\t{test.DisplayName}"));
+            Append(
+                results,
+                Invariant(
+                    $"{test.UniqueID}\t{result}\t{end.ExecutionTime:0.0}\t{Variable("CONSUL")}\t{Variable("COMMIT")}\t{test.DisplayName}"
+                )
+            );
         }
 
         return next.OnMessage(message);
     }
 
-    private static string? Variable(string name) => Environment.GetEnvironmentVariable($"CONSULPETS_RECORD_{name}") is { Length: > 0 } value ? value : null;
+    private static string? Variable(string name) =>
+        Environment.GetEnvironmentVariable($"CONSULPETS_RECORD_{name}") is { Length: > 0 } value ? value : null;
 
     private static void Append(string path, string line)
     {

@@ -6,7 +6,8 @@ internal sealed class LinuxFactAttribute : FactAttribute
 {
     public LinuxFactAttribute() => Skip = SkipReason;
 
-    public static string? SkipReason => OperatingSystem.IsLinux() ? null : "needs Linux: use WSL 2 or a virtual machine";
+    public static string? SkipReason =>
+        OperatingSystem.IsLinux() ? null : "needs Linux: use WSL 2 or a virtual machine";
 }
 
 /// <inheritdoc cref="LinuxFactAttribute"/>

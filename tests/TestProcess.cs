@@ -8,7 +8,8 @@ internal static class TestProcess
     [ModuleInitializer]
     internal static void Prepare()
     {
-        // In a pipeline, the module writes logging commands and job summaries. A test that is about this sets the variable itself.
+        // In a pipeline, the module writes logging commands and job summaries. A test that is about this sets the
+        // variable itself.
         foreach (string name in (string[])["CI", "GITHUB_ACTIONS", "GITHUB_STEP_SUMMARY", "JENKINS_URL", "TF_BUILD"])
         {
             Environment.SetEnvironmentVariable(name, null);

@@ -1,8 +1,8 @@
 namespace ConsulPets;
 
 /// <summary>
-/// How much a run tests, as <c>CONSULPETS_TEST_TIER</c> selects. Each tier includes the ones before it. A test with <c>[Trait(Tier.Trait, Tier.CI)]</c> is
-/// left out of the quick tier, unless a filter names it.
+/// How much a run tests, as <c>CONSULPETS_TEST_TIER</c> selects. Each tier includes the ones before it. A test with
+/// <c>[Trait(Tier.Trait, Tier.CI)]</c> is left out of the quick tier, unless a filter names it.
 /// </summary>
 internal static class Tier
 {
@@ -17,7 +17,10 @@ internal static class Tier
     /// <summary>The weekly workflow, and each release.</summary>
     public const string All = "all";
 
-    private static readonly string Selected = Environment.GetEnvironmentVariable("CONSULPETS_TEST_TIER") is { Length: > 0 } name ? name : Quick;
+    private static readonly string Selected = Environment.GetEnvironmentVariable("CONSULPETS_TEST_TIER")
+        is { Length: > 0 } name
+        ? name
+        : Quick;
 
     public static bool IsQuick => Selected == Quick;
 
@@ -25,7 +28,10 @@ internal static class Tier
 
     public static bool IsAll => Selected == All;
 
-    /// <summary>Whether the tier "all" repeats its scenarios in each variant, such as on both clusters. The weekly workflow does.</summary>
+    /// <summary>
+    /// Whether the tier "all" repeats its scenarios in each variant, such as on both clusters. The weekly workflow
+    /// does.
+    /// </summary>
     public static bool IsMatrix => IsAll && Environment.GetEnvironmentVariable("CONSULPETS_TEST_MATRIX") == "1";
 
     /// <summary>How many random cases a test tries. The quick tier tries a tenth.</summary>

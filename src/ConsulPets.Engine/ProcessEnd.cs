@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace ConsulPets.Engine;
 
 /// <summary>
-/// The end of the process, at which no finally block runs. SIGHUP means that the terminal or the console window was closed. SIGINT does not count, because
-/// PowerShell only stops the command.
+/// The end of the process, at which no finally block runs. SIGHUP means that the terminal or the console window was
+/// closed. SIGINT does not count, because PowerShell only stops the command.
 /// </summary>
 internal static class ProcessEnd
 {

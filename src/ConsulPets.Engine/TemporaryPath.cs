@@ -1,6 +1,9 @@
 namespace ConsulPets.Engine;
 
-/// <summary>A file or folder that is deleted after its use, or when the process ends. Each temporary file of the module comes from this class.</summary>
+/// <summary>
+/// A file or folder that is deleted after its use, or when the process ends. Each temporary file of the module comes
+/// from this class.
+/// </summary>
 internal sealed class TemporaryPath : IDisposable
 {
     private TemporaryPath(string path)
@@ -17,7 +20,10 @@ internal sealed class TemporaryPath : IDisposable
     /// <summary>Returns an unused name in the folder of a file, from which a rename is atomic.</summary>
     public static TemporaryPath Beside(string path) => new($"{path}.{Guid.NewGuid():n}");
 
-    /// <summary>Creates a private file that the operating system deletes with its stream, also after SIGKILL. Prefer it if no path is needed.</summary>
+    /// <summary>
+    /// Creates a private file that the operating system deletes with its stream, also after SIGKILL. Prefer it if no
+    /// path is needed.
+    /// </summary>
     public static FileStream CreateStream(string? folder = null)
     {
         string path = Path.Combine(folder ?? Path.GetTempPath(), $"consulpets-{Guid.NewGuid():n}");

@@ -14,17 +14,22 @@ internal static class UserFile
 
     private static readonly AsyncLocal<string?> CommandFolder = new();
 
-    /// <summary>Where relative paths start for the current command and its tasks. PowerShell's location is not the folder of the process.</summary>
+    /// <summary>
+    /// Where relative paths start for the current command and its tasks. PowerShell's location is not the folder of the
+    /// process.
+    /// </summary>
     public static string CurrentFolder
     {
         get => CommandFolder.Value ?? Environment.CurrentDirectory;
         set => CommandFolder.Value = value;
     }
 
-    public static string FullPath(string path) => Path.IsPathFullyQualified(path) ? Path.GetFullPath(path) : Path.GetFullPath(path, CurrentFolder);
+    public static string FullPath(string path) =>
+        Path.IsPathFullyQualified(path) ? Path.GetFullPath(path) : Path.GetFullPath(path, CurrentFolder);
 
     /// <summary>Returns the full path that an environment variable names; null if it is not set, or empty.</summary>
-    public static string? FromVariable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } path ? FullPath(path) : null;
+    public static string? FromVariable(string name) =>
+        Environment.GetEnvironmentVariable(name) is { Length: > 0 } path ? FullPath(path) : null;
 
     /// <summary>Returns the content of a file. It counts the bytes, because a pipe or a device has no length.</summary>
     /// <exception cref="IOException">The file is too large or cannot be read.</exception>
@@ -36,7 +41,9 @@ internal static class UserFile
         while (file.Read(buffer) is > 0 and int count)
         {
             content.Write(
-                content.Length + count <= limit ? buffer[..count] : throw new IOException($"The file is larger than the limit of {limit >> 20} MiB.")
+                content.Length + count <= limit
+                    ? buffer[..count]
+                    : throw new IOException($"The file is larger than the limit of {limit >> 20} MiB.")
             );
         }
 
@@ -44,12 +51,20 @@ internal static class UserFile
     }
 
     /// <inheritdoc cref="Read"/>
-    public static string ReadText(string path, int limit = MaxLength) => new StreamReader(new MemoryStream(Read(path, limit))).ReadToEnd();
+    public static string ReadText(string path, int limit = MaxLength) =>
+        new StreamReader(new MemoryStream(Read(path, limit))).ReadToEnd();
 
     /// <summary>Creates a file that only the current user can read.</summary>
     public static FileStream CreateSecret(string path, FileOptions options = FileOptions.None) =>
         OperatingSystem.IsWindows()
-            ? new FileInfo(path).Create(FileMode.CreateNew, FileSystemRights.Modify, FileShare.Read, BufferBytes, options, OnlyCurrentUser())
+            ? new FileInfo(path).Create(
+                FileMode.CreateNew,
+                FileSystemRights.Modify,
+                FileShare.Read,
+                BufferBytes,
+                options,
+                OnlyCurrentUser()
+            )
             : new FileStream(
                 path,
                 new FileStreamOptions
@@ -62,7 +77,8 @@ internal static class UserFile
                 }
             );
 
-    public static bool IsProblem(Exception exception) => exception is IOException or UnauthorizedAccessException or NotSupportedException;
+    public static bool IsProblem(Exception exception) =>
+        exception is IOException or UnauthorizedAccessException or NotSupportedException;
 
     public static ConsulPetsException Unreadable(ErrorId error, string path, string action, Exception exception)
     {
@@ -75,9 +91,18 @@ internal static class UserFile
         return new ConsulPetsException(error, $"Cannot read the file '{path}'. {problem}", action, path, exception);
     }
 
-    /// <summary>Writes a file under a temporary name, and renames it at the end. If writing fails, an existing file stays as it is.</summary>
+    /// <summary>
+    /// Writes a file under a temporary name, and renames it at the end. If writing fails, an existing file stays as it
+    /// is.
+    /// </summary>
     /// <param name="write">Writes the file with this path.</param>
-    public static async Task<T> WriteAsync<T>(string path, bool overwrites, Func<string, Task<T>> write, ErrorId error, string action)
+    public static async Task<T> WriteAsync<T>(
+        string path,
+        bool overwrites,
+        Func<string, Task<T>> write,
+        ErrorId error,
+        string action
+    )
     {
         using TemporaryPath temporary = TemporaryPath.Beside(path);
         try
@@ -104,7 +129,9 @@ internal static class UserFile
         using var identity = WindowsIdentity.GetCurrent();
         var security = new FileSecurity();
         security.SetAccessRuleProtection(isProtected: true, preserveInheritance: false);
-        security.AddAccessRule(new FileSystemAccessRule(identity.User!, FileSystemRights.FullControl, AccessControlType.Allow));
+        security.AddAccessRule(
+            new FileSystemAccessRule(identity.User!, FileSystemRights.FullControl, AccessControlType.Allow)
+        );
         return security;
     }
 }

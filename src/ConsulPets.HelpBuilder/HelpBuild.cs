@@ -24,9 +24,11 @@ internal sealed class HelpBuild(string assembly, string docs, string output, IRe
         {
             return Build(log, errors);
         }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or BadImageFormatException)
+        catch (Exception exception)
+            when (exception is IOException or UnauthorizedAccessException or BadImageFormatException)
         {
-            string advice = exception is FileNotFoundException ? " Add a missing assembly to the references." : string.Empty;
+            string advice =
+                exception is FileNotFoundException ? " Add a missing assembly to the references." : string.Empty;
             errors.WriteLine($"error: {exception.Message}{advice}");
             return CannotRun;
         }
@@ -38,17 +40,25 @@ internal sealed class HelpBuild(string assembly, string docs, string output, IRe
         var problems = new List<Problem>();
         IReadOnlyList<HelpTopic> topics = PageFolder.ReadTopics(docs, problems);
         string pageFolder = Path.Combine(docs, "cmdlets");
-        IReadOnlyList<HelpPage> pages = PageFolder.ReadPages(pageFolder, [.. topics.SelectMany(topic => topic.Parameters)], problems);
+        IReadOnlyList<HelpPage> pages = PageFolder.ReadPages(
+            pageFolder,
+            [.. topics.SelectMany(topic => topic.Parameters)],
+            problems
+        );
         problems.AddRange(PairChecks.Check(cmdlets, pages, pageFolder));
         Dictionary<string, HelpPage> pagesByName = pages.ToDictionary(page => page.Name, StringComparer.Ordinal);
         (CmdletDeclaration Cmdlet, HelpPage Page)[] pairs =
         [
-            .. cmdlets.Where(cmdlet => pagesByName.ContainsKey(cmdlet.Name)).Select(cmdlet => (cmdlet, pagesByName[cmdlet.Name])),
+            .. cmdlets
+                .Where(cmdlet => pagesByName.ContainsKey(cmdlet.Name))
+                .Select(cmdlet => (cmdlet, pagesByName[cmdlet.Name])),
         ];
         problems.AddRange(pairs.SelectMany(pair => PageChecks.Check(pair.Cmdlet, pair.Page)));
         if (problems.Count > 0)
         {
-            foreach (Problem problem in problems.OrderBy(each => each.Path, StringComparer.Ordinal).ThenBy(each => each.Line))
+            foreach (
+                Problem problem in problems.OrderBy(each => each.Path, StringComparer.Ordinal).ThenBy(each => each.Line)
+            )
             {
                 errors.WriteLine(problem);
             }

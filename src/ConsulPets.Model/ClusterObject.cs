@@ -1,7 +1,8 @@
 namespace ConsulPets;
 
 /// <summary>
-/// The cluster that an object was read from. The names match the parameters of the cmdlets, so an object from the pipeline is found in the same cluster again.
+/// The cluster that an object was read from. The names match the parameters of the cmdlets, so an object from the
+/// pipeline is found in the same cluster again.
 /// </summary>
 public abstract record ClusterObject
 {

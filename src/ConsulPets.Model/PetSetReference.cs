@@ -81,12 +81,17 @@ public sealed partial record PetSetReference
     /// <inheritdoc cref="ClusterObject.IsOnlyFound"/>
     internal bool? IsOnlyFound { get; init; }
 
-    /// <summary>The other values of a row from a table, without empty ones. Null if the reference is not from a row.</summary>
+    /// <summary>
+    /// The other values of a row from a table, without empty ones. Null if the reference is not from a row.
+    /// </summary>
     internal IReadOnlyDictionary<string, string>? Columns { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() => Namespace is null ? Name : $"{Namespace}/{Name}";
 
-    [GeneratedRegex(@"^[.~]|[\\:]|/.*/|\.(snap|ya?ml|json|csv|zip|t?gz)$", RegexOptions.CultureInvariant | RegexOptions.IgnoreCase)]
+    [GeneratedRegex(
+        @"^[.~]|[\\:]|/.*/|\.(snap|ya?ml|json|csv|zip|t?gz)$",
+        RegexOptions.CultureInvariant | RegexOptions.IgnoreCase
+    )]
     private static partial Regex PathSign();
 }

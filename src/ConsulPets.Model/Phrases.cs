@@ -10,13 +10,17 @@ internal static class Phrases
         return names.Count <= most ? shown : $"{shown}, and {names.Count - most} more";
     }
 
-    public static string Count(int number, string noun) => FormattableString.Invariant($"{number} {noun}{(number == 1 ? string.Empty : "s")}");
+    public static string Count(int number, string noun) =>
+        FormattableString.Invariant($"{number} {noun}{(number == 1 ? string.Empty : "s")}");
 
-    public static string Required(int number) => FormattableString.Invariant($"{number} {(number == 1 ? "is" : "are")} required");
+    public static string Required(int number) =>
+        FormattableString.Invariant($"{number} {(number == 1 ? "is" : "are")} required");
 
     public static string Sentence(string text) => text.TrimEnd('.') + ".";
 
     /// <summary>Returns an amount of memory or storage in the units of Kubernetes.</summary>
     public static string Memory(long bytes) =>
-        bytes < 1 << 30 ? FormattableString.Invariant($"{bytes >> 20}Mi") : FormattableString.Invariant($"{(double)bytes / (1 << 30):0.#}Gi");
+        bytes < 1 << 30
+            ? FormattableString.Invariant($"{bytes >> 20}Mi")
+            : FormattableString.Invariant($"{(double)bytes / (1 << 30):0.#}Gi");
 }

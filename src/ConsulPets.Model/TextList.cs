@@ -5,14 +5,22 @@ using System.Globalization;
 
 namespace ConsulPets;
 
-/// <summary>A list of strings in a result. Export-Csv writes its items, whereas it writes only the name of the type for an array.</summary>
-/// <remarks>Until 0.5, these lists were arrays. So it has the members of an array, which PowerShell would otherwise look for in each item.</remarks>
+/// <summary>
+/// A list of strings in a result. Export-Csv writes its items, whereas it writes only the name of the type for an
+/// array.
+/// </summary>
+/// <remarks>
+/// Until 0.5, these lists were arrays. So it has the members of an array, which PowerShell would otherwise look for in
+/// each item.
+/// </remarks>
 public sealed class TextList : Collection<string>
 {
     /// <summary>Creates an empty list.</summary>
     public TextList() { }
 
-    /// <summary>Creates a list from one value or from a collection. PowerShell calls this constructor for assignments and casts.</summary>
+    /// <summary>
+    /// Creates a list from one value or from a collection. PowerShell calls this constructor for assignments and casts.
+    /// </summary>
     public TextList(object value)
     {
         foreach (object? item in value is IEnumerable items and not string ? items : new[] { value })
@@ -37,7 +45,11 @@ public sealed class TextList : Collection<string>
     public string[] Clone() => [.. this];
 
     /// <inheritdoc cref="Array.CopyTo(Array, int)"/>
-    [SuppressMessage("Design", "CA1061", Justification = "It does the same as the inherited method, also for the object[] of a script.")]
+    [SuppressMessage(
+        "Design",
+        "CA1061",
+        Justification = "It does the same as the inherited method, also for the object[] of a script."
+    )]
     public void CopyTo(Array array, int index) => Clone().CopyTo(array, index);
 
     /// <inheritdoc cref="Array.GetLength"/>

@@ -4,10 +4,20 @@ using ConsulPets.Sandbox;
 using ConsulPets.Sandbox.Hosting;
 
 Option<string?> folder = new("--folder") { Description = "Keep the kubeconfig, logs, and volumes in this folder." };
-Option<string?> consul = new("--consul") { Description = "Run this Consul program. By default, the sandbox finds or downloads one." };
-Option<int> nodes = new("--nodes") { Description = "The number of simulated nodes.", DefaultValueFactory = static _ => 3 };
+Option<string?> consul = new("--consul")
+{
+    Description = "Run this Consul program. By default, the sandbox finds or downloads one.",
+};
+Option<int> nodes = new("--nodes")
+{
+    Description = "The number of simulated nodes.",
+    DefaultValueFactory = static _ => 3,
+};
 Option<bool> quiet = new("--quiet") { Description = "Print only the path of the kubeconfig." };
-Option<bool> untilInputEnds = new("--until-input-ends") { Description = "End when standard input ends, for programs that start the sandbox." };
+Option<bool> untilInputEnds = new("--until-input-ends")
+{
+    Description = "End when standard input ends, for programs that start the sandbox.",
+};
 using var signals = new Signals();
 SandboxOptions Options(ParseResult result) =>
     new()
@@ -20,19 +30,49 @@ static Task<int> OnLinux(Func<Task<int>> command) => SupportedSystem.RunAsync(co
 
 Command demo = new("demo", "Plays a story with real Consul servers.") { folder, consul, nodes };
 demo.SetAction((result, _) => OnLinux(() => SandboxCommands.DemoAsync(Options(result), signals)));
-Command shell = new("shell", "Opens a PowerShell prompt with the module and a sandbox of its own.") { folder, consul, nodes };
+Command shell = new("shell", "Opens a PowerShell prompt with the module and a sandbox of its own.")
+{
+    folder,
+    consul,
+    nodes,
+};
 shell.SetAction((result, _) => OnLinux(() => SandboxCommands.ShellAsync(Options(result), signals)));
-Command start = new("start", "Runs a sandbox for other programs until Ctrl-C.") { folder, consul, nodes, quiet, untilInputEnds };
+Command start = new("start", "Runs a sandbox for other programs until Ctrl-C.")
+{
+    folder,
+    consul,
+    nodes,
+    quiet,
+    untilInputEnds,
+};
 start.SetAction(
-    (result, _) => OnLinux(() => SandboxCommands.StartAsync(Options(result), result.GetValue(quiet), result.GetValue(untilInputEnds), signals.Ending))
+    (result, _) =>
+        OnLinux(() =>
+            SandboxCommands.StartAsync(
+                Options(result),
+                result.GetValue(quiet),
+                result.GetValue(untilInputEnds),
+                signals.Ending
+            )
+        )
 );
 Command find = new("consul", "Finds or downloads a Consul program, and prints its version and its path.") { consul };
 find.SetAction((result, _) => SandboxCommands.FindConsulAsync(result.GetValue(consul), signals.Ending));
 
-RootCommand root = new("A small Kubernetes API on this machine that runs Pods as local processes, for demos and tests.") { demo, shell, start, find };
+RootCommand root = new("A small Kubernetes API on this machine that runs Pods as local processes, for demos and tests.")
+{
+    demo,
+    shell,
+    start,
+    find,
+};
 try
 {
-    var configuration = new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null };
+    var configuration = new InvocationConfiguration
+    {
+        EnableDefaultExceptionHandler = false,
+        ProcessTerminationTimeout = null,
+    };
     return await root.Parse(args).InvokeAsync(configuration);
 }
 catch (OperationCanceledException) when (signals.Ending.IsCancellationRequested)

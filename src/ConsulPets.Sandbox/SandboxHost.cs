@@ -13,7 +13,9 @@ namespace ConsulPets.Sandbox;
 /// <summary>The options of a sandbox.</summary>
 internal sealed record SandboxOptions
 {
-    /// <summary>The folder for the kubeconfig, logs, and volumes. By default, a folder of the user that is deleted at the end.</summary>
+    /// <summary>
+    /// The folder for the kubeconfig, logs, and volumes. By default, a folder of the user that is deleted at the end.
+    /// </summary>
     public string? Folder { get; init; }
 
     /// <summary>The number of simulated nodes.</summary>
@@ -51,8 +53,14 @@ internal sealed class SandboxHost : IAsyncDisposable
 
     private string Folder => Path.GetDirectoryName(claim.Name)!;
 
-    /// <exception cref="InvalidOperationException">Another sandbox uses the folder, or no Consul program can be found.</exception>
-    public static async Task<SandboxHost> StartAsync(SandboxOptions options, Action<string> progress, CancellationToken cancellationToken)
+    /// <exception cref="InvalidOperationException">
+    /// Another sandbox uses the folder, or no Consul program can be found.
+    /// </exception>
+    public static async Task<SandboxHost> StartAsync(
+        SandboxOptions options,
+        Action<string> progress,
+        CancellationToken cancellationToken
+    )
     {
         var host = new SandboxHost(options, progress);
         try
@@ -104,7 +112,10 @@ internal sealed class SandboxHost : IAsyncDisposable
     // If a sandbox is killed, its Pods keep running. The next sandbox takes the same folder and ends them.
     private static FileStream ClaimUserFolder()
     {
-        string data = Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.DoNotVerify);
+        string data = Environment.GetFolderPath(
+            Environment.SpecialFolder.LocalApplicationData,
+            Environment.SpecialFolderOption.DoNotVerify
+        );
         for (int number = 1; ; number++)
         {
             try
@@ -126,8 +137,9 @@ internal sealed class SandboxHost : IAsyncDisposable
         ConsulImage = $"hashicorp/consul:{programs[0].Version}";
         var store = new ObjectStore();
         var registry = new ObjectRegistry(store, TimeProvider.System, new ServiceAddresses(addresses.Block));
-        var images = new ImageCatalogue(programs.Select(static program => (program.Version, program.Path)), async version =>
-            (await finder.FindAsync(version, ending.Token))?.Path
+        var images = new ImageCatalogue(
+            programs.Select(static program => (program.Version, program.Path)),
+            async version => (await finder.FindAsync(version, ending.Token))?.Path
         );
         var context = new ControllerContext
         {
@@ -157,7 +169,14 @@ internal sealed class SandboxHost : IAsyncDisposable
         var faults = new FaultRoutes(rules, pods);
         string token = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
         server = await ApiServer.StartAsync(
-            new ApiServerSettings(registry, pods, new FaultGate(rules, store), token, certificates, AdministratorRoutes: faults.TryAnswerAsync),
+            new ApiServerSettings(
+                registry,
+                pods,
+                new FaultGate(rules, store),
+                token,
+                certificates,
+                AdministratorRoutes: faults.TryAnswerAsync
+            ),
             cancellationToken
         );
         Bootstrap.Write(context);
@@ -170,7 +189,9 @@ internal sealed class SandboxHost : IAsyncDisposable
     }
 
     private string? IssueToken(ObjectRegistry registry, string namespaceName, string account) =>
-        registry.Find(ResourceKinds.ServiceAccounts, namespaceName, account) is { } found ? server?.Tokens.Issue(found) : null;
+        registry.Find(ResourceKinds.ServiceAccounts, namespaceName, account) is { } found
+            ? server?.Tokens.Issue(found)
+            : null;
 
     // Without one of its controllers, the sandbox would look like a cluster that does not respond.
     private async Task RunAsync(IController controller)
@@ -185,7 +206,9 @@ internal sealed class SandboxHost : IAsyncDisposable
         }
         catch (Exception exception)
         {
-            failure.TrySetException(new InvalidOperationException($"{controller.Name}: {exception.Message}", exception));
+            failure.TrySetException(
+                new InvalidOperationException($"{controller.Name}: {exception.Message}", exception)
+            );
         }
     }
 }

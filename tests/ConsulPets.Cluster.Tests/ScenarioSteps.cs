@@ -4,32 +4,40 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Steps and questions that many scenarios share. Those without a parameter for the set are about the set "consul".</summary>
+/// <summary>
+/// Steps and questions that many scenarios share. Those without a parameter for the set are about the set "consul".
+/// </summary>
 public static class ScenarioSteps
 {
     /// <summary>
-    /// Parameters of <see cref="Bootstrap"/> for servers that leave and become stable sooner than by default. Without the WAN pool, a server leaves in half the
-    /// time. Then it returns before Autopilot promotes new servers again, which happens every 10 seconds.
+    /// Parameters of <see cref="Bootstrap"/> for servers that leave and become stable sooner than by default. Without
+    /// the WAN pool, a server leaves in half the time. Then it returns before Autopilot promotes new servers again,
+    /// which happens every 10 seconds.
     /// </summary>
     public const string QuickServers = $"-ServerConfig @{{ ports = @{{ serf_wan = -1 }}; {Timers} }}";
 
     /// <summary>The same for servers that do not leave when they are killed, as if their node was lost.</summary>
-    public const string QuickServersWithoutLeaving = $"-ServerConfig @{{ leave_on_terminate = $false; ports = @{{ serf_wan = -1 }}; {Timers} }}";
+    public const string QuickServersWithoutLeaving =
+        $"-ServerConfig @{{ leave_on_terminate = $false; ports = @{{ serf_wan = -1 }}; {Timers} }}";
 
     /// <summary>The same for servers with the WAN pool, for scenarios that are about members and keys.</summary>
     public const string QuickServersWithWan = $"-ServerConfig @{{ {Timers} }}";
 
     /// <summary>Replaces the start guard with a script that only starts Consul.</summary>
-    public const string Unguarded = """-Annotation @{ 'consulpets.io/start-guard' = "#!/bin/sh`nexec /bin/consul `"`$@`"" }""";
+    public const string Unguarded =
+        """-Annotation @{ 'consulpets.io/start-guard' = "#!/bin/sh`nexec /bin/consul `"`$@`"" }""";
 
     // The election timers keep their defaults. With shorter ones, a busy machine causes elections.
     private const string Timers =
-        "performance = @{ leave_drain_time = '100ms' }; autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' }";
+        "performance = @{ leave_drain_time = '100ms' }; autopilot = @{ server_stabilization_time = '1s'; "
+        + "last_contact_threshold = '2s' }";
 
     /// <summary>Creates a set and waits until it is healthy.</summary>
     public static PSObject Bootstrap(this Shell shell, string name, string parameters = "")
     {
-        PSObject set = shell.One($"New-ConsulPetSet {name} @kube -Image $image -StorageSize 1Gi -Wait -TimeoutSeconds 300 {parameters}");
+        PSObject set = shell.One(
+            $"New-ConsulPetSet {name} @kube -Image $image -StorageSize 1Gi -Wait -TimeoutSeconds 300 {parameters}"
+        );
         SetMode.Connect(shell, name);
         return set;
     }
@@ -48,14 +56,22 @@ public static class ScenarioSteps
 
     /// <summary>The follower with the highest ordinal, which a rollout replaces first.</summary>
     public static string LastFollower(this Shell shell) =>
-        shell.Servers().Values.Where(static server => server.Text("RaftRole") != "Leader").Max(static server => server.Text("Name"))!;
+        shell
+            .Servers()
+            .Values.Where(static server => server.Text("RaftRole") != "Leader")
+            .Max(static server => server.Text("Name"))!;
 
-    public static PSObject WaitUntilStable(this Shell shell) => shell.One("Wait-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 300");
+    public static PSObject WaitUntilStable(this Shell shell) =>
+        shell.One("Wait-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 300");
 
-    /// <summary>Waits until the diagnosis suggests a repair. At first, the survivors still report their previous leader.</summary>
+    /// <summary>
+    /// Waits until the diagnosis suggests a repair. At first, the survivors still report their previous leader.
+    /// </summary>
     public static void WaitUntilRepairIsSuggested(this Shell shell, string set = "consul") =>
         Wait.Until(
-            () => shell.Ok($"Test-ConsulPetSet {set} @kube | Where-Object Fix -like 'Repair-ConsulQuorum*'").Output.Count > 0,
+            () =>
+                shell.Ok($"Test-ConsulPetSet {set} @kube | Where-Object Fix -like 'Repair-ConsulQuorum*'").Output.Count
+                > 0,
             () => shell.Show($"Test-ConsulPetSet {set} @kube")
         );
 
@@ -81,19 +97,28 @@ public static class ScenarioSteps
     {
         Assert.Equal(ClusterKind.Real, ns.Kind);
         Dictionary<string, int> before = servers.ToDictionary(static server => server, ns.Restarts);
-        Parallel.ForEach(servers, server => ns.Api.Run(server, "sh", "-c", "(sleep 1; kill -KILL $(pidof consul)) > /dev/null 2>&1 &"));
+        Parallel.ForEach(servers, server =>
+            ns.Api.Run(server, "sh", "-c", "(sleep 1; kill -KILL $(pidof consul)) > /dev/null 2>&1 &")
+        );
         Wait.Until(
-            () => servers.All(server => ns.Restarts(server) > before[server] && ns.Api.Leader(server, TimeSpan.FromSeconds(2)) is { Length: > 0 }),
+            () =>
+                servers.All(server =>
+                    ns.Restarts(server) > before[server]
+                    && ns.Api.Leader(server, TimeSpan.FromSeconds(2)) is { Length: > 0 }
+                ),
             "the servers do not start again"
         );
     }
 
-    /// <summary>The ID and the specified image of each server's container. A new image shows before the container stops.</summary>
+    /// <summary>
+    /// The ID and the specified image of each server's container. A new image shows before the container stops.
+    /// </summary>
     public static string[] ServerContainers(this TestNamespace ns) =>
         [
             .. from pod in ns.Api.List("pods")
             where Regex.IsMatch(ClusterApi.NameOf(pod), "^consul-[0-9]+$")
-            select $"{pod.At("status.containerStatuses")[0].At("containerID")} {pod.At("spec.containers")[0].At("image")}",
+            select $"{pod.At("status.containerStatuses")[0].At("containerID")} "
+                + $"{pod.At("spec.containers")[0].At("image")}",
         ];
 
     public static int Restarts(this TestNamespace ns, string server) =>
@@ -101,24 +126,32 @@ public static class ScenarioSteps
 
     /// <summary>What the start guard has reported. Empty if it has not run.</summary>
     public static string StartOf(this TestNamespace ns, string server) =>
-        ns.Api.GetConsul(server, "agent/self").At("DebugConfig.HTTPResponseHeaders").TryGetProperty("X-Consulpets-Start", out JsonElement start)
+        ns
+            .Api.GetConsul(server, "agent/self")
+            .At("DebugConfig.HTTPResponseHeaders")
+            .TryGetProperty("X-Consulpets-Start", out JsonElement start)
             ? start.GetString()!
             : string.Empty;
 
-    public static string Limit(string memory) => $"-Resources @{{ requests = @{{ cpu = '100m'; memory = '64Mi' }}; limits = @{{ memory = '{memory}' }} }}";
+    public static string Limit(string memory) =>
+        $"-Resources @{{ requests = @{{ cpu = '100m'; memory = '64Mi' }}; limits = @{{ memory = '{memory}' }} }}";
 
     /// <summary>Counts the steps of one kind that a command with -Verbose has written.</summary>
     public static int Written(this ShellResult result, string step) =>
         result.Verbose.Count(line => line.Contains($"written: {step}", StringComparison.Ordinal));
 
-    /// <summary>Kills servers, deletes their volumes, and waits until Kubernetes has created their Pods again.</summary>
+    /// <summary>
+    /// Kills servers, deletes their volumes, and waits until Kubernetes has created their Pods again.
+    /// </summary>
     public static void LoseVolumes(this TestNamespace ns, params string[] servers)
     {
         Dictionary<string, string> before = ns.Api.PodUids();
         Array.ForEach(servers, server => ns.Api.Delete("persistentvolumeclaims", ns.ClaimOf(server)));
         ns.Api.KillPods(servers);
         Wait.Until(
-            () => ns.Api.PodUids() is var now && servers.All(server => now.TryGetValue(server, out string? uid) && uid != before[server]),
+            () =>
+                ns.Api.PodUids() is var now
+                && servers.All(server => now.TryGetValue(server, out string? uid) && uid != before[server]),
             "the Pods are not created again"
         );
     }
@@ -134,15 +167,24 @@ public static class ScenarioSteps
 
     /// <summary>Whether the set has the annotation of an unfinished operation.</summary>
     public static bool HasOperation(this TestNamespace ns) =>
-        ns.Api.Get("statefulsets", "consul").GetProperty("metadata").TryGetProperty("annotations", out JsonElement annotations)
+        ns.Api.Get("statefulsets", "consul")
+            .GetProperty("metadata")
+            .TryGetProperty("annotations", out JsonElement annotations)
         && annotations.TryGetProperty("consulpets.io/operation", out _);
 
-    /// <summary>Asserts that a rollout left nothing behind, and that the servers are the same members as before.</summary>
+    /// <summary>
+    /// Asserts that a rollout left nothing behind, and that the servers are the same members as before.
+    /// </summary>
     public static void AssertOperationDone(this TestNamespace ns, Shell shell, Dictionary<string, PSObject> before)
     {
-        Assert.All(shell.Servers(), server => Assert.Equal(before[server.Key].Text("NodeId"), server.Value.Text("NodeId")));
+        Assert.All(shell.Servers(), server =>
+            Assert.Equal(before[server.Key].Text("NodeId"), server.Value.Text("NodeId"))
+        );
         Assert.False(ns.HasOperation());
-        Assert.Equal(0, ns.Api.Get("statefulsets", "consul").At("spec.updateStrategy.rollingUpdate.partition").GetInt32());
+        Assert.Equal(
+            0,
+            ns.Api.Get("statefulsets", "consul").At("spec.updateStrategy.rollingUpdate.partition").GetInt32()
+        );
     }
 
     /// <summary>The ConfigMaps with a server configuration.</summary>
@@ -161,9 +203,15 @@ public static class ScenarioSteps
 
     /// <summary>The gossip key of a set.</summary>
     public static string GossipKey(this TestNamespace ns, string set) =>
-        JsonDocument.Parse(ns.Api.Secret($"{set}-server-secrets", "secrets.json")).RootElement.GetProperty("encrypt").GetString()!;
+        JsonDocument
+            .Parse(ns.Api.Secret($"{set}-server-secrets", "secrets.json"))
+            .RootElement.GetProperty("encrypt")
+            .GetString()!;
 
-    /// <summary>Runs the consul command in a Pod, with the token of its set. It tries again until there is a leader and ACLs have started.</summary>
+    /// <summary>
+    /// Runs the consul command in a Pod, with the token of its set. It tries again until there is a leader and ACLs
+    /// have started.
+    /// </summary>
     public static string Consul(this TestNamespace ns, string pod, params string[] arguments)
     {
         string[] command = ns.Api.ConsulToken(pod[..pod.LastIndexOf('-')]) is { } token
@@ -178,7 +226,8 @@ public static class ScenarioSteps
                     output = ns.Api.Run(pod, command);
                     return true;
                 }
-                catch (InvalidOperationException exception) when (Regex.IsMatch(exception.Message, "No cluster leader|leader not found|legacy mode"))
+                catch (InvalidOperationException exception)
+                    when (Regex.IsMatch(exception.Message, "No cluster leader|leader not found|legacy mode"))
                 {
                     return false;
                 }
@@ -190,7 +239,9 @@ public static class ScenarioSteps
 
     /// <summary>Returns the rules of an ACL policy in about_ConsulPets_Connections.md, by its position.</summary>
     public static string DocumentedPolicy(int index) =>
-        File.ReadAllText(Repository.PathOf("docs", "about_ConsulPets_Connections.md")).Split("```hcl")[index + 1].Split("```")[0];
+        File.ReadAllText(Repository.PathOf("docs", "about_ConsulPets_Connections.md"))
+            .Split("```hcl")[index + 1]
+            .Split("```")[0];
 
     /// <summary>Creates an ACL token with its own policy, and returns its secret.</summary>
     public static string Token(this TestNamespace ns, string name, string rules)
@@ -201,7 +252,10 @@ public static class ScenarioSteps
         return secret;
     }
 
-    /// <summary>Waits for the slower WAN pool. A member that is removed earlier can remain there, where Consul before 1.11 cannot remove it.</summary>
+    /// <summary>
+    /// Waits for the slower WAN pool. A member that is removed earlier can remain there, where Consul before 1.11
+    /// cannot remove it.
+    /// </summary>
     public static void WaitForWanFailure(this TestNamespace ns, string lost, IEnumerable<string> servers)
     {
         const int Alive = 1;
@@ -210,13 +264,20 @@ public static class ScenarioSteps
             () =>
                 !servers
                     .SelectMany(server => ns.Api.GetConsul(server, "agent/members?wan=1").EnumerateArray())
-                    .Any(member => member.At("Name").GetString() == $"{lost}.dc1" && member.At("Status").GetInt32() is Alive or Leaving),
+                    .Any(member =>
+                        member.At("Name").GetString() == $"{lost}.dc1"
+                        && member.At("Status").GetInt32() is Alive or Leaving
+                    ),
             $"the WAN pool does not notice the failure of {lost}"
         );
     }
 
     /// <summary>A manifest of the folder Fixtures, with the cluster's Consul image and other values in it.</summary>
-    public static string Fixture(this TestNamespace ns, string file, params (string Placeholder, string Value)[] values) =>
+    public static string Fixture(
+        this TestNamespace ns,
+        string file,
+        params (string Placeholder, string Value)[] values
+    ) =>
         values.Aggregate(
             File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Fixtures", file))
                 .Replace("CONSUL_IMAGE", ns.Cluster.ConsulImage, StringComparison.Ordinal),
@@ -224,8 +285,10 @@ public static class ScenarioSteps
         );
 
     /// <summary>A property as text, which is empty for null.</summary>
-    public static string Text(this PSObject item, string property) => item.Properties[property].Value?.ToString() ?? string.Empty;
+    public static string Text(this PSObject item, string property) =>
+        item.Properties[property].Value?.ToString() ?? string.Empty;
 
     /// <summary>A value inside JSON, by the names of its fields, separated by dots.</summary>
-    public static JsonElement At(this JsonElement json, string path) => path.Split('.').Aggregate(json, static (value, field) => value.GetProperty(field));
+    public static JsonElement At(this JsonElement json, string path) =>
+        path.Split('.').Aggregate(json, static (value, field) => value.GetProperty(field));
 }

@@ -3,8 +3,8 @@ using System.Text;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// A namespace for one test, with two accounts that have only the rights of module/rights. When the test ends, it searches everything that was stored, logged,
-/// and shown for the secrets of the sets, and deletes the namespace.
+/// A namespace for one test, with two accounts that have only the rights of module/rights. When the test ends, it
+/// searches everything that was stored, logged, and shown for the secrets of the sets, and deletes the namespace.
 /// </summary>
 public sealed class TestNamespace : IDisposable
 {
@@ -32,7 +32,10 @@ public sealed class TestNamespace : IDisposable
         search = new SecretSearch(Api);
         BearerToken = AddAccount(Account, ClusterRoleFile.Operator);
         KubeConfig = WriteKubeConfig("operator.kubeconfig", $"{{ token: {BearerToken} }}");
-        readerKubeConfig = WriteKubeConfig("reader.kubeconfig", $"{{ token: {AddAccount("reader", ClusterRoleFile.Reader)} }}");
+        readerKubeConfig = WriteKubeConfig(
+            "reader.kubeconfig",
+            $"{{ token: {AddAccount("reader", ClusterRoleFile.Reader)} }}"
+        );
     }
 
     public TestCluster Cluster { get; }
@@ -53,11 +56,15 @@ public sealed class TestNamespace : IDisposable
     public string Folder { get; } = Directory.CreateTempSubdirectory("consulpets-").FullName;
 
     /// <summary>
-    /// Opens a session as operator. On the sandbox, commands that change nothing run as reader. On the real cluster, EveryCmdletScenario tests the reader.
+    /// Opens a session as operator. On the sandbox, commands that change nothing run as reader. On the real cluster,
+    /// EveryCmdletScenario tests the reader.
     /// </summary>
-    public Shell Shell() => NewShell(KubeConfig, SetMode.Via is null && Kind == ClusterKind.Sandbox ? readerKubeConfig : null);
+    public Shell Shell() =>
+        NewShell(KubeConfig, SetMode.Via is null && Kind == ClusterKind.Sandbox ? readerKubeConfig : null);
 
-    /// <summary>Opens a session as operator for all commands: a reader cannot read the Secrets of secured sets.</summary>
+    /// <summary>
+    /// Opens a session as operator for all commands: a reader cannot read the Secrets of secured sets.
+    /// </summary>
     public Shell OperatorShell() => NewShell(KubeConfig);
 
     public Shell ReaderShell() => NewShell(readerKubeConfig);
@@ -65,7 +72,11 @@ public sealed class TestNamespace : IDisposable
     /// <summary>Opens a session that asks no questions. The variables $image and $other hold Consul images.</summary>
     public Shell NewShell(string kubeConfig, string? readingKubeConfig = null)
     {
-        var shell = new Shell(kubeConfig: kubeConfig) { ReadingKubeConfig = readingKubeConfig, OnShown = search.AddOutput };
+        var shell = new Shell(kubeConfig: kubeConfig)
+        {
+            ReadingKubeConfig = readingKubeConfig,
+            OnShown = search.AddOutput,
+        };
         shell.Set("image", Cluster.ConsulImage);
         shell.Set("other", Cluster.OtherConsulImage);
         shell.Set("ConfirmPreference", "None");
@@ -74,10 +85,12 @@ public sealed class TestNamespace : IDisposable
     }
 
     /// <summary>Creates a service account without rights, and returns its kubeconfig.</summary>
-    public string KubeConfigOf(string account) => WriteKubeConfig($"{account}.kubeconfig", $"{{ token: {Api.CreateAccount(account)} }}");
+    public string KubeConfigOf(string account) =>
+        WriteKubeConfig($"{account}.kubeconfig", $"{{ token: {Api.CreateAccount(account)} }}");
 
     /// <summary>Creates a service account with a role, and returns its kubeconfig.</summary>
-    public string KubeConfigOf(string account, ClusterRoleFile role) => WriteKubeConfig($"{account}.kubeconfig", $"{{ token: {AddAccount(account, role)} }}");
+    public string KubeConfigOf(string account, ClusterRoleFile role) =>
+        WriteKubeConfig($"{account}.kubeconfig", $"{{ token: {AddAccount(account, role)} }}");
 
     /// <summary>Writes a kubeconfig for the cluster.</summary>
     /// <param name="file">The name of the file.</param>

@@ -17,11 +17,15 @@ internal static class GivenOperation
             Written = new WorkloadShape(3, partition, false, hash),
         };
 
-    public static JsonObject Annotations(OperationState state) => new() { [OperationAnnotation.Name] = OperationAnnotation.Write(state) };
+    public static JsonObject Annotations(OperationState state) =>
+        new() { [OperationAnnotation.Name] = OperationAnnotation.Write(state) };
 
-    public static string TemplateHash(FakePetSet set) => OperationAnnotation.HashOf(JsonSerializer.SerializeToElement(set.Workload["spec"]!["template"]));
+    public static string TemplateHash(FakePetSet set) =>
+        OperationAnnotation.HashOf(JsonSerializer.SerializeToElement(set.Workload["spec"]!["template"]));
 
-    /// <summary>Stores an interrupted rollout of the current template, and returns the request that continues it.</summary>
+    /// <summary>
+    /// Stores an interrupted rollout of the current template, and returns the request that continues it.
+    /// </summary>
     public static OperationRequest Interrupted(FakePetSet set, OperationKind kind, int partition = 0)
     {
         string hash = TemplateHash(set);

@@ -6,7 +6,9 @@ namespace ConsulPets.Engine.Tests;
 
 internal static class GivenPods
 {
-    /// <summary>Returns settings from a JSON object with the names of their parameters. A null value is not specified.</summary>
+    /// <summary>
+    /// Returns settings from a JSON object with the names of their parameters. A null value is not specified.
+    /// </summary>
     public static TemplateChange Settings(string json) =>
         new()
         {
@@ -14,6 +16,9 @@ internal static class GivenPods
                 .Parse(json)!
                 .AsObject()
                 .Where(static entry => entry.Value is not null)
-                .ToImmutableDictionary(static entry => PodSetting.All.Single(setting => setting.Parameter == entry.Key), static entry => entry.Value!),
+                .ToImmutableDictionary(
+                    static entry => PodSetting.All.Single(setting => setting.Parameter == entry.Key),
+                    static entry => entry.Value!
+                ),
         };
 }

@@ -5,7 +5,9 @@ internal static class Mutations
 {
     private static readonly string[] YamlParts =
     [
-        .. "{ } [ ] : , - ? | > ' \" # \\ ~ % &a *a <<: !!int !!str !!null --- ... null true 0x 1e999 [] {} \"\\0\" \"\\ud800\"".Split(' '),
+        .. "{ } [ ] : , - ? | > ' \" # \\ ~ % &a *a <<: !!int !!str !!null --- ... null true 0x 1e999 [] {} \"\\0\" \"\\ud800\"".Split(
+            ' '
+        ),
         "\n",
         "99999999999999999999",
         "\t",
@@ -31,7 +33,10 @@ internal static class Mutations
                 for (int seed = 0; seed < Tier.Cases(rounds); seed++)
                 {
                     Exception? exception = await Record.ExceptionAsync(() => read(new Random(seed)));
-                    Assert.True(exception is null or ConsulPetsException { RecommendedAction.Length: > 0 }, $"Seed {seed}: {exception}");
+                    Assert.True(
+                        exception is null or ConsulPetsException { RecommendedAction.Length: > 0 },
+                        $"Seed {seed}: {exception}"
+                    );
                 }
             })
             .WaitAsync(TimeSpan.FromMinutes(3));
@@ -44,7 +49,10 @@ internal static class Mutations
             int at = random.Next(bytes.Count);
             int kind = random.Next(3);
             bytes.RemoveRange(at, kind == 0 ? 0 : 1);
-            bytes.InsertRange(at, Enumerable.Repeat((byte)random.Next(256), kind == 0 ? random.Next(1, 2000) : kind - 1));
+            bytes.InsertRange(
+                at,
+                Enumerable.Repeat((byte)random.Next(256), kind == 0 ? random.Next(1, 2000) : kind - 1)
+            );
         }
 
         return [.. bytes];
@@ -56,7 +64,11 @@ internal static class Mutations
         for (int changes = random.Next(1, 4); changes > 0; changes--)
         {
             int at = random.Next(lines.Count);
-            (string line, string other, string part) = (lines[at], lines[random.Next(lines.Count)], YamlParts[random.Next(YamlParts.Length)]);
+            (string line, string other, string part) = (
+                lines[at],
+                lines[random.Next(lines.Count)],
+                YamlParts[random.Next(YamlParts.Length)]
+            );
             string key = line[..(line.IndexOf(':', StringComparison.Ordinal) + 1)];
             lines[at] = random.Next(6) switch
             {

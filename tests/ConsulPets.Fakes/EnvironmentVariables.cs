@@ -1,6 +1,8 @@
 namespace ConsulPets.Fakes;
 
-/// <summary>Sets environment variables until it is disposed. Such tests share a collection, so that they do not run in parallel.</summary>
+/// <summary>
+/// Sets environment variables until it is disposed. Such tests share a collection, so that they do not run in parallel.
+/// </summary>
 public sealed class EnvironmentVariables : IDisposable
 {
     public const string Collection = "environment variables";

@@ -14,15 +14,18 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ConsulPets.Fakes;
 
 /// <summary>
-/// An HTTP server on localhost with the responses that a test defines. It acts as a Kubernetes API server, or as a Consul agent. Patterns are regular
-/// expressions for the whole path.
+/// An HTTP server on localhost with the responses that a test defines. It acts as a Kubernetes API server, or as a
+/// Consul agent. Patterns are regular expressions for the whole path.
 /// </summary>
 public sealed class FakeApiServer : IAsyncDisposable
 {
     private static readonly ConcurrentDictionary<string, Regex> Patterns = new();
 
     // Keys and certificates take longer to create than most tests take to run.
-    private static readonly ConcurrentDictionary<(FakeCA CA, FakeServerCertificate Kind), SslStreamCertificateContext> Certificates = new();
+    private static readonly ConcurrentDictionary<
+        (FakeCA CA, FakeServerCertificate Kind),
+        SslStreamCertificateContext
+    > Certificates = new();
     private static readonly FakeCA SharedCA = new();
     private static readonly FakeCA IntermediateCA = new(isIntermediate: true);
 
@@ -41,7 +44,9 @@ public sealed class FakeApiServer : IAsyncDisposable
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration();
         builder.Services.Configure<KestrelServerOptions>(Listen);
-        builder.Services.Configure<Microsoft.Extensions.Hosting.HostOptions>(static host => host.ShutdownTimeout = TimeSpan.FromMilliseconds(200));
+        builder.Services.Configure<Microsoft.Extensions.Hosting.HostOptions>(static host =>
+            host.ShutdownTimeout = TimeSpan.FromMilliseconds(200)
+        );
         app = builder.Build();
         app.UseWebSockets();
         app.Run(HandleAsync);
@@ -82,7 +87,10 @@ public sealed class FakeApiServer : IAsyncDisposable
     {
         var server = new FakeApiServer(options ?? new FakeApiServerOptions());
         await server.app.StartAsync();
-        string bound = server.app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First();
+        string bound = server
+            .app.Services.GetRequiredService<IServer>()
+            .Features.Get<IServerAddressesFeature>()!
+            .Addresses.First();
         server.Address = server.options.UnixSocket is null ? new Uri(bound) : new Uri("http://localhost");
         server.KubeConfig = server.WriteKubeConfig(
             new FakeKubeConfigOptions
@@ -96,27 +104,34 @@ public sealed class FakeApiServer : IAsyncDisposable
 
     /// <summary>Writes another kubeconfig for this server, and returns its path.</summary>
     /// <returns>Its path.</returns>
-    public string WriteKubeConfig(FakeKubeConfigOptions kubeConfig) => FakeKubeConfig.Write(Folder, Address.GetLeftPart(UriPartial.Authority), CA, kubeConfig);
+    public string WriteKubeConfig(FakeKubeConfigOptions kubeConfig) =>
+        FakeKubeConfig.Write(Folder, Address.GetLeftPart(UriPartial.Authority), CA, kubeConfig);
 
     /// <summary>Defines the response to a method and path. The latest matching definition counts.</summary>
-    public void On(string method, string pathPattern, Func<FakeCall, Task> handler) => Add(routes, method, pathPattern, int.MaxValue, handler);
+    public void On(string method, string pathPattern, Func<FakeCall, Task> handler) =>
+        Add(routes, method, pathPattern, int.MaxValue, handler);
 
     /// <summary>Defines a constant response to a method and path.</summary>
-    public void On(string method, string pathPattern, int status, string body) => On(method, pathPattern, call => call.AnswerAsync(status, body));
+    public void On(string method, string pathPattern, int status, string body) =>
+        On(method, pathPattern, call => call.AnswerAsync(status, body));
 
     /// <summary>Makes the next matching requests fail.</summary>
     public void FailNext(int count, string method, string pathPattern, int status, string body) =>
-        Add(faults, method, pathPattern, count, call => call.AnswerAsync(status, body, body.StartsWith('{') ? "application/json" : "text/plain"));
+        Add(faults, method, pathPattern, count, call =>
+            call.AnswerAsync(status, body, body.StartsWith('{') ? "application/json" : "text/plain")
+        );
 
     /// <summary>Delays matching requests until a task has completed.</summary>
-    public void Delay(string method, string pathPattern, Task until) => Add(faults, method, pathPattern, int.MaxValue, async call =>
+    public void Delay(string method, string pathPattern, Task until) =>
+        Add(faults, method, pathPattern, int.MaxValue, async call =>
         {
             await until.WaitAsync(call.Context.RequestAborted);
             await RouteAsync(call.Request, call.Context);
         });
 
     /// <summary>Breaks the connection at the next matching requests.</summary>
-    public void DropConnection(int count, string method, string pathPattern) => Add(faults, method, pathPattern, count, static call =>
+    public void DropConnection(int count, string method, string pathPattern) =>
+        Add(faults, method, pathPattern, count, static call =>
         {
             call.Context.Abort();
             return Task.CompletedTask;
@@ -153,7 +168,10 @@ public sealed class FakeApiServer : IAsyncDisposable
 
     private void Add(List<FakeRoute> to, string method, string pathPattern, int count, Func<FakeCall, Task> handler)
     {
-        Regex path = Patterns.GetOrAdd(pathPattern, static pattern => new Regex($"^(?:{pattern})$", RegexOptions.CultureInvariant));
+        Regex path = Patterns.GetOrAdd(pathPattern, static pattern => new Regex(
+            $"^(?:{pattern})$",
+            RegexOptions.CultureInvariant
+        ));
         lock (gate)
         {
             to.Insert(0, new FakeRoute(method, path, handler) { Left = count });
@@ -197,7 +215,10 @@ public sealed class FakeApiServer : IAsyncDisposable
             context.Request.Path.Value ?? string.Empty,
             context.Request.QueryString.Value ?? string.Empty,
             await reader.ReadToEndAsync(context.RequestAborted),
-            context.Request.Headers.ToDictionary(static header => header.Key.ToLowerInvariant(), static header => header.Value.ToString())
+            context.Request.Headers.ToDictionary(
+                static header => header.Key.ToLowerInvariant(),
+                static header => header.Value.ToString()
+            )
         );
         Record(request);
         try
@@ -230,7 +251,11 @@ public sealed class FakeApiServer : IAsyncDisposable
             return;
         }
 
-        await new FakeCall(request, Match.Empty, context).StatusAsync(404, "NotFound", "the server could not find the requested resource");
+        await new FakeCall(request, Match.Empty, context).StatusAsync(
+            404,
+            "NotFound",
+            "the server could not find the requested resource"
+        );
     }
 
     private async Task<bool> AnsweredAsync(List<FakeRoute> among, FakeRequest request, HttpContext context)
@@ -261,9 +286,14 @@ public sealed class FakeApiServer : IAsyncDisposable
             return false;
         }
 
-        // The real server also accepts any certificate in the handshake, and then treats an invalid one as an unknown account.
+        // The real server also accepts any certificate in the handshake, and then treats an invalid one as an unknown
+        // account.
         return !options.DemandClientCertificate
-            || (context.Connection.ClientCertificate is { } certificate && certificate.NotAfter > DateTime.Now && CA.Issued(certificate));
+            || (
+                context.Connection.ClientCertificate is { } certificate
+                && certificate.NotAfter > DateTime.Now
+                && CA.Issued(certificate)
+            );
     }
 
     private void Record(FakeRequest request)
@@ -285,6 +315,7 @@ public sealed class FakeApiServer : IAsyncDisposable
     {
         public int Left { get; set; }
 
-        public bool Fits(FakeRequest request) => (Method == "*" || Method == request.Method) && Path.IsMatch(request.Path);
+        public bool Fits(FakeRequest request) =>
+            (Method == "*" || Method == request.Method) && Path.IsMatch(request.Path);
     }
 }

@@ -61,8 +61,8 @@ public sealed record FakeKubeConfigOptions
     public string? Server { get; init; }
 
     /// <summary>
-    /// The arguments of the exec plugin, a script that returns <see cref="Token"/> and writes its arguments to the file <c>exec-arguments</c>,
-    /// one per line.
+    /// The arguments of the exec plugin, a script that returns <see cref="Token"/> and writes its arguments to the file
+    /// <c>exec-arguments</c>, one per line.
     /// </summary>
     public IReadOnlyList<string> ExecArguments { get; init; } = [];
 }

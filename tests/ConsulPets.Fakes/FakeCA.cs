@@ -18,7 +18,12 @@ public sealed class FakeCA : IDisposable
             using var rootKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
             using X509Certificate2 root = AuthorityRequest("fake-root", rootKey)
                 .CreateSelfSigned(DateTimeOffset.UtcNow.AddYears(-4), DateTimeOffset.UtcNow.AddYears(4));
-            using X509Certificate2 certificate = request.Create(root, DateTimeOffset.UtcNow.AddYears(-3), DateTimeOffset.UtcNow.AddYears(3), [1]);
+            using X509Certificate2 certificate = request.Create(
+                root,
+                DateTimeOffset.UtcNow.AddYears(-3),
+                DateTimeOffset.UtcNow.AddYears(3),
+                [1]
+            );
             ca = certificate.CopyWithPrivateKey(key);
         }
         else
@@ -53,25 +58,41 @@ public sealed class FakeCA : IDisposable
             return certificate;
         }
 
-        // TLS on Windows does not accept a key that exists in memory only (dotnet/runtime#23749). The conversion takes longer than most tests.
+        // TLS on Windows does not accept a key that exists in memory only (dotnet/runtime#23749). The conversion takes
+        // longer than most tests.
         using (certificate)
         {
-            return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null, X509KeyStorageFlags.Exportable);
+            return X509CertificateLoader.LoadPkcs12(
+                certificate.Export(X509ContentType.Pkcs12),
+                null,
+                X509KeyStorageFlags.Exportable
+            );
         }
     }
 
-    public X509Certificate2 Client(string user, bool isExpired) => Issue($"CN={user}", "1.3.6.1.5.5.7.3.2", null, isExpired);
+    public X509Certificate2 Client(string user, bool isExpired) =>
+        Issue($"CN={user}", "1.3.6.1.5.5.7.3.2", null, isExpired);
 
     /// <summary>Returns whether this CA issued a certificate, even if it has expired.</summary>
-    public bool Issued(X509Certificate2 certificate) => certificate.IssuerName.RawData.AsSpan().SequenceEqual(ca.SubjectName.RawData);
+    public bool Issued(X509Certificate2 certificate) =>
+        certificate.IssuerName.RawData.AsSpan().SequenceEqual(ca.SubjectName.RawData);
 
     public void Dispose() => ca.Dispose();
 
     private static CertificateRequest AuthorityRequest(string name, ECDsa key)
     {
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: false, 0, critical: true));
-        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true));
+        request.CertificateExtensions.Add(
+            new X509BasicConstraintsExtension(
+                certificateAuthority: true,
+                hasPathLengthConstraint: false,
+                0,
+                critical: true
+            )
+        );
+        request.CertificateExtensions.Add(
+            new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign, critical: true)
+        );
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
         return request;
     }
@@ -81,10 +102,16 @@ public sealed class FakeCA : IDisposable
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, critical: true));
-        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
+        request.CertificateExtensions.Add(
+            new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true)
+        );
         request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(usage)], critical: false));
         request.CertificateExtensions.Add(
-            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(ca, includeKeyIdentifier: true, includeIssuerAndSerial: false)
+            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
+                ca,
+                includeKeyIdentifier: true,
+                includeIssuerAndSerial: false
+            )
         );
         if (names is not null)
         {
@@ -92,7 +119,12 @@ public sealed class FakeCA : IDisposable
         }
 
         DateTimeOffset end = isExpired ? DateTimeOffset.UtcNow.AddDays(-1) : DateTimeOffset.UtcNow.AddYears(1);
-        using X509Certificate2 certificate = request.Create(ca, DateTimeOffset.UtcNow.AddYears(-2), end, Guid.NewGuid().ToByteArray());
+        using X509Certificate2 certificate = request.Create(
+            ca,
+            DateTimeOffset.UtcNow.AddYears(-2),
+            end,
+            Guid.NewGuid().ToByteArray()
+        );
         return certificate.CopyWithPrivateKey(key);
     }
 }

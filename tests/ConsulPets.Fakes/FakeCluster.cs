@@ -4,12 +4,13 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Fakes;
 
 /// <summary>
-/// The objects of a Kubernetes cluster behind a <see cref="FakeApiServer"/>. Supports lists with simple selectors, server-side apply with dry runs, deletes
-/// with preconditions, evictions, discovery, and watches.
+/// The objects of a Kubernetes cluster behind a <see cref="FakeApiServer"/>. Supports lists with simple selectors,
+/// server-side apply with dry runs, deletes with preconditions, evictions, discovery, and watches.
 /// </summary>
 public sealed class FakeCluster
 {
-    private const string Group = "/(?:api/v1|apis/(?<group>[^/]+)/[^/]+)(?:/namespaces/(?<ns>[^/]+))?/(?<plural>[a-z]+)";
+    private const string Group =
+        "/(?:api/v1|apis/(?<group>[^/]+)/[^/]+)(?:/namespaces/(?<ns>[^/]+))?/(?<plural>[a-z]+)";
     private readonly Lock gate = new();
     private readonly Dictionary<(string Namespace, string Plural, string Name), JsonObject> objects = [];
     private readonly FakeApiServer server;
@@ -20,7 +21,9 @@ public sealed class FakeCluster
         ArgumentNullException.ThrowIfNull(server);
         this.server = server;
         server.On("GET", "/apis/(?<group>[^/]+)", DiscoverAsync);
-        server.On("GET", Group, call => call.Request.IsWatch ? server.Watches.ServeAsync(call.Request, call.Context) : ListAsync(call));
+        server.On("GET", Group, call =>
+            call.Request.IsWatch ? server.Watches.ServeAsync(call.Request, call.Context) : ListAsync(call)
+        );
         server.On("GET", Group + "/(?<name>[^/]+)", call =>
             Find(call["ns"], call["plural"], call["name"]) is { } found ? call.AnswerAsync(found) : NotFoundAsync(call)
         );
@@ -51,7 +54,9 @@ public sealed class FakeCluster
     {
         lock (gate)
         {
-            return objects.TryGetValue((space, plural, name), out JsonObject? found) ? found.DeepClone().AsObject() : null;
+            return objects.TryGetValue((space, plural, name), out JsonObject? found)
+                ? found.DeepClone().AsObject()
+                : null;
         }
     }
 
@@ -59,7 +64,12 @@ public sealed class FakeCluster
     {
         lock (gate)
         {
-            return [.. objects.Where(pair => pair.Key.Plural == plural).Select(static pair => pair.Value.DeepClone().AsObject())];
+            return
+            [
+                .. objects
+                    .Where(pair => pair.Key.Plural == plural)
+                    .Select(static pair => pair.Value.DeepClone().AsObject()),
+            ];
         }
     }
 
@@ -72,7 +82,10 @@ public sealed class FakeCluster
         {
             metadata["uid"] ??= Guid.NewGuid().ToString();
             metadata["generation"] ??= 1;
-            metadata["creationTimestamp"] ??= DateTimeOffset.UtcNow.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
+            metadata["creationTimestamp"] ??= DateTimeOffset.UtcNow.ToString(
+                "yyyy-MM-ddTHH:mm:ssZ",
+                CultureInfo.InvariantCulture
+            );
             metadata["resourceVersion"] = (++version).ToString(CultureInfo.InvariantCulture);
             objects[((string?)metadata["namespace"] ?? string.Empty, plural, (string)metadata["name"]!)] = item;
         }
@@ -89,7 +102,8 @@ public sealed class FakeCluster
     public void Change(string space, string plural, string name, Action<JsonObject> change)
     {
         ArgumentNullException.ThrowIfNull(change);
-        JsonObject item = Find(space, plural, name) ?? throw new ArgumentException($"there is no {plural} {space}/{name}", nameof(name));
+        JsonObject item = Find(space, plural, name)
+            ?? throw new ArgumentException($"there is no {plural} {space}/{name}", nameof(name));
         change(item);
         Put(plural, item, announce: true);
     }
@@ -119,7 +133,10 @@ public sealed class FakeCluster
             return NotFoundAsync(call);
         }
 
-        JsonObject[] served = [.. versions.Select(name => new JsonObject { ["groupVersion"] = $"{group}/{name}", ["version"] = name })];
+        JsonObject[] served =
+        [
+            .. versions.Select(name => new JsonObject { ["groupVersion"] = $"{group}/{name}", ["version"] = name }),
+        ];
         return call.AnswerAsync(
             new JsonObject
             {
@@ -139,7 +156,9 @@ public sealed class FakeCluster
         [
             .. All(call["plural"])
                 .Where(item => space.Length == 0 || (string?)item["metadata"]!["namespace"] == space)
-                .Where(item => FakeSelectors.Fits(item, call.Parameter("labelSelector"), call.Parameter("fieldSelector")))
+                .Where(item =>
+                    FakeSelectors.Fits(item, call.Parameter("labelSelector"), call.Parameter("fieldSelector"))
+                )
                 .OrderBy(static item => (string)item["metadata"]!["name"]!, StringComparer.Ordinal),
         ];
         return call.AnswerAsync(
@@ -189,14 +208,15 @@ public sealed class FakeCluster
     }
 
     private static bool IsOutdated(JsonObject sent, JsonObject? known) =>
-        (string?)sent["metadata"]?["resourceVersion"] is { } version && version != (string?)known?["metadata"]?["resourceVersion"];
+        (string?)sent["metadata"]?["resourceVersion"] is { } version
+        && version != (string?)known?["metadata"]?["resourceVersion"];
 
     private static Task OutdatedAsync(FakeCall call) =>
         call.StatusAsync(
             409,
             "Conflict",
-            $"Operation cannot be fulfilled on {call["plural"]} \"{call["name"]}\": the object has been modified; please apply your changes to the latest "
-                + "version and try again"
+            $"Operation cannot be fulfilled on {call["plural"]} \"{call["name"]}\": "
+                + "the object has been modified; please apply your changes to the latest version and try again"
         );
 
     private Task ApplyAsync(FakeCall call)
@@ -205,7 +225,11 @@ public sealed class FakeCluster
         if (UndeclaredFields.FirstOrDefault(field => Has(applied, field)) is { } undeclared)
         {
             string what = $"{call["ns"]}/{call["name"]}; {applied["apiVersion"]}, Kind={applied["kind"]}";
-            return call.StatusAsync(500, "InternalError", $"failed to create typed patch object ({what}): {undeclared}: field not declared in schema");
+            return call.StatusAsync(
+                500,
+                "InternalError",
+                $"failed to create typed patch object ({what}): {undeclared}: field not declared in schema"
+            );
         }
 
         JsonObject? known = Find(call["ns"], call["plural"], call["name"]);
@@ -249,7 +273,11 @@ public sealed class FakeCluster
         string uid = (string)known["metadata"]!["uid"]!;
         if (wanted is not null && wanted != uid)
         {
-            return call.StatusAsync(409, "Conflict", $"Precondition failed: UID in precondition: {wanted}, UID in object meta: {uid}");
+            return call.StatusAsync(
+                409,
+                "Conflict",
+                $"Precondition failed: UID in precondition: {wanted}, UID in object meta: {uid}"
+            );
         }
 
         string? propagation = (string?)body["propagationPolicy"];
@@ -282,7 +310,12 @@ public sealed class FakeCluster
     }
 
     private static Task NotFoundAsync(FakeCall call) =>
-        call.StatusAsync(404, "NotFound", $"{call["plural"]}{(call["group"].Length > 0 ? "." + call["group"] : string.Empty)} \"{call["name"]}\" not found");
+        call.StatusAsync(
+            404,
+            "NotFound",
+            $"{call["plural"]}{(call["group"].Length > 0 ? "." + call["group"] : string.Empty)} "
+                + $"\"{call["name"]}\" not found"
+        );
 
     private static bool Has(JsonObject item, string field)
     {

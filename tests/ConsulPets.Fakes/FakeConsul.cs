@@ -29,7 +29,8 @@ public sealed record FakePeer(string NodeId, string Name, string Address)
     public bool IsHealthy { get; init; } = true;
 
     /// <summary>
-    /// The outdated address in the Raft configuration. With it, Consul reports neither the name nor that this server leads.
+    /// The outdated address in the Raft configuration. With it, Consul reports neither the name nor that this server
+    /// leads.
     /// </summary>
     public string? FormerAddress { get; init; }
 
@@ -58,7 +59,9 @@ public sealed class FakeConsul
     /// <summary>Sets Autopilot's MinQuorum.</summary>
     public void SetMinQuorum(int servers) => Autopilot["MinQuorum"] = servers;
 
-    /// <summary>The node IDs that agents report for themselves, by Pod. By default, a Pod is the member with its name.</summary>
+    /// <summary>
+    /// The node IDs that agents report for themselves, by Pod. By default, a Pod is the member with its name.
+    /// </summary>
     public Dictionary<string, string> NodeIds { get; } = [];
 
     /// <summary>The Pods whose agents do not leave when they are terminated.</summary>
@@ -73,10 +76,15 @@ public sealed class FakeConsul
     /// <summary>The member that ACLs hide without a header.</summary>
     public string? HiddenMember { get; set; }
 
-    /// <summary>The permissions that the token does not have: <c>operator:read</c>, <c>operator:write</c>, <c>agent:read</c>, <c>node:read</c>.</summary>
+    /// <summary>
+    /// The permissions that the token does not have: <c>operator:read</c>, <c>operator:write</c>, <c>agent:read</c>,
+    /// <c>node:read</c>.
+    /// </summary>
     public HashSet<string> LackedPermissions { get; } = [];
 
-    /// <summary>Whether the leader removes a member that left from Raft; false for an old bug that leaves a voter behind.</summary>
+    /// <summary>
+    /// Whether the leader removes a member that left from Raft; false for an old bug that leaves a voter behind.
+    /// </summary>
     public bool LeaderReconciles { get; set; } = true;
 
     /// <summary>Autopilot's configuration.</summary>
@@ -161,30 +169,51 @@ public sealed class FakeConsul
                 : "operator:write";
             if (!path.StartsWith("status/", StringComparison.Ordinal) && LackedPermissions.Contains(permission))
             {
-                return (403, null, $"Permission denied: token with AccessorID '00000000-0000-0000-0000-000000000002' lacks permission '{permission}'");
+                return (
+                    403,
+                    null,
+                    "Permission denied: token with AccessorID '00000000-0000-0000-0000-000000000002' lacks "
+                        + $"permission '{permission}'"
+                );
             }
 
             return (method, path) switch
             {
-                ("GET", "agent/members") => (200, MembersJson(agent, call.Context.Request.Query["wan"].ToString().Length > 0), string.Empty),
-                ("GET", "agent/self") => (200, Self(agent), string.Empty),
-                ("GET", "acl/token/self") => (401, null, "ACL support disabled"),
-                ("GET", _) when path is "internal/ui/nodes" or "catalog/nodes" || path.StartsWith("config/", StringComparison.Ordinal) => (
+                ("GET", "agent/members") => (
                     200,
-                    new JsonArray(),
+                    MembersJson(agent, call.Context.Request.Query["wan"].ToString().Length > 0),
                     string.Empty
                 ),
-                ("GET", "status/leader") => (200, JsonValue.Create(Peers.FirstOrDefault(peer => peer.NodeId == Leader)?.Address ?? string.Empty), string.Empty),
-                ("GET", "status/peers") => (200, new JsonArray([.. Peers.Select(static JsonNode (peer) => JsonValue.Create(peer.Address))]), string.Empty),
-                ("GET", "operator/raft/configuration") when Leader is null && !call.Context.Request.Query.ContainsKey("stale") => NoLeader,
+                ("GET", "agent/self") => (200, Self(agent), string.Empty),
+                ("GET", "acl/token/self") => (401, null, "ACL support disabled"),
+                ("GET", _)
+                    when path is "internal/ui/nodes" or "catalog/nodes"
+                        || path.StartsWith("config/", StringComparison.Ordinal) => (200, new JsonArray(), string.Empty),
+                ("GET", "status/leader") => (
+                    200,
+                    JsonValue.Create(Peers.FirstOrDefault(peer => peer.NodeId == Leader)?.Address ?? string.Empty),
+                    string.Empty
+                ),
+                ("GET", "status/peers") => (
+                    200,
+                    new JsonArray([.. Peers.Select(static JsonNode (peer) => JsonValue.Create(peer.Address))]),
+                    string.Empty
+                ),
+                ("GET", "operator/raft/configuration")
+                    when Leader is null && !call.Context.Request.Query.ContainsKey("stale") => NoLeader,
                 ("GET", "operator/raft/configuration") => (
                     200,
                     Configuration(call.Parameter("stale") is null ? Members : Views.GetValueOrDefault(agent, Members)),
                     string.Empty
                 ),
                 ("GET", "operator/autopilot/health") when Leader is null => NoLeader,
-                ("GET", "operator/autopilot/health") => (Peers.All(static peer => peer.IsHealthy) ? 200 : 429, Health(), string.Empty),
-                ("GET", "operator/autopilot/configuration") when Leader is null && !call.Context.Request.Query.ContainsKey("stale") => NoLeader,
+                ("GET", "operator/autopilot/health") => (
+                    Peers.All(static peer => peer.IsHealthy) ? 200 : 429,
+                    Health(),
+                    string.Empty
+                ),
+                ("GET", "operator/autopilot/configuration")
+                    when Leader is null && !call.Context.Request.Query.ContainsKey("stale") => NoLeader,
                 ("GET", "operator/autopilot/configuration") => (200, Autopilot.DeepClone(), string.Empty),
                 ("PUT", "operator/autopilot/configuration") when Leader is null => NoLeader,
                 ("PUT", "operator/autopilot/configuration") => SetAutopilot(call),
@@ -205,7 +234,9 @@ public sealed class FakeConsul
 
     private JsonArray MembersJson(string agent, bool wan)
     {
-        List<FakeMember> members = (wan ? WanMembers : Views.GetValueOrDefault(agent) ?? Members).FindAll(member => member.Name != HiddenMember);
+        List<FakeMember> members = (wan ? WanMembers : Views.GetValueOrDefault(agent) ?? Members).FindAll(member =>
+            member.Name != HiddenMember
+        );
         return new JsonArray([
             .. members.Select(
                 static JsonNode (member) =>
@@ -240,17 +271,30 @@ public sealed class FakeConsul
             {
                 ["Datacenter"] = "dc1",
                 ["NodeName"] = agent,
-                ["NodeID"] = NodeIds.GetValueOrDefault(agent) ?? Members.FirstOrDefault(member => member.Name == agent)?.NodeId,
+                ["NodeID"] = NodeIds.GetValueOrDefault(agent)
+                    ?? Members.FirstOrDefault(member => member.Name == agent)?.NodeId,
             },
             ["Stats"] = new JsonObject
             {
-                ["raft"] = new JsonObject { ["state"] = Leader == Members.FirstOrDefault(member => member.Name == agent)?.NodeId ? "Leader" : "Follower" },
+                ["raft"] = new JsonObject
+                {
+                    ["state"] =
+                        Leader == Members.FirstOrDefault(member => member.Name == agent)?.NodeId
+                            ? "Leader"
+                            : "Follower",
+                },
             },
-            ["DebugConfig"] = new JsonObject(Settings.Select(static one => KeyValuePair.Create(one.Key, one.Value?.DeepClone())))
+            ["DebugConfig"] = new JsonObject(
+                Settings.Select(static one => KeyValuePair.Create(one.Key, one.Value?.DeepClone()))
+            )
             {
                 ["LeaveOnTerm"] = !StayingPods.Contains(agent),
             },
-            ["Member"] = new JsonObject { ["Name"] = agent, ["Addr"] = Members.FirstOrDefault(member => member.Name == agent)?.Address },
+            ["Member"] = new JsonObject
+            {
+                ["Name"] = agent,
+                ["Addr"] = Members.FirstOrDefault(member => member.Name == agent)?.Address,
+            },
         };
 
 #pragma warning disable CA1507 // These are Consul's words, not this class's.
@@ -263,7 +307,10 @@ public sealed class FakeConsul
                         new JsonObject
                         {
                             ["ID"] = peer.NodeId,
-                            ["Node"] = peer.FormerAddress is null && known.Any(member => member.NodeId == peer.NodeId) ? peer.Name : "(unknown)",
+                            ["Node"] =
+                                peer.FormerAddress is null && known.Any(member => member.NodeId == peer.NodeId)
+                                    ? peer.Name
+                                    : "(unknown)",
                             ["Address"] = peer.FormerAddress ?? peer.Address,
                             ["Leader"] = peer.FormerAddress is null && peer.NodeId == Leader,
                             ["ProtocolVersion"] = "3",
@@ -279,7 +326,10 @@ public sealed class FakeConsul
         new()
         {
             ["Healthy"] = Peers.All(static peer => peer.IsHealthy),
-            ["FailureTolerance"] = Peers.Count(static peer => peer is { IsVoter: true, IsHealthy: true }) - (Peers.Count(static peer => peer.IsVoter) / 2) - 1,
+            ["FailureTolerance"] =
+                Peers.Count(static peer => peer is { IsVoter: true, IsHealthy: true })
+                - (Peers.Count(static peer => peer.IsVoter) / 2)
+                - 1,
             ["Servers"] = new JsonArray([
                 .. Peers.Select(
                     JsonNode (peer) =>
@@ -290,13 +340,19 @@ public sealed class FakeConsul
                             ["Address"] = peer.Address,
                             ["SerfStatus"] = peer.IsHealthy ? "alive" : "failed",
                             ["Leader"] = peer.NodeId == Leader,
-                            ["Version"] = Members.FirstOrDefault(member => member.NodeId == peer.NodeId)?.Build.Split(':')[0] ?? string.Empty,
+                            ["Version"] = Members
+                                .FirstOrDefault(member => member.NodeId == peer.NodeId)
+                                ?.Build.Split(':')[0]
+                                ?? string.Empty,
                             ["LastContact"] = peer.NodeId == Leader ? "0s" : "12.5ms",
                             ["LastTerm"] = 2,
                             ["LastIndex"] = 42,
                             ["Healthy"] = peer.IsHealthy,
                             ["Voter"] = peer is { IsVoter: true, IsReported: true },
-                            ["StableSince"] = peer.StableSince.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture),
+                            ["StableSince"] = peer.StableSince.ToString(
+                                "yyyy-MM-ddTHH:mm:ssZ",
+                                CultureInfo.InvariantCulture
+                            ),
                         }
                 ),
             ]),
@@ -335,7 +391,9 @@ public sealed class FakeConsul
     }
 
     private (int Status, JsonNode? Json, string Text) RemovePeer(string id) =>
-        Peers.RemoveAll(peer => peer.NodeId == id) > 0 ? (200, null, string.Empty) : (500, null, $"id \"{id}\" was not found in the Raft configuration");
+        Peers.RemoveAll(peer => peer.NodeId == id) > 0
+            ? (200, null, string.Empty)
+            : (500, null, $"id \"{id}\" was not found in the Raft configuration");
 
     // Both pools have the same keys.
     private JsonArray KeyringJson() =>
@@ -347,7 +405,9 @@ public sealed class FakeConsul
                         ["WAN"] = isWan,
                         ["Datacenter"] = "dc1",
                         ["Segment"] = string.Empty,
-                        ["Keys"] = new JsonObject(GossipKeys.Select(static pair => new KeyValuePair<string, JsonNode?>(pair.Key, pair.Value))),
+                        ["Keys"] = new JsonObject(
+                            GossipKeys.Select(static pair => new KeyValuePair<string, JsonNode?>(pair.Key, pair.Value))
+                        ),
                         ["PrimaryKeys"] = new JsonObject { [PrimaryKey] = Members.Count },
                         ["NumNodes"] = Members.Count,
                     }

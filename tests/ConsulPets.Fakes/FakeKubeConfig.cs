@@ -27,7 +27,10 @@ internal static class FakeKubeConfig
         );
         if (server.StartsWith("https", StringComparison.Ordinal))
         {
-            text.Append(CultureInfo.InvariantCulture, $"    certificate-authority-data: {Base64(options.CACertificates ?? ca.Pem)}\n");
+            text.Append(
+                CultureInfo.InvariantCulture,
+                $"    certificate-authority-data: {Base64(options.CACertificates ?? ca.Pem)}\n"
+            );
         }
 
         Add("    tls-server-name", options.TlsServerName);
@@ -66,17 +69,25 @@ internal static class FakeKubeConfig
                 return $"    token: {options.Token}\n";
             case FakeAccount.ClientCertificate:
             case FakeAccount.ExpiredClientCertificate:
-                using (X509Certificate2 certificate = ca.Client("fake-user", options.Account == FakeAccount.ExpiredClientCertificate))
+                using (
+                    X509Certificate2 certificate = ca.Client(
+                        "fake-user",
+                        options.Account == FakeAccount.ExpiredClientCertificate
+                    )
+                )
                 using (ECDsa key = certificate.GetECDsaPrivateKey()!)
                 {
-                    return $"    client-certificate-data: {Base64(certificate.ExportCertificatePem())}\n    client-key-data: "
-                        + $"{Base64(key.ExportPkcs8PrivateKeyPem())}\n";
+                    return $"    client-certificate-data: {Base64(certificate.ExportCertificatePem())}\n"
+                        + $"    client-key-data: {Base64(key.ExportPkcs8PrivateKeyPem())}\n";
                 }
 
             case FakeAccount.ExecPlugin:
                 WriteScript(folder, options.Token);
-                string arguments = string.Concat(options.ExecArguments.Select(static argument => $"      - '{argument}'\n"));
-                return "    exec:\n      apiVersion: client.authentication.k8s.io/v1\n      command: ./plugin.sh\n      interactiveMode: Never\n"
+                string arguments = string.Concat(
+                    options.ExecArguments.Select(static argument => $"      - '{argument}'\n")
+                );
+                return "    exec:\n      apiVersion: client.authentication.k8s.io/v1\n      command: ./plugin.sh\n"
+                    + "      interactiveMode: Never\n"
                     + (arguments.Length > 0 ? "      args:\n" + arguments : string.Empty);
             default:
                 return "    {}\n";

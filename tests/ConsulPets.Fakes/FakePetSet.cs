@@ -5,8 +5,8 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Fakes;
 
 /// <summary>
-/// A healthy StatefulSet of Consul servers behind a <see cref="FakeApiServer"/>, with Consul behind the Pod proxy. A deleted Pod is created again with another
-/// UID and address, and is the same member.
+/// A healthy StatefulSet of Consul servers behind a <see cref="FakeApiServer"/>, with Consul behind the Pod proxy. A
+/// deleted Pod is created again with another UID and address, and is the same member.
 /// </summary>
 public sealed class FakePetSet
 {
@@ -19,7 +19,11 @@ public sealed class FakePetSet
         Name = name;
         Namespace = space;
         Cluster = new FakeCluster(server) { OnDeleted = OnDeleted };
-        server.On("*", "/api/v1/namespaces/(?<ns>[^/]+)/pods/(?<scheme>https?):(?<pod>[^:/]+):(?<port>[0-9]+)/proxy/v1/(?<path>.+)", ProxyAsync);
+        server.On(
+            "*",
+            "/api/v1/namespaces/(?<ns>[^/]+)/pods/(?<scheme>https?):(?<pod>[^:/]+):(?<port>[0-9]+)/proxy/v1/(?<path>.+)",
+            ProxyAsync
+        );
         Cluster.Put("namespaces", Object("v1", "Namespace", space, null));
         Cluster.Put("storageclasses", Object("storage.k8s.io/v1", "StorageClass", "standard", null));
         for (int node = 1; node <= 3; node++)
@@ -76,7 +80,8 @@ public sealed class FakePetSet
     }
 
     /// <summary>Adds a voter without a member or a Pod. Its ID is <see cref="LostPeer"/>.</summary>
-    public void AddLostPeer() => Consul.Peers.Add(new FakePeer(LostPeer, "(unknown)", "10.244.9.9:8300") { IsHealthy = false });
+    public void AddLostPeer() =>
+        Consul.Peers.Add(new FakePeer(LostPeer, "(unknown)", "10.244.9.9:8300") { IsHealthy = false });
 
     /// <summary>Adds a Pod with its PersistentVolumeClaim, member, and Raft peer.</summary>
     public void AddPet(int ordinal)
@@ -117,7 +122,11 @@ public sealed class FakePetSet
         foreach (string name in (string[])["consul", "consul-client"])
         {
             JsonObject service = Object("v1", "Service", name, Namespace);
-            service["spec"] = new JsonObject { ["selector"] = Labels(), ["clusterIP"] = name == "consul" ? "None" : "10.96.0.7" };
+            service["spec"] = new JsonObject
+            {
+                ["selector"] = Labels(),
+                ["clusterIP"] = name == "consul" ? "None" : "10.96.0.7",
+            };
             Cluster.Put("services", service);
         }
     }
@@ -148,7 +157,8 @@ public sealed class FakePetSet
         });
 
     /// <summary>Changes whether a Pod is ready, and sends the event.</summary>
-    public void SetReady(string pod, bool isReady) => Cluster.Change(Namespace, "pods", pod, item => item["status"]!["conditions"] = Conditions(isReady));
+    public void SetReady(string pod, bool isReady) =>
+        Cluster.Change(Namespace, "pods", pod, item => item["status"]!["conditions"] = Conditions(isReady));
 
     private static JsonObject Object(string apiVersion, string kind, string name, string? space)
     {
@@ -175,7 +185,8 @@ public sealed class FakePetSet
         return node;
     }
 
-    private static JsonArray Conditions(bool isReady) => new(new JsonObject { ["type"] = "Ready", ["status"] = isReady ? "True" : "False" });
+    private static JsonArray Conditions(bool isReady) =>
+        new(new JsonObject { ["type"] = "Ready", ["status"] = isReady ? "True" : "False" });
 
     private static JsonObject Container() =>
         new()
@@ -195,7 +206,8 @@ public sealed class FakePetSet
             ["app.kubernetes.io/component"] = "server",
         };
 
-    private static JsonObject ClaimSpec() => new() { ["resources"] = new JsonObject { ["requests"] = new JsonObject { ["storage"] = "10Gi" } } };
+    private static JsonObject ClaimSpec() =>
+        new() { ["resources"] = new JsonObject { ["requests"] = new JsonObject { ["storage"] = "10Gi" } } };
 
     private JsonObject StatefulSet(int replicas)
     {
@@ -210,7 +222,11 @@ public sealed class FakePetSet
             ["template"] = new JsonObject
             {
                 ["metadata"] = new JsonObject { ["labels"] = Labels() },
-                ["spec"] = new JsonObject { ["containers"] = new JsonArray(Container()), ["terminationGracePeriodSeconds"] = 30 },
+                ["spec"] = new JsonObject
+                {
+                    ["containers"] = new JsonArray(Container()),
+                    ["terminationGracePeriodSeconds"] = 30,
+                },
             },
             ["volumeClaimTemplates"] = new JsonArray(
                 new JsonObject
@@ -303,7 +319,8 @@ public sealed class FakePetSet
             return call.StatusAsync(
                 403,
                 "Forbidden",
-                $"pods \"{pod}\" is forbidden: User \"fake-user\" cannot get resource \"pods/proxy\" in API group \"\" in the namespace \"{call["ns"]}\""
+                $"pods \"{pod}\" is forbidden: User \"fake-user\" cannot get resource \"pods/proxy\" in API "
+                    + $"group \"\" in the namespace \"{call["ns"]}\""
             );
         }
 

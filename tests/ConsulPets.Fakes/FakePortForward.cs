@@ -66,12 +66,17 @@ public sealed class FakePortForward
 
             using var pod = new TcpClient();
             await pod.ConnectAsync(target.Host, target.Port, over.Token);
-            Task[] ways = [ToPodAsync(socket, pod.GetStream(), over.Token), ToClientAsync(socket, pod.GetStream(), over.Token)];
+            Task[] ways =
+            [
+                ToPodAsync(socket, pod.GetStream(), over.Token),
+                ToClientAsync(socket, pod.GetStream(), over.Token),
+            ];
             await Task.WhenAny(ways);
             await over.CancelAsync();
             await Task.WhenAll(ways);
         }
-        catch (Exception exception) when (exception is OperationCanceledException or WebSocketException or IOException or SocketException)
+        catch (Exception exception)
+            when (exception is OperationCanceledException or WebSocketException or IOException or SocketException)
         {
             call.Context.Abort();
         }
@@ -84,7 +89,10 @@ public sealed class FakePortForward
     private static async Task ToPodAsync(WebSocket socket, NetworkStream pod, CancellationToken cancellationToken)
     {
         byte[] buffer = new byte[64 * 1024];
-        while (await socket.ReceiveAsync(buffer.AsMemory(), cancellationToken) is { MessageType: not WebSocketMessageType.Close } part)
+        while (
+            await socket.ReceiveAsync(buffer.AsMemory(), cancellationToken)
+                is { MessageType: not WebSocketMessageType.Close } part
+        )
         {
             await pod.WriteAsync(buffer.AsMemory(1, part.Count - 1), cancellationToken);
         }
@@ -101,7 +109,12 @@ public sealed class FakePortForward
         }
     }
 
-    private static async Task SendAsync(WebSocket socket, byte channel, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
+    private static async Task SendAsync(
+        WebSocket socket,
+        byte channel,
+        ReadOnlyMemory<byte> data,
+        CancellationToken cancellationToken
+    )
     {
         byte[] message = [channel, .. data.Span];
         await socket.SendAsync(message.AsMemory(), WebSocketMessageType.Binary, endOfMessage: true, cancellationToken);

@@ -5,18 +5,27 @@ using Microsoft.AspNetCore.Http;
 namespace ConsulPets.Fakes;
 
 /// <summary>A request that the server received.</summary>
-public sealed record FakeRequest(string Method, string Path, string Query, string Body, IReadOnlyDictionary<string, string> Headers)
+public sealed record FakeRequest(
+    string Method,
+    string Path,
+    string Query,
+    string Body,
+    IReadOnlyDictionary<string, string> Headers
+)
 {
     public string PathAndQuery => Path + Query;
 
-    public bool IsWatch => Query.Contains("watch=true", StringComparison.Ordinal) || Query.Contains("watch=1", StringComparison.Ordinal);
+    public bool IsWatch =>
+        Query.Contains("watch=true", StringComparison.Ordinal) || Query.Contains("watch=1", StringComparison.Ordinal);
 
     public bool IsDryRun => Query.Contains("dryRun=All", StringComparison.Ordinal);
 
     /// <summary>Whether the request changes the cluster.</summary>
     public bool IsWrite => Method is not ("GET" or "HEAD") && !IsDryRun && !IsEvent;
 
-    /// <summary>Whether the request is the check-and-set with which a rollout tries a server. It changes no key.</summary>
+    /// <summary>
+    /// Whether the request is the check-and-set with which a rollout tries a server. It changes no key.
+    /// </summary>
     public bool IsTrialWrite => IsWrite && (Path + Body).Contains("consulpets-serving/trial", StringComparison.Ordinal);
 
     /// <summary>Whether the request records an Event, which changes nothing in a set.</summary>
@@ -36,7 +45,9 @@ public sealed class FakeCall(FakeRequest request, Match match, HttpContext conte
     public string this[string group] => match.Groups[group].Value;
 
     public string? Parameter(string name) =>
-        context.Request.Query.TryGetValue(name, out Microsoft.Extensions.Primitives.StringValues values) ? values.ToString() : null;
+        context.Request.Query.TryGetValue(name, out Microsoft.Extensions.Primitives.StringValues values)
+            ? values.ToString()
+            : null;
 
     public JsonObject Json() => JsonNode.Parse(request.Body)!.AsObject();
 
@@ -89,6 +100,11 @@ public static class KubernetesStatus
             ["message"] = message,
             ["field"] = field,
         });
-        return Make(409, "Conflict", $"Apply failed with 1 conflict: {messages[0]}: {field}", new JsonObject { ["causes"] = new JsonArray([.. causes]) });
+        return Make(
+            409,
+            "Conflict",
+            $"Apply failed with 1 conflict: {messages[0]}: {field}",
+            new JsonObject { ["causes"] = new JsonArray([.. causes]) }
+        );
     }
 }

@@ -18,5 +18,6 @@ internal static class FakeSelectors
             .Select(static part => part.Split('=', 2))
             .Select(static part => (part[0], part[1]));
 
-    private static JsonNode? At(JsonObject item, string path) => path.Split('.').Aggregate((JsonNode?)item, static (node, part) => node?[part]);
+    private static JsonNode? At(JsonObject item, string path) =>
+        path.Split('.').Aggregate((JsonNode?)item, static (node, part) => node?[part]);
 }

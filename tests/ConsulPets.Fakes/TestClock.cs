@@ -1,6 +1,8 @@
 namespace ConsulPets.Fakes;
 
-/// <summary>A clock for tests without delays. Either no timer fires, or each one fires at once and advances the clock.</summary>
+/// <summary>
+/// A clock for tests without delays. Either no timer fires, or each one fires at once and advances the clock.
+/// </summary>
 public sealed class TestClock : TimeProvider
 {
     private readonly bool skips;
@@ -19,10 +21,15 @@ public sealed class TestClock : TimeProvider
 
     public override long GetTimestamp() => Interlocked.Read(ref ticks);
 
-    public override DateTimeOffset GetUtcNow() => new(Interlocked.Read(ref ticks) + Interlocked.Read(ref slept), TimeSpan.Zero);
+    public override DateTimeOffset GetUtcNow() =>
+        new(Interlocked.Read(ref ticks) + Interlocked.Read(ref slept), TimeSpan.Zero);
 
-    /// <summary>Lets time pass without a timer, as for a stopped process. While a computer sleeps, its timestamps do not advance either.</summary>
-    public void Freeze(TimeSpan duration, bool isAsleep) => Interlocked.Add(ref isAsleep ? ref slept : ref ticks, duration.Ticks);
+    /// <summary>
+    /// Lets time pass without a timer, as for a stopped process. While a computer sleeps, its timestamps do not advance
+    /// either.
+    /// </summary>
+    public void Freeze(TimeSpan duration, bool isAsleep) =>
+        Interlocked.Add(ref isAsleep ? ref slept : ref ticks, duration.Ticks);
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {

@@ -6,8 +6,8 @@ using ConsulPets.TestKit;
 namespace ConsulPets.FreshProcess;
 
 /// <summary>
-/// Opens the first six shells of a process in the worst order: five start while the first has cached PowerShell's cmdlets, but not its providers.
-/// By chance, this order occurs in fewer than one of 100 processes.
+/// Opens the first six shells of a process in the worst order: five start while the first has cached PowerShell's
+/// cmdlets, but not its providers. By chance, this order occurs in fewer than one of 100 processes.
 /// </summary>
 internal static class FirstShells
 {
@@ -18,7 +18,8 @@ internal static class FirstShells
     {
         Thread[] threads = [.. Enumerable.Range(0, 6).Select(static _ => new Thread(OpenOne) { IsBackground = true })];
 
-        // The cache of providers is a ConcurrentDictionary. Its locks stop a thread that writes, but not one that reads.
+        // The cache of providers is a ConcurrentDictionary. Its locks stop a thread that writes, but not one that
+        // reads.
         var locks = (object[])Field(Field(Cache("s_providerCache"), "_tables"), "_locks");
         Array.ForEach(locks, Monitor.Enter);
 
@@ -47,11 +48,15 @@ internal static class FirstShells
         }
     }
 
-    private static void WaitUntil(Func<bool> condition) => Xunit.Assert.True(SpinWait.SpinUntil(condition, TimeSpan.FromSeconds(30)));
+    private static void WaitUntil(Func<bool> condition) =>
+        Xunit.Assert.True(SpinWait.SpinUntil(condition, TimeSpan.FromSeconds(30)));
 
     private static IDictionary Cache(string name)
     {
-        Type helpers = typeof(PowerShell).Assembly.GetType("System.Management.Automation.Runspaces.PSSnapInHelpers", throwOnError: true)!;
+        Type helpers = typeof(PowerShell).Assembly.GetType(
+            "System.Management.Automation.Runspaces.PSSnapInHelpers",
+            throwOnError: true
+        )!;
         object lazy = helpers.GetField(name, Private)!.GetValue(null)!;
         return (IDictionary)lazy.GetType().GetProperty("Value")!.GetValue(lazy)!;
     }

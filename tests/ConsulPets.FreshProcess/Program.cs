@@ -4,11 +4,12 @@ using System.Management.Automation.Runspaces;
 using System.Reflection;
 using ConsulPets.FreshProcess;
 
-// Usage: ConsulPets.FreshProcess [--kill-after-write=<what to skip, separated by commas>] <script> [assembly to load first]
-// It prints each output object, "error: <id>: <text>" for each error, and "loaded: <context>: <name> <version>" for each loaded assembly.
-// With --kill-after-write, it also prints verbose messages. As soon as one reports a write that is not to be skipped, it prints "killed after: <kind> <name>"
-// and kills itself (SIGKILL). Skip writes of a kind ("DeletePod") or a single write ("Secret consul-token").
-// With --first-shells as the only argument, it runs FirstShells instead of a script.
+// Usage: ConsulPets.FreshProcess [--kill-after-write=<what to skip, separated by commas>] <script> [assembly to load
+// first] It prints each output object, "error: <id>: <text>" for each error, and "loaded: <context>: <name> <version>"
+// for each loaded assembly. With --kill-after-write, it also prints verbose messages. As soon as one reports a write
+// that is not to be skipped, it prints "killed after: <kind> <name>" and kills itself (SIGKILL). Skip writes of a kind
+// ("DeletePod") or a single write ("Secret consul-token"). With --first-shells as the only argument, it runs
+// FirstShells instead of a script.
 if (args is ["--first-shells"])
 {
     FirstShells.Open();
@@ -16,7 +17,9 @@ if (args is ["--first-shells"])
 }
 
 const string KillOption = "--kill-after-write=";
-string[]? skipped = args[0].StartsWith(KillOption, StringComparison.Ordinal) ? args[0][KillOption.Length..].Split(',') : null;
+string[]? skipped = args[0].StartsWith(KillOption, StringComparison.Ordinal)
+    ? args[0][KillOption.Length..].Split(',')
+    : null;
 args = skipped is null ? args : args[1..];
 if (args.Length > 1)
 {
@@ -65,7 +68,11 @@ void KillAfterWrite(string message)
 {
     Console.WriteLine($"verbose: {message}");
     const string Written = ": written: ";
-    if (message.Split(Written) is not [_, string write] || skipped!.Contains(write) || skipped.Contains(write.Split(' ')[0]))
+    if (
+        message.Split(Written) is not [_, string write]
+        || skipped!.Contains(write)
+        || skipped.Contains(write.Split(' ')[0])
+    )
     {
         return;
     }

@@ -14,9 +14,13 @@ public class GetHelpTests
         Assert.Equal(HelpBuild.Done, workspace.Build());
         string manifest = WriteModule(workspace);
         using PowerShell shell = PowerShell.Create(InitialSessionState.CreateDefault2());
-        Run(shell, shell => shell.AddCommand("Import-Module").AddParameter("Name", manifest).AddParameter("ErrorAction", "Stop"));
+        Run(shell, shell =>
+            shell.AddCommand("Import-Module").AddParameter("Name", manifest).AddParameter("ErrorAction", "Stop")
+        );
 
-        PSObject help = Assert.Single(Run(shell, shell => shell.AddCommand("Get-Help").AddParameter("Name", "Get-Something").AddParameter("Full")));
+        PSObject help = Assert.Single(
+            Run(shell, shell => shell.AddCommand("Get-Help").AddParameter("Name", "Get-Something").AddParameter("Full"))
+        );
 
         Assert.Equal("Gets something of Consul & friends.", Text(help, "Synopsis"));
         Assert.Contains("MamlCommandHelpInfo#FullView", help.TypeNames);
@@ -27,7 +31,10 @@ public class GetHelpTests
         Assert.Equal(["Context", "Mode", "Name", "Status"], parameters.Select(parameter => Text(parameter, "name")));
         Assert.Equal("true (ByValue, ByPropertyName)", Text(parameters[2], "pipelineInput"));
         Assert.Equal("Alive", Text(parameters[3], "defaultValue"));
-        Assert.Equal("ConsulPets.FakeModule.Something", Text(Many(help, "returnValues", "returnValue")[0], "type", "name"));
+        Assert.Equal(
+            "ConsulPets.FakeModule.Something",
+            Text(Many(help, "returnValues", "returnValue")[0], "type", "name")
+        );
     }
 
     [Fact]
@@ -37,10 +44,17 @@ public class GetHelpTests
         Assert.Equal(HelpBuild.Done, workspace.Build());
         string manifest = WriteModule(workspace);
         using PowerShell shell = PowerShell.Create(InitialSessionState.CreateDefault2());
-        Run(shell, shell => shell.AddCommand("Import-Module").AddParameter("Name", manifest).AddParameter("ErrorAction", "Stop"));
+        Run(shell, shell =>
+            shell.AddCommand("Import-Module").AddParameter("Name", manifest).AddParameter("ErrorAction", "Stop")
+        );
 
         PSObject parameter = Assert.Single(
-            Run(shell, shell => shell.AddCommand("Get-Help").AddParameter("Name", "Remove-Something").AddParameter("Parameter", "WhatIf"))
+            Run(shell, shell =>
+                shell
+                    .AddCommand("Get-Help")
+                    .AddParameter("Name", "Remove-Something")
+                    .AddParameter("Parameter", "WhatIf")
+            )
         );
 
         Assert.Equal("WhatIf", Text(parameter, "name"));
@@ -54,7 +68,10 @@ public class GetHelpTests
         Directory.CreateDirectory(folder);
         File.Copy(HelpWorkspace.Assembly, Path.Combine(folder, Path.GetFileName(HelpWorkspace.Assembly)));
         string manifest = Path.Combine(workspace.Root, "FakeModule.psd1");
-        File.WriteAllText(manifest, "@{ ModuleVersion = '1.0.0'; RootModule = 'module/bin/ConsulPets.FakeModule.dll'; CmdletsToExport = '*' }\n");
+        File.WriteAllText(
+            manifest,
+            "@{ ModuleVersion = '1.0.0'; RootModule = 'module/bin/ConsulPets.FakeModule.dll'; CmdletsToExport = '*' }\n"
+        );
         return manifest;
     }
 
@@ -72,7 +89,9 @@ public class GetHelpTests
     private static PSObject[] Many(PSObject item, params string[] path)
     {
         PSObject value = PSObject.AsPSObject(Value(item, path));
-        return value.BaseObject is IEnumerable many and not string ? [.. many.Cast<object>().Select(PSObject.AsPSObject)] : [value];
+        return value.BaseObject is IEnumerable many and not string
+            ? [.. many.Cast<object>().Select(PSObject.AsPSObject)]
+            : [value];
     }
 
     private static object Value(PSObject item, string[] path) =>

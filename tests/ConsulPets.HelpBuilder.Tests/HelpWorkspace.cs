@@ -14,7 +14,8 @@ internal sealed class HelpWorkspace : IDisposable
         Write("Remove-Something", GoodPages.RemoveSomething);
     }
 
-    public static string Assembly { get; } = Path.Combine(AppContext.BaseDirectory, "FakeModule", "ConsulPets.FakeModule.dll");
+    public static string Assembly { get; } =
+        Path.Combine(AppContext.BaseDirectory, "FakeModule", "ConsulPets.FakeModule.dll");
 
     public string Root { get; } = Directory.CreateTempSubdirectory("ConsulPets.HelpBuilder.").FullName;
 
@@ -47,7 +48,10 @@ internal sealed class HelpWorkspace : IDisposable
     {
         int exitCode = Build();
         Assert.True(exitCode == HelpBuild.Done, Errors);
-        return XDocument.Load(Output).Root!.Elements().Single(command => command.Find("details").Find("name").Value == name);
+        return XDocument
+            .Load(Output)
+            .Root!.Elements()
+            .Single(command => command.Find("details").Find("name").Value == name);
     }
 
     public void Dispose()

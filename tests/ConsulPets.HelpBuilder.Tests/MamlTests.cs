@@ -14,8 +14,14 @@ public class MamlTests
         Assert.Equal("{http://msh}helpItems", command.Parent!.Name.ToString());
         Assert.Equal("maml", command.Parent.AttributeText("schema"));
         Assert.Equal("{http://schemas.microsoft.com/maml/dev/command/2004/10}command", command.Name.ToString());
-        Assert.Equal("{http://schemas.microsoft.com/maml/2004/10}description", command.Find("description").Name.ToString());
-        Assert.Equal("{http://schemas.microsoft.com/maml/dev/2004/10}code", command.Find("examples").Find("example").Find("code").Name.ToString());
+        Assert.Equal(
+            "{http://schemas.microsoft.com/maml/2004/10}description",
+            command.Find("description").Name.ToString()
+        );
+        Assert.Equal(
+            "{http://schemas.microsoft.com/maml/dev/2004/10}code",
+            command.Find("examples").Find("example").Find("code").Name.ToString()
+        );
     }
 
     [Fact]
@@ -25,7 +31,10 @@ public class MamlTests
         XElement command = workspace.BuildCommand("Get-Something");
 
         Assert.Equal(["Gets something of Consul & friends."], command.Find("details").Find("description").Paragraphs());
-        Assert.Equal(["A first line and a second, with 1 < 2.", "- one\n- two with code\n  1. nested"], command.Find("description").Paragraphs().SkipLast(1));
+        Assert.Equal(
+            ["A first line and a second, with 1 < 2.", "- one\n- two with code\n  1. nested"],
+            command.Find("description").Paragraphs().SkipLast(1)
+        );
         Assert.Equal(["A note."], command.Find("alertSet").Find("alert").Paragraphs());
         Assert.Contains("Consul &amp; friends", File.ReadAllText(workspace.Output), StringComparison.Ordinal);
         Assert.Contains("1 &lt; 2", File.ReadAllText(workspace.Output), StringComparison.Ordinal);
@@ -39,7 +48,10 @@ public class MamlTests
 
         XElement item = Assert.Single(syntax.All("syntaxItem"));
         Assert.Equal(["Name", "Status", "Context", "Mode"], Names(item));
-        Assert.Equal(["0", "1", "named", "named"], item.All("parameter").Select(parameter => parameter.AttributeText("position")));
+        Assert.Equal(
+            ["0", "1", "named", "named"],
+            item.All("parameter").Select(parameter => parameter.AttributeText("position"))
+        );
     }
 
     [Fact]
@@ -80,7 +92,10 @@ public class MamlTests
         using var workspace = new HelpWorkspace();
         XElement parameter = Parameter(workspace.BuildCommand("Get-Something").Find("parameters"), name);
 
-        Assert.Equal(values.Split('|'), parameter.Find("parameterValueGroup").All("parameterValue").Select(value => value.Value));
+        Assert.Equal(
+            values.Split('|'),
+            parameter.Find("parameterValueGroup").All("parameterValue").Select(value => value.Value)
+        );
         Assert.Equal(defaultValue, parameter.Find("defaultValue").Value);
         Assert.Equal([text], parameter.Find("description").Paragraphs());
     }
@@ -92,7 +107,11 @@ public class MamlTests
         XElement shared = Parameter(workspace.BuildCommand("Remove-Something").Find("parameters"), "WhatIf");
         workspace.Write(
             "Remove-Something",
-            GoodPages.RemoveSomething.Replace("## Examples", "### -WhatIf\n\nTells only.\n\n## Examples", StringComparison.Ordinal)
+            GoodPages.RemoveSomething.Replace(
+                "## Examples",
+                "### -WhatIf\n\nTells only.\n\n## Examples",
+                StringComparison.Ordinal
+            )
         );
         XElement own = Parameter(workspace.BuildCommand("Remove-Something").Find("parameters"), "WhatIf");
 
@@ -110,7 +129,10 @@ public class MamlTests
 
         Assert.Equal("---------- Example 1: all ----------", examples[0].Find("title").Value);
         Assert.Equal("Get-Something |\n    Where-Object Name -like '<a>*'", examples[0].Find("code").Value);
-        Assert.Equal(["Name  Status\n----  ------\na     Alive", "Gets all.", ""], examples[0].Find("remarks").Paragraphs());
+        Assert.Equal(
+            ["Name  Status\n----  ------\na     Alive", "Gets all.", ""],
+            examples[0].Find("remarks").Paragraphs()
+        );
         Assert.Equal(["Before the code.", ""], examples[1].Find("remarks").Paragraphs());
     }
 
@@ -121,14 +143,19 @@ public class MamlTests
         XElement command = workspace.BuildCommand("Get-Something");
 
         Assert.Equal("System.String", command.Find("inputTypes").Find("inputType").Find("type").Find("name").Value);
-        Assert.Equal("ConsulPets.FakeModule.Something", command.Find("returnValues").Find("returnValue").Find("type").Find("name").Value);
+        Assert.Equal(
+            "ConsulPets.FakeModule.Something",
+            command.Find("returnValues").Find("returnValue").Find("type").Find("name").Value
+        );
         Assert.Equal(
             ["See also: Remove-Something, Consul: members: https://example.org/members?a=1&b=2"],
             command.Find("description").Paragraphs().TakeLast(1)
         );
     }
 
-    private static IEnumerable<string> Names(XElement item) => item.All("parameter").Select(parameter => parameter.Find("name").Value);
+    private static IEnumerable<string> Names(XElement item) =>
+        item.All("parameter").Select(parameter => parameter.Find("name").Value);
 
-    private static XElement Parameter(XElement parent, string name) => parent.All("parameter").Single(parameter => parameter.Find("name").Value == name);
+    private static XElement Parameter(XElement parent, string name) =>
+        parent.All("parameter").Single(parameter => parameter.Find("name").Value == name);
 }

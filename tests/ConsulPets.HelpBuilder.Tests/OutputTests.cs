@@ -13,7 +13,10 @@ public class OutputTests
         Assert.Equal(HelpBuild.Done, workspace.Build());
         Assert.Equal(earlier, File.GetLastWriteTimeUtc(workspace.Output));
 
-        workspace.Write("Get-Something", GoodPages.GetSomething.Replace("A note.", "Another note.", StringComparison.Ordinal));
+        workspace.Write(
+            "Get-Something",
+            GoodPages.GetSomething.Replace("A note.", "Another note.", StringComparison.Ordinal)
+        );
         Assert.Equal(HelpBuild.Done, workspace.Build());
         Assert.NotEqual(earlier, File.GetLastWriteTimeUtc(workspace.Output));
     }
@@ -71,7 +74,10 @@ public class OutputTests
     {
         using var errors = new StringWriter();
 
-        Assert.Equal(HelpBuild.CannotRun, new HelpBuild("missing/a.dll", "missing", "missing", []).Run(TextWriter.Null, errors));
+        Assert.Equal(
+            HelpBuild.CannotRun,
+            new HelpBuild("missing/a.dll", "missing", "missing", []).Run(TextWriter.Null, errors)
+        );
         Assert.StartsWith("error: ", errors.ToString(), StringComparison.Ordinal);
     }
 }

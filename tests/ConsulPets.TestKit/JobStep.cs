@@ -8,18 +8,32 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
     // "dotnet pwsh" needs half a second to find it.
     private static readonly Lazy<Task<string>> Program = new(FindProgramAsync);
 
-    // Linux divides the processor among sessions. In the session of the tests, a step can get too little of it to connect within the module's time limit.
+    // Linux divides the processor among sessions. In the session of the tests, a step can get too little of it to
+    // connect within the module's time limit.
     private static readonly string[] OwnSession = OperatingSystem.IsLinux() ? ["setsid"] : [];
 
     /// <summary>The path of pwsh.dll.</summary>
     public static Task<string> PowerShell => Program.Value;
 
-    /// <summary>Runs a script in a folder. The system is "GitHub", "Azure", or another one that uses -File and does not stop at errors.</summary>
-    public static Task<JobStep> RunAsync(string system, string folder, string script, params (string Name, string Value)[] environment) =>
-        RunAsync(Repository.Manifest, system, folder, script, environment);
+    /// <summary>
+    /// Runs a script in a folder. The system is "GitHub", "Azure", or another one that uses -File and does not stop at
+    /// errors.
+    /// </summary>
+    public static Task<JobStep> RunAsync(
+        string system,
+        string folder,
+        string script,
+        params (string Name, string Value)[] environment
+    ) => RunAsync(Repository.Manifest, system, folder, script, environment);
 
     /// <summary>Runs a script with the module that has this manifest.</summary>
-    public static async Task<JobStep> RunAsync(string module, string system, string folder, string script, (string Name, string Value)[] environment)
+    public static async Task<JobStep> RunAsync(
+        string module,
+        string system,
+        string folder,
+        string script,
+        (string Name, string Value)[] environment
+    )
     {
         string file = Path.Combine(folder, $"{Guid.NewGuid()}.ps1");
         string summary = $"{file}.md";
@@ -55,22 +69,37 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
         Task<string> errors = process.StandardError.ReadToEndAsync();
         string output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
-        IEnumerable<string> uploads = output.Split("\n##vso[task.uploadsummary]").Skip(1).Select(static rest => rest.Split('\r', '\n')[0]);
-        return new JobStep(process.ExitCode, output, await errors, string.Concat(uploads.Append(summary).Where(File.Exists).Select(File.ReadAllText)));
+        IEnumerable<string> uploads = output
+            .Split("\n##vso[task.uploadsummary]")
+            .Skip(1)
+            .Select(static rest => rest.Split('\r', '\n')[0]);
+        return new JobStep(
+            process.ExitCode,
+            output,
+            await errors,
+            string.Concat(uploads.Append(summary).Where(File.Exists).Select(File.ReadAllText))
+        );
     }
 
     private static async Task<string> FindProgramAsync()
     {
         // The tests also run before anyone has installed PowerShell.
-        using Process restore = Process.Start(new ProcessStartInfo("dotnet", "tool restore") { WorkingDirectory = Repository.Root })!;
+        using Process restore = Process.Start(
+            new ProcessStartInfo("dotnet", "tool restore") { WorkingDirectory = Repository.Root }
+        )!;
         await restore.WaitForExitAsync();
-        var start = new ProcessStartInfo("dotnet", ["pwsh", "-NoProfile", "-NonInteractive", "-Command", "Join-Path $PSHOME pwsh.dll"])
+        var start = new ProcessStartInfo(
+            "dotnet",
+            ["pwsh", "-NoProfile", "-NonInteractive", "-Command", "Join-Path $PSHOME pwsh.dll"]
+        )
         {
             WorkingDirectory = Repository.Root,
             RedirectStandardOutput = true,
         };
         using Process process = Process.Start(start)!;
         string path = (await process.StandardOutput.ReadToEndAsync()).Trim();
-        return File.Exists(path) ? path : throw new InvalidOperationException($"Cannot find PowerShell. Run: dotnet tool restore. {path}");
+        return File.Exists(path)
+            ? path
+            : throw new InvalidOperationException($"Cannot find PowerShell. Run: dotnet tool restore. {path}");
     }
 }

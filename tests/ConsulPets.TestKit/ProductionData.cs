@@ -4,7 +4,9 @@ using System.Text.Json;
 
 namespace ConsulPets.TestKit;
 
-/// <summary>Fills an open set as production does: with the Pods of a service mesh, or with keys that do not compress.</summary>
+/// <summary>
+/// Fills an open set as production does: with the Pods of a service mesh, or with keys that do not compress.
+/// </summary>
 /// <param name="host">The IP address of a server or of the client Service.</param>
 public sealed class ProductionData(string host) : IDisposable
 {
@@ -18,7 +20,8 @@ public sealed class ProductionData(string host) : IDisposable
     };
 
     /// <summary>Registers Pods, and one deny intention for each service. That needs Consul 1.9 or later.</summary>
-    public Task AddMeshAsync(int pods) => Parallel.ForAsync(0, pods, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (pod, _) =>
+    public Task AddMeshAsync(int pods) =>
+        Parallel.ForAsync(0, pods, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (pod, _) =>
         {
             await RegisterAsync(pod);
             if (pod % PodsOfService == 0)
@@ -36,7 +39,10 @@ public sealed class ProductionData(string host) : IDisposable
             }
         });
 
-    /// <summary>Registers the service and the proxy of a Pod, each with a check, as consul-k8s does. A second call changes only the checks.</summary>
+    /// <summary>
+    /// Registers the service and the proxy of a Pod, each with a check, as consul-k8s does. A second call changes only
+    /// the checks.
+    /// </summary>
     public async Task RegisterAsync(int pod, string status = "passing")
     {
         await RegisterAsync(pod, string.Empty, null, status);
@@ -55,28 +61,38 @@ public sealed class ProductionData(string host) : IDisposable
 
     /// <summary>Writes a random value of the same size to each key.</summary>
     public Task AddKeysAsync(IEnumerable<string> names, int bytes) =>
-        Parallel.ForEachAsync(names.Chunk(Math.Clamp(300_000 / bytes, 1, 50)), new ParallelOptions { MaxDegreeOfParallelism = 3 }, async (batch, _) =>
-            await PutAsync(
-                "txn",
-                batch.Select(name => new
-                {
-                    KV = new
+        Parallel.ForEachAsync(
+            names.Chunk(Math.Clamp(300_000 / bytes, 1, 50)),
+            new ParallelOptions { MaxDegreeOfParallelism = 3 },
+            async (batch, _) =>
+                await PutAsync(
+                    "txn",
+                    batch.Select(name => new
                     {
-                        Verb = "set",
-                        Key = name,
-                        Value = RandomNumberGenerator.GetBytes(bytes),
-                    },
-                })
-            )
+                        KV = new
+                        {
+                            Verb = "set",
+                            Key = name,
+                            Value = RandomNumberGenerator.GetBytes(bytes),
+                        },
+                    })
+                )
         );
 
-    /// <summary>Writes 20 keys a second until it is canceled. Once a second, it also changes the health of one of the first Pods.</summary>
+    /// <summary>
+    /// Writes 20 keys a second until it is canceled. Once a second, it also changes the health of one of the first
+    /// Pods.
+    /// </summary>
     /// <returns>The number of writes that failed.</returns>
     public async Task<int> ChurnAsync(int pods, CancellationToken cancellationToken)
     {
         int failed = 0;
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
-        for (int write = 0; !cancellationToken.IsCancellationRequested && await timer.WaitForNextTickAsync(CancellationToken.None); write++)
+        for (
+            int write = 0;
+            !cancellationToken.IsCancellationRequested && await timer.WaitForNextTickAsync(CancellationToken.None);
+            write++
+        )
         {
             try
             {
@@ -96,19 +112,29 @@ public sealed class ProductionData(string host) : IDisposable
         return failed;
     }
 
-    /// <summary>Reads ten times a second until it is canceled, each time on a new connection, and never retries.</summary>
+    /// <summary>
+    /// Reads ten times a second until it is canceled, each time on a new connection, and never retries.
+    /// </summary>
     /// <returns>The number of reads that failed.</returns>
     public async Task<int> ReadAsync(CancellationToken cancellationToken)
     {
         int failed = 0;
-        using var client = new HttpClient(new SocketsHttpHandler { UseProxy = false, PooledConnectionLifetime = TimeSpan.Zero }) { Timeout = http.Timeout };
+        using var client = new HttpClient(
+            new SocketsHttpHandler { UseProxy = false, PooledConnectionLifetime = TimeSpan.Zero }
+        )
+        {
+            Timeout = http.Timeout,
+        };
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         while (!cancellationToken.IsCancellationRequested && await timer.WaitForNextTickAsync(CancellationToken.None))
         {
             try
             {
                 // .NET repeats a request without content if its connection closes.
-                using var request = new HttpRequestMessage(HttpMethod.Get, $"{http.BaseAddress}kv/none") { Content = new StringContent(" ") };
+                using var request = new HttpRequestMessage(HttpMethod.Get, $"{http.BaseAddress}kv/none")
+                {
+                    Content = new StringContent(" "),
+                };
                 using HttpResponseMessage response = await client.SendAsync(request, CancellationToken.None);
                 failed += response.StatusCode == System.Net.HttpStatusCode.NotFound ? 0 : 1;
             }

@@ -18,10 +18,16 @@ public static class Releases
 
     public static string Changelog => File.ReadAllText(Repository.PathOf("CHANGELOG.md"));
 
-    /// <summary>Returns the newest version that is older than the code. Without unreleased changes, the code is the first release in the changelog.</summary>
+    /// <summary>
+    /// Returns the newest version that is older than the code. Without unreleased changes, the code is the first
+    /// release in the changelog.
+    /// </summary>
     public static string PreviousOf(IEnumerable<string> versions, string changelog)
     {
-        string code = changelog.Split("\n## [").Skip(1).First(static section => section.Contains("\n- ", StringComparison.Ordinal));
+        string code = changelog
+            .Split("\n## [")
+            .Skip(1)
+            .First(static section => section.Contains("\n- ", StringComparison.Ordinal));
         return versions.Last(version => !code.StartsWith($"{version}.0]", StringComparison.Ordinal));
     }
 

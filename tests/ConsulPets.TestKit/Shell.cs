@@ -22,8 +22,9 @@ public sealed record ShellResult(
 /// <summary>A PowerShell session in this process, with the built module.</summary>
 public sealed partial class Shell : IDisposable
 {
-    // The first CreateDefault2 of a process caches PowerShell's cmdlets, and then its providers (PSSnapInHelpers.AnalyzePSSnapInAssembly). A call between
-    // these two writes gets no provider. In rare cases, sessions that open at the same time also have no drive "/".
+    // The first CreateDefault2 of a process caches PowerShell's cmdlets, and then its providers
+    // (PSSnapInHelpers.AnalyzePSSnapInAssembly). A call between these two writes gets no provider. In rare cases,
+    // sessions that open at the same time also have no drive "/".
     private static readonly Lock Opening = new();
     private static readonly ConcurrentBag<Shell> Idle = [];
 
@@ -59,8 +60,8 @@ public sealed partial class Shell : IDisposable
     public string? KubeConfig { get; private set; }
 
     /// <summary>
-    /// The kubeconfig file for scripts that only read, or null to use <see cref="KubeConfig"/>. Scripts with Test- commands do not use it, because the
-    /// suggested commands are for the same account.
+    /// The kubeconfig file for scripts that only read, or null to use <see cref="KubeConfig"/>. Scripts with Test-
+    /// commands do not use it, because the suggested commands are for the same account.
     /// </summary>
     public string? ReadingKubeConfig { get; init; }
 
@@ -69,7 +70,10 @@ public sealed partial class Shell : IDisposable
     /// </summary>
     public Action<string>? OnShown { get; init; }
 
-    /// <summary>Returns a session that an earlier test has given back, because opening a session takes longer than most tests against fakes.</summary>
+    /// <summary>
+    /// Returns a session that an earlier test has given back, because opening a session takes longer than most tests
+    /// against fakes.
+    /// </summary>
     public static Shell Borrow(string kubeConfig)
     {
         Shell shell = Idle.TryTake(out Shell? idle) ? idle : new Shell();
@@ -77,10 +81,16 @@ public sealed partial class Shell : IDisposable
         return shell;
     }
 
-    /// <summary>Resets the variables, the location, and the host for the next test. A session that is busy or has connections ends instead.</summary>
+    /// <summary>
+    /// Resets the variables, the location, and the host for the next test. A session that is busy or has connections
+    /// ends instead.
+    /// </summary>
     public void GiveBack()
     {
-        if (runspace.RunspaceAvailability != RunspaceAvailability.Available || Run("Get-ConsulSession").Output.Count > 0)
+        if (
+            runspace.RunspaceAvailability != RunspaceAvailability.Available
+            || Run("Get-ConsulSession").Output.Count > 0
+        )
         {
             Dispose();
             return;
@@ -102,7 +112,11 @@ public sealed partial class Shell : IDisposable
     public static void Import(Runspace runspace)
     {
         using var shell = PowerShell.Create(runspace);
-        shell.AddCommand("Import-Module").AddParameter("Name", Repository.Manifest).AddParameter("ErrorAction", "Stop").Invoke();
+        shell
+            .AddCommand("Import-Module")
+            .AddParameter("Name", Repository.Manifest)
+            .AddParameter("ErrorAction", "Stop")
+            .Invoke();
     }
 
     /// <summary>Sets a variable of the session.</summary>
@@ -125,21 +139,29 @@ public sealed partial class Shell : IDisposable
         ShellResult result = Run(script, variables);
         Assert.True(
             result.Errors.Count == 0,
-            $"{script}\n{string.Join('\n', result.Errors.Select(static error => $"{error.FullyQualifiedErrorId}: {error}"))}"
+            $"{script}\n"
+                + $"{string.Join('\n', result.Errors.Select(static error => $"{error.FullyQualifiedErrorId}: {error}"))}"
         );
         return result;
     }
 
-    /// <summary>Runs a script as a prompt does, and returns the text on the screen. Each step of a plan is one line again.</summary>
+    /// <summary>
+    /// Runs a script as a prompt does, and returns the text on the screen. Each step of a plan is one line again.
+    /// </summary>
     public string Show(string script, params (string Name, object? Value)[] variables)
     {
         int before = Host.Screen.Length;
         using PowerShell shell = Create($"{script} | Out-Default", variables);
-        Assert.DoesNotContain(Collect(shell, keepsFailure: false).Errors, static error => error.Exception is CommandNotFoundException);
+        Assert.DoesNotContain(Collect(shell, keepsFailure: false).Errors, static error =>
+            error.Exception is CommandNotFoundException
+        );
         return Plan().Replace(Host.Screen[before..], plan => Unwrapped(plan.Value));
     }
 
-    /// <summary>Presses Tab once, and returns the offered values. A completer does not wait for a slow cluster, so the first result can be empty.</summary>
+    /// <summary>
+    /// Presses Tab once, and returns the offered values. A completer does not wait for a slow cluster, so the first
+    /// result can be empty.
+    /// </summary>
     public string[] Complete(string line)
     {
         using var shell = PowerShell.Create(runspace);
@@ -201,7 +223,14 @@ public sealed partial class Shell : IDisposable
                     [
                         .. output.Select(static item => PSSerializer.Serialize(item, 4)),
                         .. errors.SelectMany(static error =>
-                            (object?[])[error.Exception, error.ErrorDetails, error.TargetObject, error.CategoryInfo, error.InvocationInfo?.Line]
+                            (object?[])
+                                [
+                                    error.Exception,
+                                    error.ErrorDetails,
+                                    error.TargetObject,
+                                    error.CategoryInfo,
+                                    error.InvocationInfo?.Line,
+                                ]
                         ),
                         .. result.Warnings,
                         .. result.Verbose,
@@ -223,17 +252,25 @@ public sealed partial class Shell : IDisposable
         Assert.Empty(
             lines.Where(
                 (line, index) =>
-                    line.Length >= columns && line.Trim().Contains(' ') && !lines[Math.Max(0, index - 1)].EndsWith("run:", StringComparison.Ordinal)
+                    line.Length >= columns
+                    && line.Trim().Contains(' ')
+                    && !lines[Math.Max(0, index - 1)].EndsWith("run:", StringComparison.Ordinal)
             )
         );
         return plan.Replace("\n      ", " ", StringComparison.Ordinal);
     }
 
-    [System.Text.RegularExpressions.GeneratedRegex(@"What if: .*(\n  .*)*", System.Text.RegularExpressions.RegexOptions.CultureInvariant)]
+    [System.Text.RegularExpressions.GeneratedRegex(
+        @"What if: .*(\n  .*)*",
+        System.Text.RegularExpressions.RegexOptions.CultureInvariant
+    )]
     private static partial System.Text.RegularExpressions.Regex Plan();
 
     // Matches the verbs of the module's commands.
-    [System.Text.RegularExpressions.GeneratedRegex(@"\b[A-Z][a-z]+(?=-(Consul|StalePet\b))", System.Text.RegularExpressions.RegexOptions.CultureInvariant)]
+    [System.Text.RegularExpressions.GeneratedRegex(
+        @"\b[A-Z][a-z]+(?=-(Consul|StalePet\b))",
+        System.Text.RegularExpressions.RegexOptions.CultureInvariant
+    )]
     private static partial System.Text.RegularExpressions.Regex ModuleVerbs();
 
     private bool HasFiles() => runspace.SessionStateProxy.Drive.GetAllForProvider("FileSystem").Count > 0;

@@ -99,7 +99,11 @@ public sealed class TestHost : PSHost
             {
                 lock (screen)
                 {
-                    return System.Text.RegularExpressions.Regex.Replace(screen.ToString(), "\u001b\\[[0-9;]*m", string.Empty);
+                    return System.Text.RegularExpressions.Regex.Replace(
+                        screen.ToString(),
+                        "\u001b\\[[0-9;]*m",
+                        string.Empty
+                    );
                 }
             }
         }
@@ -108,7 +112,8 @@ public sealed class TestHost : PSHost
 
         public override void Write(string value) => Add(value);
 
-        public override void Write(ConsoleColor foregroundColor, ConsoleColor backgroundColor, string value) => Add(value);
+        public override void Write(ConsoleColor foregroundColor, ConsoleColor backgroundColor, string value) =>
+            Add(value);
 
         public override void WriteLine(string value) => Add(value + "\n");
 
@@ -122,7 +127,12 @@ public sealed class TestHost : PSHost
 
         public override void WriteProgress(long sourceId, ProgressRecord record) => Progress.Enqueue(record);
 
-        public override int PromptForChoice(string caption, string message, Collection<ChoiceDescription> choices, int defaultChoice)
+        public override int PromptForChoice(
+            string caption,
+            string message,
+            Collection<ChoiceDescription> choices,
+            int defaultChoice
+        )
         {
             Questions.Enqueue(message);
             OnQuestion?.Invoke();
@@ -131,13 +141,21 @@ public sealed class TestHost : PSHost
 
         public override string ReadLine() => throw new NotSupportedException("tests have no keyboard");
 
-        public override SecureString ReadLineAsSecureString() => throw new NotSupportedException("tests have no keyboard");
+        public override SecureString ReadLineAsSecureString() =>
+            throw new NotSupportedException("tests have no keyboard");
 
-        public override Dictionary<string, PSObject> Prompt(string caption, string message, Collection<FieldDescription> descriptions) =>
-            throw new NotSupportedException("a mandatory parameter is missing");
+        public override Dictionary<string, PSObject> Prompt(
+            string caption,
+            string message,
+            Collection<FieldDescription> descriptions
+        ) => throw new NotSupportedException("a mandatory parameter is missing");
 
-        public override PSCredential PromptForCredential(string caption, string message, string userName, string targetName) =>
-            throw new NotSupportedException();
+        public override PSCredential PromptForCredential(
+            string caption,
+            string message,
+            string userName,
+            string targetName
+        ) => throw new NotSupportedException();
 
         public override PSCredential PromptForCredential(
             string caption,
@@ -197,11 +215,17 @@ public sealed class TestHost : PSHost
 
         public override KeyInfo ReadKey(ReadKeyOptions options) => throw new NotSupportedException();
 
-        public override void ScrollBufferContents(Rectangle source, Coordinates destination, Rectangle clip, BufferCell fill) =>
+        public override void ScrollBufferContents(
+            Rectangle source,
+            Coordinates destination,
+            Rectangle clip,
+            BufferCell fill
+        ) => throw new NotSupportedException();
+
+        public override void SetBufferContents(Coordinates origin, BufferCell[,] contents) =>
             throw new NotSupportedException();
 
-        public override void SetBufferContents(Coordinates origin, BufferCell[,] contents) => throw new NotSupportedException();
-
-        public override void SetBufferContents(Rectangle rectangle, BufferCell fill) => throw new NotSupportedException();
+        public override void SetBufferContents(Rectangle rectangle, BufferCell fill) =>
+            throw new NotSupportedException();
     }
 }

@@ -3,7 +3,9 @@ namespace ConsulPets.Tests;
 /// <summary>The manifests in docs/examples, and one with a syntax error.</summary>
 internal static class ExampleManifests
 {
-    /// <summary>Writes them to the server's folder. Sets $folder to that folder, and $file to the manifest of the PetSet.</summary>
+    /// <summary>
+    /// Writes them to the server's folder. Sets $folder to that folder, and $file to the manifest of the PetSet.
+    /// </summary>
     public static void CopyTo(FakeShell fake)
     {
         string folder = fake.Server.Folder;

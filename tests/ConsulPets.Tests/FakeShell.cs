@@ -18,8 +18,11 @@ public sealed class FakeShell : IAsyncDisposable
 
     public Shell Shell { get; }
 
-    public static async Task<FakeShell> StartAsync(int replicas = 3, FakeApiServerOptions? options = null, string name = "consul") =>
-        new(await FakeApiServer.StartAsync(options), replicas, name);
+    public static async Task<FakeShell> StartAsync(
+        int replicas = 3,
+        FakeApiServerOptions? options = null,
+        string name = "consul"
+    ) => new(await FakeApiServer.StartAsync(options), replicas, name);
 
     public async ValueTask DisposeAsync()
     {

@@ -34,6 +34,10 @@ public static class FreshProcess
         }
 
         Assert.True(process.ExitCode == 0, errors.GetAwaiter().GetResult());
-        return output.GetAwaiter().GetResult().ReplaceLineEndings("\n").Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        return output
+            .GetAwaiter()
+            .GetResult()
+            .ReplaceLineEndings("\n")
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 }

@@ -18,7 +18,9 @@ catch (Exception exception) when (exception is ArgumentException or FormatExcept
     return 2;
 }
 
-Console.WriteLine($"{Environment.ProcessorCount} processors, .NET {Environment.Version}, medians of {Settings.Runs} alternating runs");
+Console.WriteLine(
+    $"{Environment.ProcessorCount} processors, .NET {Environment.Version}, medians of {Settings.Runs} alternating runs"
+);
 Directory.CreateDirectory(Settings.Scratch);
 try
 {
@@ -35,7 +37,10 @@ static async Task MeasureAsync()
     bool cluster = Settings.KubeConfig is not null;
     if (!cluster)
     {
-        Console.WriteLine("The groups that need a cluster are skipped. To run them, set CONSULPETS_TEST_KUBECONFIG or use --kubeconfig.");
+        Console.WriteLine(
+            "The groups that need a cluster are skipped. "
+                + "To run them, set CONSULPETS_TEST_KUBECONFIG or use --kubeconfig."
+        );
     }
 
     if (Wanted("import"))
@@ -50,7 +55,10 @@ static async Task MeasureAsync()
 
     if (Settings.Consul is null)
     {
-        Console.WriteLine("The groups 'members' and 'snapshot' are skipped, because no Consul program was found. To run them, set CONSULPETS_TEST_CONSUL.");
+        Console.WriteLine(
+            "The groups 'members' and 'snapshot' are skipped, because no Consul program was found. "
+                + "To run them, set CONSULPETS_TEST_CONSUL."
+        );
     }
 
     if (Wanted("members") && Settings.Consul is not null)

@@ -17,7 +17,8 @@ internal static class Settings
     public static string? KubeConfig { get; private set; } = Variable("CONSULPETS_TEST_KUBECONFIG");
 
     /// <summary>A folder that is deleted at the end of the run.</summary>
-    public static string Scratch { get; } = Path.Combine(Path.GetTempPath(), FormattableString.Invariant($"consulpets-benchmarks-{Environment.ProcessId}"));
+    public static string Scratch { get; } =
+        Path.Combine(Path.GetTempPath(), FormattableString.Invariant($"consulpets-benchmarks-{Environment.ProcessId}"));
 
     public static string Manifest { get; } = Path.Combine(Metadata("RepositoryRoot"), "ConsulPets.psd1");
 
@@ -30,7 +31,8 @@ internal static class Settings
     public static TimeSpan Churn { get; private set; } = TimeSpan.FromMinutes(10);
 
     /// <summary>The compiler for native images.</summary>
-    public static string Crossgen2 { get; } = Metadata("Crossgen2") + (OperatingSystem.IsWindows() ? ".exe" : string.Empty);
+    public static string Crossgen2 { get; } =
+        Metadata("Crossgen2") + (OperatingSystem.IsWindows() ? ".exe" : string.Empty);
 
     public static string? Consul { get; } = FindConsul();
 
@@ -38,7 +40,10 @@ internal static class Settings
     {
         for (int index = 0; index < arguments.Length; index += 2)
         {
-            string value = index + 1 < arguments.Length ? arguments[index + 1] : throw new ArgumentException($"{arguments[index]} needs a value.");
+            string value =
+                index + 1 < arguments.Length
+                    ? arguments[index + 1]
+                    : throw new ArgumentException($"{arguments[index]} needs a value.");
             switch (arguments[index])
             {
                 case "--runs":
@@ -51,7 +56,9 @@ internal static class Settings
                     Images = value.Split(',');
                     break;
                 case "--minutes":
-                    Churn = TimeSpan.FromMinutes(Math.Clamp(double.Parse(value, CultureInfo.InvariantCulture), 0.1, 60));
+                    Churn = TimeSpan.FromMinutes(
+                        Math.Clamp(double.Parse(value, CultureInfo.InvariantCulture), 0.1, 60)
+                    );
                     break;
                 case "--kubeconfig":
                     KubeConfig = Path.GetFullPath(value);
@@ -68,16 +75,29 @@ internal static class Settings
     }
 
     private static string Metadata(string key) =>
-        typeof(Settings).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().First(attribute => attribute.Key == key).Value!;
+        typeof(Settings)
+            .Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
+            .First(attribute => attribute.Key == key)
+            .Value!;
 
-    private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+    private static string? Variable(string name) =>
+        Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 
     // Searches the variable, PATH, and the cache of tests/cluster.
     private static string? FindConsul()
     {
-        string cache = Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache", "consulpets", "consul");
-        IEnumerable<string> onPath = (Variable("PATH") ?? string.Empty).Split(Path.PathSeparator).Select(static folder => Path.Combine(folder, "consul"));
-        IEnumerable<string> cached = Directory.Exists(cache) ? Directory.EnumerateFiles(cache, "consul", SearchOption.AllDirectories) : [];
+        string cache = Path.Combine(
+            Environment.GetFolderPath(Environment.SpecialFolder.UserProfile),
+            ".cache",
+            "consulpets",
+            "consul"
+        );
+        IEnumerable<string> onPath = (Variable("PATH") ?? string.Empty)
+            .Split(Path.PathSeparator)
+            .Select(static folder => Path.Combine(folder, "consul"));
+        IEnumerable<string> cached = Directory.Exists(cache)
+            ? Directory.EnumerateFiles(cache, "consul", SearchOption.AllDirectories)
+            : [];
         return Variable("CONSULPETS_TEST_CONSUL") ?? onPath.Concat(cached).FirstOrDefault(File.Exists);
     }
 }

@@ -19,7 +19,9 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
     public async Task<KnownAgent[]> HistoryAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         const string Script = """grep -E '^(alive:|not-alive:|leave)' "$0/serf/local.snapshot" """;
-        string?[] histories = await Task.WhenAll(Servers(set).Select(pod => RunAsync(set, pod, [Script, pod.DataFolder], cancellationToken)));
+        string?[] histories = await Task.WhenAll(
+            Servers(set).Select(pod => RunAsync(set, pod, [Script, pod.DataFolder], cancellationToken))
+        );
         return [.. histories.OfType<string>().SelectMany(KnownAgent.InGossipHistory)];
     }
 
@@ -47,7 +49,11 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
     }
 
     /// <summary>Returns the answer from the address of each agent.</summary>
-    public async Task<GossipAnswer[]> AskAsync(PetSetObservation set, KnownAgent[] agents, CancellationToken cancellationToken)
+    public async Task<GossipAnswer[]> AskAsync(
+        PetSetObservation set,
+        KnownAgent[] agents,
+        CancellationToken cancellationToken
+    )
     {
         keys ??= await KeysAsync(set, cancellationToken);
         if (keys is null)
@@ -72,7 +78,12 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
     public static ObservedPod[] Servers(PetSetObservation set) =>
         [.. set.Pods.Where(pod => !pod.Deleting && set.Servers.Any(server => server.Pod == pod.Name))];
 
-    private async Task<GossipAnswer[]> SendAsync(PetSetObservation set, KnownAgent[] agents, IReadOnlyList<byte[]> keyring, CancellationToken cancellationToken)
+    private async Task<GossipAnswer[]> SendAsync(
+        PetSetObservation set,
+        KnownAgent[] agents,
+        IReadOnlyList<byte[]> keyring,
+        CancellationToken cancellationToken
+    )
     {
         byte[] request = GossipMessage.Request(keyring.FirstOrDefault());
         List<string> command = [ShellScript.Command("ask-gossip.sh"), Convert.ToBase64String(request)];
@@ -98,7 +109,9 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
         }
 
         string text = string.Concat(lines);
-        return text == "!" ? new(GossipAnswerKind.NoConnection) : GossipMessage.Read(Decode(text.Replace("!", null, StringComparison.Ordinal)), keyring);
+        return text == "!"
+            ? new(GossipAnswerKind.NoConnection)
+            : GossipMessage.Read(Decode(text.Replace("!", null, StringComparison.Ordinal)), keyring);
     }
 
     // Returns null if the keys cannot be read. The file comes first, because the API waits for every member.
@@ -126,7 +139,12 @@ internal sealed partial class AgentReader(ClusterConnection cluster)
     }
 
     // Returns null if the script fails.
-    private async Task<string?> RunAsync(PetSetObservation set, ObservedPod pod, IReadOnlyList<string> scriptAndArguments, CancellationToken cancellationToken)
+    private async Task<string?> RunAsync(
+        PetSetObservation set,
+        ObservedPod pod,
+        IReadOnlyList<string> scriptAndArguments,
+        CancellationToken cancellationToken
+    )
     {
         PodCommand command = cluster.CommandIn(set.Workload, pod);
         for (int attempt = 1; ; attempt++)

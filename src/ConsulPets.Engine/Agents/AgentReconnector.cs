@@ -119,7 +119,9 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
                 }
 
                 // Agents that gossip with each other share their servers, so one join connects all of them.
-                KnownAgent[] pool = answer.Members.Any(agent.Matches) ? [.. remaining.Where(other => answer.Members.Any(other.Matches))] : [agent];
+                KnownAgent[] pool = answer.Members.Any(agent.Matches)
+                    ? [.. remaining.Where(other => answer.Members.Any(other.Matches))]
+                    : [agent];
                 AgentState state = AgentRules.StateOf(agent, answer, current, knownIds);
                 if (state == AgentState.Lost)
                 {
@@ -137,7 +139,12 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
         await DoubtRunningAgentsAsync(cancellationToken);
     }
 
-    private async Task<bool> IsProvenAsync(PetSetObservation set, KnownAgent[] pool, GossipAnswer answer, CancellationToken cancellationToken)
+    private async Task<bool> IsProvenAsync(
+        PetSetObservation set,
+        KnownAgent[] pool,
+        GossipAnswer answer,
+        CancellationToken cancellationToken
+    )
     {
         string[] ids = [.. IdsOf(pool.Take(LaterBatch).Select(agent => answer.Members.First(agent.Matches)))];
         if (ids.Any(knownIds.Contains))
@@ -198,7 +205,13 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
             return;
         }
 
-        IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(KubernetesResource.Pods, workload.Namespace, null, null, cancellationToken);
+        IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(
+            KubernetesResource.Pods,
+            workload.Namespace,
+            null,
+            null,
+            cancellationToken
+        );
         foreach (ObservedPod pod in pods.Select(WorkloadReader.Pod).Where(static pod => pod.Running && !pod.Deleting))
         {
             if (Array.Find(gone, agent => agent.Name == pod.Name && pod.HasAddress($"{agent.Address}")) is { } running)
@@ -224,7 +237,11 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
 
     private Task<string?> WaitAsync(TimeSpan timeout, Func<Task<string?>> check, CancellationToken cancellationToken)
     {
-        var waiter = new ClusterWaiter(cluster.Clock, timeout) { OnWaiting = cluster.OnWaiting, Pause = static () => TimeSpan.FromSeconds(1) };
+        var waiter = new ClusterWaiter(cluster.Clock, timeout)
+        {
+            OnWaiting = cluster.OnWaiting,
+            Pause = static () => TimeSpan.FromSeconds(1),
+        };
         return waiter.TryWaitAsync(TryCheckAsync, cancellationToken);
 
         async Task<string?> TryCheckAsync()
@@ -241,7 +258,9 @@ internal sealed class AgentReconnector(ClusterConnection cluster, ObservedWorklo
         }
     }
 
-    private KnownAgent[] With(params AgentState[] wanted) => [.. states.Keys.Where(agent => wanted.Contains(states[agent]))];
+    private KnownAgent[] With(params AgentState[] wanted) =>
+        [.. states.Keys.Where(agent => wanted.Contains(states[agent]))];
 
-    private static IEnumerable<string> IdsOf(IEnumerable<ObservedMember> members) => members.Select(static member => member.NodeId).OfType<string>();
+    private static IEnumerable<string> IdsOf(IEnumerable<ObservedMember> members) =>
+        members.Select(static member => member.NodeId).OfType<string>();
 }

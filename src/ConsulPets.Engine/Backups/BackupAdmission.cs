@@ -31,7 +31,8 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
 
         DryRunResult result = await FitResourcesAsync(template, live, cancellationToken);
         string[] sidecars = result.Admitted is { } pod ? BackupManifest.SidecarsOf(pod) : [];
-        bool hadSidecars = live is { } old && BackupManifest.Template(old).Find("spec", "activeDeadlineSeconds") is not null;
+        bool hadSidecars =
+            live is { } old && BackupManifest.Template(old).Find("spec", "activeDeadlineSeconds") is not null;
         if (result.Admitted is null ? hadSidecars : sidecars.Length > 0)
         {
             template["spec"]!["activeDeadlineSeconds"] = PodDeadline;
@@ -42,9 +43,15 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
         return new(result.Rejection?.Reason, Quantity.Parse(limit) == Quantity.Parse(wanted) ? null : limit, sidecars);
     }
 
-    /// <summary>Returns why the next run of a CronJob would get no Pod. Null if it would, or if that is unknown.</summary>
+    /// <summary>
+    /// Returns why the next run of a CronJob would get no Pod. Null if it would, or if that is unknown.
+    /// </summary>
     /// <param name="newest">The time of the newest backup, or null.</param>
-    public async Task<BackupObstacle?> ObstacleAsync(JsonElement cronJob, DateTimeOffset? newest, CancellationToken cancellationToken)
+    public async Task<BackupObstacle?> ObstacleAsync(
+        JsonElement cronJob,
+        DateTimeOffset? newest,
+        CancellationToken cancellationToken
+    )
     {
         JsonObject template = TemplateOf(cronJob);
         DryRunResult result = await DryRun.TryAsync(template, cancellationToken);
@@ -56,41 +63,71 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
 
         if (result.Rejection is { } rejection)
         {
-            return new(rejection.Reason, CanFit: (await FitResourcesAsync(template, null, cancellationToken)).Rejection is null);
+            return new(
+                rejection.Reason,
+                CanFit: (await FitResourcesAsync(template, null, cancellationToken)).Rejection is null
+            );
         }
 
         // An account that cannot create Pods learns it from the first run that has failed.
-        return result.Admitted is null && await RejectedRunAsync(null, cancellationToken) is { } run && !(newest > run.Time)
+        return
+            result.Admitted is null
+            && await RejectedRunAsync(null, cancellationToken) is { } run
+            && !(newest > run.Time)
             ? new(run.Reason, CanFit: false)
             : null;
     }
 
-    /// <summary>Returns the latest rejection of a backup's Pod that Kubernetes has reported. It keeps these Events for an hour.</summary>
+    /// <summary>
+    /// Returns the latest rejection of a backup's Pod that Kubernetes has reported. It keeps these Events for an hour.
+    /// </summary>
     /// <param name="job">Null for all Jobs of the backups.</param>
-    public async Task<(string Reason, DateTimeOffset? Time)?> RejectedRunAsync(string? job, CancellationToken cancellationToken)
+    public async Task<(string Reason, DateTimeOffset? Time)?> RejectedRunAsync(
+        string? job,
+        CancellationToken cancellationToken
+    )
     {
         IReadOnlyList<JsonElement>? events = await cluster.ReadOptionalAsync(
-            limit => cluster.Api.ListAsync(KubernetesResource.Events, workload.Namespace, null, "reason=FailedCreate,involvedObject.kind=Job", limit),
+            limit =>
+                cluster.Api.ListAsync(
+                    KubernetesResource.Events,
+                    workload.Namespace,
+                    null,
+                    "reason=FailedCreate,involvedObject.kind=Job",
+                    limit
+                ),
             cancellationToken
         );
         JsonElement[] own = [.. (events ?? []).Where(IsOwn).OrderBy(static item => item.Time("lastTimestamp"))];
-        return own is [.., var last] ? (AdmissionRejection.OfText(last.Text("message")).Reason, last.Time("lastTimestamp")) : null;
+        return own is [.., var last]
+            ? (AdmissionRejection.OfText(last.Text("message")).Reason, last.Time("lastTimestamp"))
+            : null;
 
         bool IsOwn(JsonElement item) =>
-            item.Text("involvedObject", "name") is var name && (job is null ? BackupManifest.IsJobOf(workload.Name, name) : name == job);
+            item.Text("involvedObject", "name") is var name
+            && (job is null ? BackupManifest.IsJobOf(workload.Name, name) : name == job);
     }
 
     public static JsonObject TemplateOf(JsonElement cronJob) => JsonObject.Create(BackupManifest.Template(cronJob))!;
 
-    private async Task<DryRunResult> FitResourcesAsync(JsonObject template, JsonElement? live, CancellationToken cancellationToken)
+    private async Task<DryRunResult> FitResourcesAsync(
+        JsonObject template,
+        JsonElement? live,
+        CancellationToken cancellationToken
+    )
     {
         var fit = new PodFit(template);
         while (true)
         {
             DryRunResult result = await DryRun.TryAsync(template, cancellationToken);
 
-            // Other Pods can fill the quota for a moment. That is no reason for an update to take memory from the backups.
-            if (result.Rejection is { Quota.Count: > 0 } && DryRun is { Servers: not null, ServersGrow: false } && live is { } old)
+            // Other Pods can fill the quota for a moment. That is no reason for an update to take memory from the
+            // backups.
+            if (
+                result.Rejection is { Quota.Count: > 0 }
+                && DryRun is { Servers: not null, ServersGrow: false }
+                && live is { } old
+            )
             {
                 fit.Use(JsonObject.Create(BackupManifest.Container(old).GetProperty("resources"))!);
                 return result with { Rejection = null };
@@ -103,5 +140,6 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
         }
     }
 
-    private static string? MemoryLimit(JsonObject template) => template["spec"]!["containers"]![0]!["resources"]?["limits"]?["memory"]?.ToString();
+    private static string? MemoryLimit(JsonObject template) =>
+        template["spec"]!["containers"]![0]!["resources"]?["limits"]?["memory"]?.ToString();
 }

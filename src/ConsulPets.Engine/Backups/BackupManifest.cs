@@ -24,7 +24,8 @@ internal static class BackupManifest
     private const int Hour = 3600;
 
     /// <summary>Selects the objects of all backups.</summary>
-    public const string Selector = $"{PetSetLabels.ManagedBy}={PetSetLabels.Manager},app.kubernetes.io/component=backup";
+    public const string Selector =
+        $"{PetSetLabels.ManagedBy}={PetSetLabels.Manager},app.kubernetes.io/component=backup";
 
     /// <summary>Returns a container of the CronJob. It is undefined if there is none.</summary>
     public static JsonElement Container(JsonElement cronJob, string name = BackupContainer) =>
@@ -36,7 +37,8 @@ internal static class BackupManifest
     /// <inheritdoc cref="VaultRisk.AllowsHttp"/>
     public static bool AllowsHttp(JsonElement cronJob) => Container(cronJob).Texts("command").Any(VaultRisk.AllowsHttp);
 
-    public static JsonElement Template(JsonElement cronJob) => cronJob.Find("spec", "jobTemplate", "spec", "template") ?? default;
+    public static JsonElement Template(JsonElement cronJob) =>
+        cronJob.Find("spec", "jobTemplate", "spec", "template") ?? default;
 
     public static JsonElement WithoutAccount(JsonObject template)
     {
@@ -53,9 +55,16 @@ internal static class BackupManifest
     /// <summary>Returns whether a Job is a run of the backups of a set. Its name ends with the time.</summary>
     public static bool IsJobOf(string set, string job) => job.TrimEnd("0123456789".ToCharArray()) == $"{NameOf(set)}-";
 
-    /// <summary>Returns the names of the containers that a webhook has added to the Pod of a run, and that Kubernetes does not end.</summary>
+    /// <summary>
+    /// Returns the names of the containers that a webhook has added to the Pod of a run, and that Kubernetes does not
+    /// end.
+    /// </summary>
     public static string[] SidecarsOf(JsonElement pod) =>
-        [.. pod.Items("spec", "containers").Select(static container => container.Text("name")).Except([BackupContainer, DestinationPod.UploadContainer])];
+        [
+            .. pod.Items("spec", "containers")
+                .Select(static container => container.Text("name"))
+                .Except([BackupContainer, DestinationPod.UploadContainer]),
+        ];
 
     /// <summary>Returns the volume for the specification of a Pod.</summary>
     public static JsonObject PodVolume(string set) => HelperPod.ClaimVolume(Volume, NameOf(set));
@@ -83,7 +92,8 @@ internal static class BackupManifest
                 ["suspend"] = schedule.IsDisabled,
                 ["concurrencyPolicy"] = "Forbid",
 
-                // Without a limit, Kubernetes 1.20 never continues after it has missed 100 runs, for example of disabled backups.
+                // Without a limit, Kubernetes 1.20 never continues after it has missed 100 runs, for example of
+                // disabled backups.
                 ["startingDeadlineSeconds"] = Hour,
                 ["successfulJobsHistoryLimit"] = 3,
                 ["failedJobsHistoryLimit"] = 3,
@@ -98,7 +108,10 @@ internal static class BackupManifest
                         {
                             ["metadata"] = new JsonObject
                             {
-                                ["labels"] = Sidecars.Labels(template, new(Labels(workload.Name).Concat(DestinationPod.Labels(schedule.Destination)))),
+                                ["labels"] = Sidecars.Labels(
+                                    template,
+                                    new(Labels(workload.Name).Concat(DestinationPod.Labels(schedule.Destination)))
+                                ),
                                 ["annotations"] = Sidecars.Annotations(template),
                             },
                             ["spec"] = PodSpec(workload, template, service, schedule, licensePath),
@@ -119,7 +132,12 @@ internal static class BackupManifest
         };
 
     /// <summary>Returns an object with the name and the labels of the backups, and one more field.</summary>
-    public static JsonObject Object(KubernetesResource resource, ObservedWorkload workload, string field, JsonObject content) =>
+    public static JsonObject Object(
+        KubernetesResource resource,
+        ObservedWorkload workload,
+        string field,
+        JsonObject content
+    ) =>
         new()
         {
             ["apiVersion"] = resource.ApiVersion,
@@ -157,7 +175,10 @@ internal static class BackupManifest
             );
         }
 
-        JsonObject security = server.Find("securityContext")?.Copy("runAsUser", "runAsGroup", "runAsNonRoot", "seccompProfile") ?? [];
+        JsonObject security = server
+            .Find("securityContext")
+            ?.Copy("runAsUser", "runAsGroup", "runAsNonRoot", "seccompProfile")
+            ?? [];
         security["allowPrivilegeEscalation"] = false;
         security["readOnlyRootFilesystem"] = true;
         security["capabilities"] = new JsonObject { ["drop"] = new JsonArray("ALL") };
@@ -180,11 +201,19 @@ internal static class BackupManifest
         return spec;
     }
 
-    private static IEnumerable<JsonNode> Variables(ObservedWorkload workload, ConsulPort port, string service, BackupSchedule schedule)
+    private static IEnumerable<JsonNode> Variables(
+        ObservedWorkload workload,
+        ConsulPort port,
+        string service,
+        BackupSchedule schedule
+    )
     {
         yield return HelperPod.Variable(SetVariable, workload.Name);
         yield return HelperPod.Variable(KeepVariable, FormattableString.Invariant($"{schedule.Keep}"));
-        yield return HelperPod.Variable("CONSUL_HTTP_ADDR", FormattableString.Invariant($"{port.Scheme}://{service}.{workload.Namespace}.svc:{port.Number}"));
+        yield return HelperPod.Variable(
+            "CONSUL_HTTP_ADDR",
+            FormattableString.Invariant($"{port.Scheme}://{service}.{workload.Namespace}.svc:{port.Number}")
+        );
         if (workload.Credentials.Token is not null)
         {
             yield return HelperPod.Variable("CONSUL_HTTP_TOKEN_FILE", $"{CredentialsFolder}/token");
@@ -194,7 +223,8 @@ internal static class BackupManifest
         {
             yield return HelperPod.Variable("CONSUL_CACERT", $"{CredentialsFolder}/ca.crt");
 
-            // The certificates of this module and of HashiCorp's chart contain this name, but not always that of the Service.
+            // The certificates of this module and of HashiCorp's chart contain this name, but not always that of the
+            // Service.
             yield return HelperPod.Variable("CONSUL_TLS_SERVER_NAME", "localhost");
         }
     }

@@ -5,34 +5,63 @@ using ConsulPets.Backups;
 
 namespace ConsulPets.Engine.Backups;
 
-/// <summary>Reads which backups are scheduled and stored, from CronJobs and the termination messages of their Pods. The sets need not exist anymore.</summary>
+/// <summary>
+/// Reads which backups are scheduled and stored, from CronJobs and the termination messages of their Pods. The sets
+/// need not exist anymore.
+/// </summary>
 internal sealed class BackupReader(KubernetesApi api)
 {
     /// <param name="set">The name of the set; null for all in the namespace.</param>
-    public async Task<IReadOnlyList<ObservedBackups>> ReadAsync(string namespaceName, string? set, CancellationToken cancellationToken) =>
-        await ReadAsync(await CronJobsAsync(namespaceName, set, cancellationToken), cancellationToken);
+    public async Task<IReadOnlyList<ObservedBackups>> ReadAsync(
+        string namespaceName,
+        string? set,
+        CancellationToken cancellationToken
+    ) => await ReadAsync(await CronJobsAsync(namespaceName, set, cancellationToken), cancellationToken);
 
     /// <param name="cronJobs">The result of <see cref="CronJobsAsync"/>.</param>
-    public async Task<IReadOnlyList<ObservedBackups>> ReadAsync(IReadOnlyList<JsonElement> cronJobs, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<ObservedBackups>> ReadAsync(
+        IReadOnlyList<JsonElement> cronJobs,
+        CancellationToken cancellationToken
+    )
     {
         if (cronJobs is not [var first, ..])
         {
             return [];
         }
 
-        IReadOnlyList<JsonElement> pods = await api.ListAsync(KubernetesResource.Pods, first.Namespace(), BackupManifest.Selector, null, cancellationToken);
+        IReadOnlyList<JsonElement> pods = await api.ListAsync(
+            KubernetesResource.Pods,
+            first.Namespace(),
+            BackupManifest.Selector,
+            null,
+            cancellationToken
+        );
         return [.. cronJobs.Select(cronJob => Backups(cronJob, pods))];
     }
 
-    /// <summary>Returns the result of a Job: the backups after its last attempt, and the problem. Null if no Pod has reported.</summary>
-    public async Task<BackupReport?> ResultAsync(string namespaceName, string set, string job, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns the result of a Job: the backups after its last attempt, and the problem. Null if no Pod has reported.
+    /// </summary>
+    public async Task<BackupReport?> ResultAsync(
+        string namespaceName,
+        string set,
+        string job,
+        CancellationToken cancellationToken
+    )
     {
         (_, JsonElement cronJob) = await GetCronJobAsync(namespaceName, set, cancellationToken);
-        return Backups(cronJob, await api.ListAsync(KubernetesResource.Pods, namespaceName, $"job-name={job}", null, cancellationToken)).Report;
+        return Backups(
+            cronJob,
+            await api.ListAsync(KubernetesResource.Pods, namespaceName, $"job-name={job}", null, cancellationToken)
+        ).Report;
     }
 
     /// <param name="set">The name of the set; null for all in the namespace.</param>
-    public async Task<IReadOnlyList<JsonElement>> CronJobsAsync(string namespaceName, string? set, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<JsonElement>> CronJobsAsync(
+        string namespaceName,
+        string? set,
+        CancellationToken cancellationToken
+    )
     {
         string? name = set is null ? null : $"metadata.name={BackupManifest.NameOf(set)}";
         return await api.CronJobsAsync(cancellationToken) is { } resource
@@ -46,7 +75,13 @@ internal sealed class BackupReader(KubernetesApi api)
         JsonElement template = BackupManifest.Template(cronJob);
         return
             template.TextOrNull("spec", "serviceAccountName") is { } account
-            && await api.FindInListAsync(KubernetesResource.ServiceAccounts, cronJob.Namespace(), account, cancellationToken) is null
+            && await api.FindInListAsync(
+                KubernetesResource.ServiceAccounts,
+                cronJob.Namespace(),
+                account,
+                cancellationToken
+            )
+                is null
             ? BackupManifest.WithoutAccount(JsonObject.Create(template)!)
             : template;
     }
@@ -79,12 +114,16 @@ internal sealed class BackupReader(KubernetesApi api)
         JsonElement[] runs =
         [
             .. pods.Where(pod => pod.Labels().GetValueOrDefault("app.kubernetes.io/instance") == cronJob.Name())
-                .OrderByDescending(static pod => Status(pod, BackupManifest.BackupContainer).Time("state", "terminated", "finishedAt")),
+                .OrderByDescending(static pod =>
+                    Status(pod, BackupManifest.BackupContainer).Time("state", "terminated", "finishedAt")
+                ),
         ];
         BackupReport? report = runs.Select(pod => Report(pod, set)).FirstOrDefault(static found => found is not null);
         BackupReport[] uploads =
         [
-            .. runs.Where(pod => DestinationPod.PathOf(pod) == schedule.Destination?.Path).Select(pod => Report(pod, set)).OfType<BackupReport>(),
+            .. runs.Where(pod => DestinationPod.PathOf(pod) == schedule.Destination?.Path)
+                .Select(pod => Report(pod, set))
+                .OfType<BackupReport>(),
         ];
         return new ObservedBackups
         {
@@ -123,7 +162,12 @@ internal sealed class BackupReader(KubernetesApi api)
         BackupReport? report = BackupReport.Parse(backup.Text("state", "terminated", "message"), set);
         if (report is { Problem: not null } && backup.Text("state", "terminated", "reason") == "OOMKilled")
         {
-            return report with { Problem = "It has exceeded its memory limit. Raise the limit of the servers, or the quota if that has lowered it" };
+            return report with
+            {
+                Problem =
+                    "It has exceeded its memory limit. Raise the limit of the servers, "
+                    + "or the quota if that has lowered it",
+            };
         }
 
         JsonElement upload = Status(pod, DestinationPod.UploadContainer);
@@ -134,9 +178,16 @@ internal sealed class BackupReader(KubernetesApi api)
                     Uploaded = BackupReport.Parse(end.Text("message"), set)?.Uploaded,
                     Problem = BackupReport.Parse(end.Text("message"), set) is { } result
                         ? result.Problem
-                        : $"The upload was interrupted ({end.Text("reason")}): {end.Text("message").Trim().Split('\n')[^1]}".TrimEnd(':', ' '),
+                        : $"The upload was interrupted ({end.Text("reason")}): {end.Text("message").Trim().Split('\n')[^1]}".TrimEnd(
+                            ':',
+                            ' '
+                        ),
                 }
-            : upload.TextOrNull("state", "waiting", "message") is { } reason ? report with { Problem = $"The upload does not start: {reason}" }
+            : upload.TextOrNull("state", "waiting", "message") is { } reason
+                ? report with
+                {
+                    Problem = $"The upload does not start: {reason}",
+                }
             : null;
     }
 
@@ -145,5 +196,6 @@ internal sealed class BackupReader(KubernetesApi api)
             .Concat(pod.Items("status", "containerStatuses"))
             .FirstOrDefault(status => status.Text("name") == container);
 
-    private static string Variable(JsonElement cronJob, string name) => BackupManifest.Variable(BackupManifest.Container(cronJob), name);
+    private static string Variable(JsonElement cronJob, string name) =>
+        BackupManifest.Variable(BackupManifest.Container(cronJob), name);
 }

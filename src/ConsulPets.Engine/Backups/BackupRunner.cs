@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Backups;
@@ -27,8 +28,14 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
             StateAsync,
             state => new ConsulPetsException(
                 ErrorId.WaitTimedOut,
-                FormattableString.Invariant($"The backup of '{target}' did not finish within {timeout.TotalSeconds:0} seconds: {state.TrimEnd('.')}."),
-                Advice.Run("Kubernetes continues the backup. To check it", $"kubectl describe job {job}").In(workload.Scope),
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"The backup of '{target}' did not finish within {timeout.TotalSeconds:0} seconds: "
+                        + $"{state.TrimEnd('.')}."
+                ),
+                Advice
+                    .Run("Kubernetes continues the backup. To check it", $"kubectl describe job {job}")
+                    .In(workload.Scope),
                 target
             ),
             cancellationToken
@@ -37,24 +44,41 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
 
         async Task<string?> StateAsync()
         {
-            JsonElement found = await api.FindAsync(KubernetesResource.Jobs, workload.Namespace, job, cancellationToken) ?? default;
-            if (found.Items("status", "conditions").Any(static condition => condition.Text("type") is "Complete" or "Failed"))
+            JsonElement found = await api.FindAsync(KubernetesResource.Jobs, workload.Namespace, job, cancellationToken)
+                ?? default;
+            if (
+                found
+                    .Items("status", "conditions")
+                    .Any(static condition => condition.Text("type") is "Complete" or "Failed")
+            )
             {
                 succeeded = found.Count("status", "succeeded") > 0;
                 return null;
             }
 
-            IReadOnlyList<JsonElement> pods = await api.ListAsync(KubernetesResource.Pods, workload.Namespace, $"job-name={job}", null, cancellationToken);
+            IReadOnlyList<JsonElement> pods = await api.ListAsync(
+                KubernetesResource.Pods,
+                workload.Namespace,
+                $"job-name={job}",
+                null,
+                cancellationToken
+            );
             if (pods.Count == 0)
             {
-                return await new BackupAdmission(cluster, workload).RejectedRunAsync(job, cancellationToken) is { } rejected
+                return
+                    await new BackupAdmission(cluster, workload).RejectedRunAsync(job, cancellationToken)
+                        is { } rejected
                     ? $"Kubernetes rejects its Pod: {rejected.Reason}"
                     : "there is no Pod yet";
             }
 
             JsonElement pod = pods.MaxBy(static pod => pod.Created());
-            string last = DestinationPod.PathOf(pod).Length > 0 ? DestinationPod.UploadContainer : BackupManifest.BackupContainer;
-            if (BackupManifest.SidecarsOf(pod).Length > 0 && BackupReader.Status(pod, last).Number("state", "terminated", "exitCode") is { } code)
+            string last =
+                DestinationPod.PathOf(pod).Length > 0 ? DestinationPod.UploadContainer : BackupManifest.BackupContainer;
+            if (
+                BackupManifest.SidecarsOf(pod).Length > 0
+                && BackupReader.Status(pod, last).Number("state", "terminated", "exitCode") is { } code
+            )
             {
                 succeeded = code == 0;
                 await EndSidecarsAsync(found, pod, cancellationToken);
@@ -65,7 +89,8 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
         }
     }
 
-    // At its deadline, a Pod frees the quota and the volume, and keeps its result. A Job with a second attempt would then save another backup.
+    // At its deadline, a Pod frees the quota and the volume, and keeps its result. A Job with a second attempt would
+    // then save another backup.
     private async Task EndSidecarsAsync(JsonElement job, JsonElement pod, CancellationToken cancellationToken)
     {
         if (job.Number("spec", "backoffLimit") == 0)
@@ -79,10 +104,16 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
 
     private async Task<string> StartAsync(CancellationToken cancellationToken)
     {
-        (KubernetesResource resource, JsonElement cronJob) = await new BackupReader(api).GetCronJobAsync(workload.Namespace, workload.Name, cancellationToken);
+        (KubernetesResource resource, JsonElement cronJob) = await new BackupReader(api).GetCronJobAsync(
+            workload.Namespace,
+            workload.Name,
+            cancellationToken
+        );
 
         // A longer name would be too long for the Pods of a CronJob whose name has the maximum length.
-        string job = FormattableString.Invariant($"{BackupManifest.NameOf(workload.Name)}-{cluster.Clock.GetUtcNow().ToUnixTimeSeconds()}");
+        string job = FormattableString.Invariant(
+            $"{BackupManifest.NameOf(workload.Name)}-{cluster.Clock.GetUtcNow().ToUnixTimeSeconds()}"
+        );
         JsonObject owner = HelperPod.Owner(resource, cronJob);
         owner["controller"] = true;
         var manifest = new JsonObject
@@ -96,7 +127,9 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
                 ["annotations"] = new JsonObject { ["cronjob.kubernetes.io/instantiate"] = "manual" },
                 ["ownerReferences"] = new JsonArray(owner),
             },
-            ["spec"] = JsonNode.Parse(cronJob.GetProperty("spec").GetProperty("jobTemplate").GetProperty("spec").GetRawText()),
+            ["spec"] = JsonNode.Parse(
+                cronJob.GetProperty("spec").GetProperty("jobTemplate").GetProperty("spec").GetRawText()
+            ),
         };
         await api.TryCreateAsync(KubernetesResource.Jobs, manifest, cancellationToken);
         return job;
@@ -104,7 +137,12 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
 
     private async Task<ConsulBackup> ResultAsync(string job, bool succeeded, CancellationToken cancellationToken)
     {
-        BackupReport? report = await new BackupReader(api).ResultAsync(workload.Namespace, workload.Name, job, cancellationToken);
+        BackupReport? report = await new BackupReader(api).ResultAsync(
+            workload.Namespace,
+            workload.Name,
+            job,
+            cancellationToken
+        );
         return succeeded && report?.Backups.FirstOrDefault(static backup => backup.IsTested) is { } made
             ? made
             : throw new ConsulPetsException(

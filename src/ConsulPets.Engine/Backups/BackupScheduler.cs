@@ -12,7 +12,12 @@ internal sealed record BackupSettings(string? Schedule, int? Keep, string? Stora
 }
 
 /// <param name="Claim">The volume claim to create, or a patch for the existing one. Null if it does not change.</param>
-internal sealed record BackupPlan(ManifestObject CronJob, JsonObject? Claim, BackupSchedule Schedule, IReadOnlyList<ConsulPetStep> Steps)
+internal sealed record BackupPlan(
+    ManifestObject CronJob,
+    JsonObject? Claim,
+    BackupSchedule Schedule,
+    IReadOnlyList<ConsulPetStep> Steps
+)
 {
     /// <summary>Whether the command tries the destination first.</summary>
     public bool ChecksDestination { get; init; }
@@ -56,11 +61,21 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
         KubernetesResource resource = await ResourceAsync(cancellationToken);
         JsonElement? live = await OwnAsync(resource, cancellationToken);
         BackupSchedule? current = live is { } cronJob ? BackupReader.Schedule(cronJob) : null;
-        BackupDestination? before = current?.Destination is null ? null : await Remote(current.Destination).WithEncryptionAsync(cancellationToken);
+        BackupDestination? before = current?.Destination is null
+            ? null
+            : await Remote(current.Destination).WithEncryptionAsync(cancellationToken);
         BackupDestination? after = BackupDestination.Of(settings.Destination, before);
-        var schedule = new BackupSchedule(settings.Schedule ?? current?.Cron ?? DefaultSchedule, settings.Keep ?? current?.Keep ?? DefaultKeep)
+        var schedule = new BackupSchedule(
+            settings.Schedule ?? current?.Cron ?? DefaultSchedule,
+            settings.Keep ?? current?.Keep ?? DefaultKeep
+        )
         {
-            Destination = after is null ? null : after with { IsEncrypted = await Remote(after).IsEncryptedAsync(cancellationToken) },
+            Destination = after is null
+                ? null
+                : after with
+                {
+                    IsEncrypted = await Remote(after).IsEncryptedAsync(cancellationToken),
+                },
         };
         JsonElement servers = await cluster.GetAsync(workload, cancellationToken);
         JsonElement template = servers.GetProperty("spec").GetProperty("template");
@@ -106,7 +121,11 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
             steps.Add(
                 stops
                     ? new("stop the uploads to", destination.Path, "the backups there remain")
-                    : new("upload each backup to", destination.Path, FormattableString.Invariant($"with the manifest of the set, keeps {destination.Keep}"))
+                    : new(
+                        "upload each backup to",
+                        destination.Path,
+                        FormattableString.Invariant($"with the manifest of the set, keeps {destination.Keep}")
+                    )
             );
         }
 
@@ -114,7 +133,10 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
         {
             Fit = fit,
             ChecksDestination = checks,
-            EndsEncryption = schedule.Destination is { IsEncrypted: false } && before is not null && (before.IsEncrypted ?? before.Path != after!.Path),
+            EndsEncryption =
+                schedule.Destination is { IsEncrypted: false }
+                && before is not null
+                && (before.IsEncrypted ?? before.Path != after!.Path),
             StaysInGit = staysInGit,
             IsUnchanged = isSame && claimChange is null,
             Changed = isSame ? null : live,
@@ -128,19 +150,26 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
         if (plan.ChecksDestination && !await Remote(plan.Schedule.Destination!).CheckAsync(template, cancellationToken))
         {
             cluster.OnWarning?.Invoke(
-                $"The storage account cannot delete files in {plan.Schedule.Destination!.Path}, so all backups stay there. "
-                    + "To remove old backups, set up a lifecycle rule in the storage service."
+                $"The storage account cannot delete files in {plan.Schedule.Destination!.Path}, so all backups "
+                    + "stay there. To remove old backups, set up a lifecycle rule in the storage service."
             );
         }
 
         if (await OwnAsync(KubernetesResource.Claims, cancellationToken) is { } old && old.IsDeleting())
         {
-            await new PetSetClaims(cluster, workload.Namespace, workload.Name).WaitUntilDeletedAsync([name], DeletionTimeout, cancellationToken);
+            await new PetSetClaims(cluster, workload.Namespace, workload.Name).WaitUntilDeletedAsync(
+                [name],
+                DeletionTimeout,
+                cancellationToken
+            );
         }
 
         if (plan.Claim is { } claim && !await api.TryCreateAsync(KubernetesResource.Claims, claim, cancellationToken))
         {
-            var size = new JsonObject { ["spec"] = new JsonObject { ["resources"] = claim["spec"]!["resources"]!.DeepClone() } };
+            var size = new JsonObject
+            {
+                ["spec"] = new JsonObject { ["resources"] = claim["spec"]!["resources"]!.DeepClone() },
+            };
             await api.TryMergeAsync(KubernetesResource.Claims, workload.Namespace, name, size, cancellationToken);
         }
 
@@ -149,19 +178,37 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
             return null;
         }
 
-        JsonElement cronJob = await api.ApplyAsync(plan.CronJob.Resource, plan.CronJob.Json, force: true, dryRun: false, cancellationToken);
+        JsonElement cronJob = await api.ApplyAsync(
+            plan.CronJob.Resource,
+            plan.CronJob.Json,
+            force: true,
+            dryRun: false,
+            cancellationToken
+        );
         return plan.Schedule.Destination is null
             ? null
             : await new StoredManifest(cluster, workload).StoreAsync(plan.CronJob.Resource, cronJob, cancellationToken);
     }
 
-    /// <summary>Returns the CronJob for new servers' Pods. Null if there is none, if it does not change, or if a controller would revert it.</summary>
+    /// <summary>
+    /// Returns the CronJob for new servers' Pods. Null if there is none, if it does not change, or if a controller
+    /// would revert it.
+    /// </summary>
     /// <param name="present">The Pod template that the set has.</param>
     /// <param name="template">The new Pod template of the set.</param>
-    public Task<ManifestObject?> FollowAsync(JsonElement present, JsonElement template, CancellationToken cancellationToken)
+    public Task<ManifestObject?> FollowAsync(
+        JsonElement present,
+        JsonElement template,
+        CancellationToken cancellationToken
+    )
     {
         // An account without this right can update the set. Test-ConsulPetSet reports that the images differ.
-        return cluster.TryAsync($"{workload.FullName}: cannot check the backups", ChangedAsync, ErrorId.KubernetesForbidden, ErrorId.KubernetesInvalid);
+        return cluster.TryAsync(
+            $"{workload.FullName}: cannot check the backups",
+            ChangedAsync,
+            ErrorId.KubernetesForbidden,
+            ErrorId.KubernetesInvalid
+        );
 
         async Task<ManifestObject?> ChangedAsync()
         {
@@ -178,16 +225,26 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
             ManifestObject wanted = await CronJobAsync(resource, template, schedule, cancellationToken);
             var updated = new BackupDryRun(cluster, workload)
             {
-                Servers = (ConsulContainer.Find(present.GetProperty("spec")), ConsulContainer.Find(template.GetProperty("spec"))),
+                Servers = (
+                    ConsulContainer.Find(present.GetProperty("spec")),
+                    ConsulContainer.Find(template.GetProperty("spec"))
+                ),
             };
-            BackupFit fit = await new BackupAdmission(cluster, workload) { DryRun = updated }.FitAsync(wanted.Json, live, cancellationToken);
+            BackupFit fit = await new BackupAdmission(cluster, workload) { DryRun = updated }.FitAsync(
+                wanted.Json,
+                live,
+                cancellationToken
+            );
             bool isSame = await TryOutAsync(wanted, live, cancellationToken);
             if (!isSame && await RevertingAsync(resource, live, cancellationToken) is { } controller)
             {
                 (HasImageOf(live, template) ? cluster.OnRemark : cluster.OnWarning)?.Invoke(
-                    $"The CronJob '{name}' is not updated to match the servers, because {controller.Title} applies it. Update the CronJob in Git."
+                    $"The CronJob '{name}' is not updated to match the servers, "
+                        + $"because {controller.Title} applies it. Update the CronJob in Git."
                 );
-                await ReportAsync((await updated.TryAsync(BackupAdmission.TemplateOf(live), cancellationToken)).Rejection?.Reason);
+                await ReportAsync(
+                    (await updated.TryAsync(BackupAdmission.TemplateOf(live), cancellationToken)).Rejection?.Reason
+                );
                 return null;
             }
 
@@ -206,17 +263,31 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
                 {
                     bool isCause =
                         updated.ServersGrow
-                        && await new BackupDryRun(cluster, workload).TryAsync(BackupAdmission.TemplateOf(live), cancellationToken) is { Rejection: null };
+                        && await new BackupDryRun(cluster, workload).TryAsync(
+                            BackupAdmission.TemplateOf(live),
+                            cancellationToken
+                        )
+                            is { Rejection: null };
                     (isCause ? cluster.OnWarning : cluster.OnRemark)?.Invoke(BackupFit.Problem(rejection));
                 }
             }
         }
     }
 
-    /// <summary>Adds whether scheduled runs can harm a Vault. It sends requests only for an enabled CronJob of an earlier version.</summary>
-    public async Task<ObservedBackups> WithVaultRiskAsync(ObservedBackups backups, PetSetObservation set, CancellationToken cancellationToken)
+    /// <summary>
+    /// Adds whether scheduled runs can harm a Vault. It sends requests only for an enabled CronJob of an earlier
+    /// version.
+    /// </summary>
+    public async Task<ObservedBackups> WithVaultRiskAsync(
+        ObservedBackups backups,
+        PetSetObservation set,
+        CancellationToken cancellationToken
+    )
     {
-        if (backups is not { AllowsHttp: true, Schedule.IsDisabled: false } || !await ReachesVaultAsync(backups.Image, set, cancellationToken))
+        if (
+            backups is not { AllowsHttp: true, Schedule.IsDisabled: false }
+            || !await ReachesVaultAsync(backups.Image, set, cancellationToken)
+        )
         {
             return backups;
         }
@@ -224,7 +295,11 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
         GitOpsController? controller = await cluster.ReadOptionalAsync(
             async limit =>
             {
-                (KubernetesResource resource, JsonElement cronJob) = await new BackupReader(api).GetCronJobAsync(workload.Namespace, workload.Name, limit);
+                (KubernetesResource resource, JsonElement cronJob) = await new BackupReader(api).GetCronJobAsync(
+                    workload.Namespace,
+                    workload.Name,
+                    limit
+                );
                 return await RevertingAsync(resource, cronJob, limit);
             },
             cancellationToken
@@ -242,22 +317,43 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
         && await ReachesVaultAsync(BackupManifest.Container(cronJob).Text("image"), set, cancellationToken);
 
     // Without a leader, Consul holds the request for 7 s.
-    private async Task<bool> ReachesVaultAsync(string image, PetSetObservation set, CancellationToken cancellationToken) =>
+    private async Task<bool> ReachesVaultAsync(
+        string image,
+        PetSetObservation set,
+        CancellationToken cancellationToken
+    ) =>
         set.Consul is { HasLeader: true }
         && VaultRisk.StartsMesh(image, set)
-        && await cluster.ReadOptionalAsync(limit => cluster.Agent(set).VaultAsync(limit), cancellationToken) is { } vault
+        && await cluster.ReadOptionalAsync(limit => cluster.Agent(set).VaultAsync(limit), cancellationToken)
+            is { } vault
         && VaultRisk.CanLogIn(vault);
 
-    private async Task<GitOpsController?> RevertingAsync(KubernetesResource resource, JsonElement cronJob, CancellationToken cancellationToken) =>
-        (await new GitOpsReader(api).FindAsync(resource.Kind, cronJob, cancellationToken)).Value is { Mode: SyncMode.ByItself } controller ? controller : null;
+    private async Task<GitOpsController?> RevertingAsync(
+        KubernetesResource resource,
+        JsonElement cronJob,
+        CancellationToken cancellationToken
+    ) =>
+        (await new GitOpsReader(api).FindAsync(resource.Kind, cronJob, cancellationToken)).Value
+            is { Mode: SyncMode.ByItself } controller
+            ? controller
+            : null;
 
     private static bool HasImageOf(JsonElement cronJob, JsonElement template) =>
-        ImageReference.AreSame(BackupManifest.Container(cronJob).Text("image"), ConsulContainer.Find(template.GetProperty("spec")).Text("image"));
+        ImageReference.AreSame(
+            BackupManifest.Container(cronJob).Text("image"),
+            ConsulContainer.Find(template.GetProperty("spec")).Text("image")
+        );
 
     // Validates the CronJob with a dry run, and returns whether the existing one would stay the same.
     private async Task<bool> TryOutAsync(ManifestObject wanted, JsonElement? live, CancellationToken cancellationToken)
     {
-        JsonElement stored = await api.ApplyAsync(wanted.Resource, wanted.Json, force: true, dryRun: true, cancellationToken);
+        JsonElement stored = await api.ApplyAsync(
+            wanted.Resource,
+            wanted.Json,
+            force: true,
+            dryRun: true,
+            cancellationToken
+        );
         return stored.GetProperty("spec").GetRawText() == live?.GetProperty("spec").GetRawText();
     }
 
@@ -279,10 +375,20 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
         CancellationToken cancellationToken
     )
     {
-        string service = await new EndpointReader(api).HeadlessServiceAsync(workload, cancellationToken) ?? workload.Name;
+        string service = await new EndpointReader(api).HeadlessServiceAsync(workload, cancellationToken)
+            ?? workload.Name;
         string? licensePath = await ServerLicense.ConfiguredPathAsync(cluster, workload, template, cancellationToken);
-        ApiPorts ports = await ApiPorts.ReadAsync(cluster, workload.Namespace, template.GetProperty("spec"), cancellationToken);
-        return new ManifestObject(resource, BackupManifest.CronJob(resource, workload, template, (service, ports.Port), schedule, licensePath), []);
+        ApiPorts ports = await ApiPorts.ReadAsync(
+            cluster,
+            workload.Namespace,
+            template.GetProperty("spec"),
+            cancellationToken
+        );
+        return new ManifestObject(
+            resource,
+            BackupManifest.CronJob(resource, workload, template, (service, ports.Port), schedule, licensePath),
+            []
+        );
     }
 
     // Vault's agent writes the certificates into the Pods of the servers only.
@@ -296,7 +402,8 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
         {
             throw new ConsulPetsException(
                 ErrorId.BackupNotSupported,
-                $"The servers of '{workload.Name}' get their certificates from Vault. Backups cannot read the CA there, so each backup would fail.",
+                $"The servers of '{workload.Name}' get their certificates from Vault. "
+                    + "Backups cannot read the CA there, so each backup would fail.",
                 Advice.Run("To save a snapshot to a file", $"Save-ConsulSnapshot {workload.Name}").In(workload.Scope),
                 workload.FullName
             );
@@ -312,12 +419,15 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
             : throw new ConsulPetsException(
                 ErrorId.BackupNotManaged,
                 $"The {resource.Kind} '{workload.Namespace}/{name}' exists, and ConsulPets did not create it.",
-                Advice.Run("Rename or delete it, then retry. To show it", $"kubectl describe {resource.Plural} {name}").In(workload.Scope),
+                Advice
+                    .Run("Rename or delete it, then retry. To show it", $"kubectl describe {resource.Plural} {name}")
+                    .In(workload.Scope),
                 $"{workload.Namespace}/{name}"
             );
     }
 
-    private JsonObject NewClaim(BackupSettings settings) => BackupManifest.Claim(workload, settings.StorageSize ?? DefaultSize, settings.StorageClass);
+    private JsonObject NewClaim(BackupSettings settings) =>
+        BackupManifest.Claim(workload, settings.StorageSize ?? DefaultSize, settings.StorageClass);
 
     private JsonObject? Growth(JsonElement claim, BackupSettings settings)
     {
@@ -326,13 +436,18 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
             string purge = workload.Scope.Locate($"Disable-ConsulBackup {workload.Name} -PurgeVolumes");
             throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
-                $"The volume '{name}' has the StorageClass '{claim.Text("spec", "storageClassName")}', which cannot be changed.",
+                $"The volume '{name}' has the StorageClass '{claim.Text("spec", "storageClassName")}', "
+                    + "which cannot be changed.",
                 $"Omit -StorageClass. To delete the volume with all its backups, run: {purge}",
                 name
             );
         }
 
-        if (settings.StorageSize is null || Quantity.Parse(settings.StorageSize) == Quantity.Parse(claim.Text("spec", "resources", "requests", "storage")))
+        if (
+            settings.StorageSize is null
+            || Quantity.Parse(settings.StorageSize)
+                == Quantity.Parse(claim.Text("spec", "resources", "requests", "storage"))
+        )
         {
             return null;
         }
@@ -342,7 +457,12 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
             : throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
                 $"The volume '{name}' is not bound yet, so Kubernetes cannot resize it.",
-                Advice.Run("Omit -StorageSize, or retry after the first backup. To check the volume", $"kubectl describe pvc {name}").In(workload.Scope),
+                Advice
+                    .Run(
+                        "Omit -StorageSize, or retry after the first backup. To check the volume",
+                        $"kubectl describe pvc {name}"
+                    )
+                    .In(workload.Scope),
                 name
             );
     }

@@ -5,7 +5,8 @@ using ConsulPets.Engine.Storage;
 namespace ConsulPets.Engine.Backups;
 
 /// <summary>
-/// Stops the scheduled backups of a set, which need not exist anymore. The CronJob stays with the volume, because its Pods list the stored backups.
+/// Stops the scheduled backups of a set, which need not exist anymore. The CronJob stays with the volume, because its
+/// Pods list the stored backups.
 /// </summary>
 internal sealed class BackupStopper(ClusterConnection cluster, string namespaceName, string set)
 {
@@ -17,15 +18,21 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
 
     /// <summary>Returns the CronJob; null if backups are not enabled.</summary>
     public async Task<(RemovalTarget CronJob, bool IsDisabled)?> FindAsync(CancellationToken cancellationToken) =>
-        await api.CronJobsAsync(cancellationToken) is { } resource && await FindAsync(resource, cancellationToken) is { } cronJob
+        await api.CronJobsAsync(cancellationToken) is { } resource
+        && await FindAsync(resource, cancellationToken) is { } cronJob
             ? (new RemovalTarget(resource, name, cronJob.Uid()), cronJob.Is("spec", "suspend"))
             : null;
 
     /// <summary>Returns the steps, and the CronJob if it exists. Without steps, there is nothing to do.</summary>
     /// <param name="purgesVolume">Whether to delete the stored backups too.</param>
-    public async Task<(IReadOnlyList<ConsulPetStep> Steps, JsonElement? CronJob)> PlanAsync(bool purgesVolume, CancellationToken cancellationToken)
+    public async Task<(IReadOnlyList<ConsulPetStep> Steps, JsonElement? CronJob)> PlanAsync(
+        bool purgesVolume,
+        CancellationToken cancellationToken
+    )
     {
-        JsonElement? cronJob = await api.CronJobsAsync(cancellationToken) is { } resource ? await FindAsync(resource, cancellationToken) : null;
+        JsonElement? cronJob = await api.CronJobsAsync(cancellationToken) is { } resource
+            ? await FindAsync(resource, cancellationToken)
+            : null;
         JsonElement? claim = await FindAsync(KubernetesResource.Claims, cancellationToken);
         if (cronJob is null && claim is null)
         {
@@ -51,27 +58,58 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
         return (steps, cronJob);
     }
 
-    /// <summary>Returns the places that can have backups, as parts of a sentence: the volume, and the destination.</summary>
+    /// <summary>
+    /// Returns the places that can have backups, as parts of a sentence: the volume, and the destination.
+    /// </summary>
     public async Task<IReadOnlyList<string>> PlacesAsync(CancellationToken cancellationToken)
     {
-        JsonElement? cronJob = await api.CronJobsAsync(cancellationToken) is { } resource ? await FindAsync(resource, cancellationToken) : null;
-        string? volume = await FindAsync(KubernetesResource.Claims, cancellationToken) is null ? null : $"the volume {name}";
-        return [.. new[] { volume, cronJob is null ? null : DestinationPod.Read(cronJob.Value)?.Path }.OfType<string>()];
+        JsonElement? cronJob = await api.CronJobsAsync(cancellationToken) is { } resource
+            ? await FindAsync(resource, cancellationToken)
+            : null;
+        string? volume = await FindAsync(KubernetesResource.Claims, cancellationToken) is null
+            ? null
+            : $"the volume {name}";
+        return
+        [
+            .. new[] { volume, cronJob is null ? null : DestinationPod.Read(cronJob.Value)?.Path }.OfType<string>(),
+        ];
     }
 
-    public ConsulPetStep Pause => new("pause the CronJob", name, $"the stored backups remain until you run Disable-ConsulBackup {set} -PurgeVolumes");
+    public ConsulPetStep Pause =>
+        new(
+            "pause the CronJob",
+            name,
+            $"the stored backups remain until you run Disable-ConsulBackup {set} -PurgeVolumes"
+        );
 
-    /// <param name="deletesAccount">Whether the service account of the set is deleted. A Pod that needs it could not list the backups.</param>
-    public static Task PauseAsync(KubernetesApi api, string namespaceName, RemovalTarget cronJob, bool deletesAccount, CancellationToken cancellationToken)
+    /// <param name="deletesAccount">
+    /// Whether the service account of the set is deleted. A Pod that needs it could not list the backups.
+    /// </param>
+    public static Task PauseAsync(
+        KubernetesApi api,
+        string namespaceName,
+        RemovalTarget cronJob,
+        bool deletesAccount,
+        CancellationToken cancellationToken
+    )
     {
         var spec = new JsonObject { ["suspend"] = true };
         if (deletesAccount)
         {
             var pod = new JsonObject { ["serviceAccountName"] = null, ["serviceAccount"] = null };
-            spec["jobTemplate"] = new JsonObject { ["spec"] = new JsonObject { ["template"] = new JsonObject { ["spec"] = pod } } };
+            spec["jobTemplate"] = new JsonObject
+            {
+                ["spec"] = new JsonObject { ["template"] = new JsonObject { ["spec"] = pod } },
+            };
         }
 
-        return api.TryMergeAsync(cronJob.Resource, namespaceName, cronJob.Name, new JsonObject { ["spec"] = spec }, cancellationToken);
+        return api.TryMergeAsync(
+            cronJob.Resource,
+            namespaceName,
+            cronJob.Name,
+            new JsonObject { ["spec"] = spec },
+            cancellationToken
+        );
     }
 
     public async Task RunAsync(bool purgesVolume, CancellationToken cancellationToken)
@@ -92,7 +130,11 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
         {
             // Kubernetes keeps the claim until it has deleted the Pods of earlier runs.
             await api.DeleteAsync(KubernetesResource.Claims, namespaceName, name, claim.Uid(), cancellationToken);
-            await new PetSetClaims(cluster, namespaceName, set).WaitUntilDeletedAsync([name], DeletionTimeout, cancellationToken);
+            await new PetSetClaims(cluster, namespaceName, set).WaitUntilDeletedAsync(
+                [name],
+                DeletionTimeout,
+                cancellationToken
+            );
         }
     }
 
@@ -101,7 +143,8 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
             ErrorId.BackupNotEnabled,
             $"The pet set '{namespaceName}/{set}' has no scheduled backups.",
             Advice.Run(
-                "To list the backups that a lost cluster has uploaded, use Get-ConsulBackup with -Destination. To enable backups",
+                "To list the backups that a lost cluster has uploaded, use Get-ConsulBackup with -Destination. "
+                    + "To enable backups",
                 $"Enable-ConsulBackup {set}"
             ),
             $"{namespaceName}/{set}"
@@ -109,7 +152,13 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
 
     private async Task<JsonElement?> FindAsync(KubernetesResource resource, CancellationToken cancellationToken)
     {
-        IReadOnlyList<JsonElement> found = await api.ListAsync(resource, namespaceName, BackupManifest.Selector, $"metadata.name={name}", cancellationToken);
+        IReadOnlyList<JsonElement> found = await api.ListAsync(
+            resource,
+            namespaceName,
+            BackupManifest.Selector,
+            $"metadata.name={name}",
+            cancellationToken
+        );
         return found is [{ } item] ? item : null;
     }
 }

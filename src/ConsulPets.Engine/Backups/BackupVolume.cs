@@ -5,7 +5,9 @@ using ConsulPets.Backups;
 
 namespace ConsulPets.Engine.Backups;
 
-/// <summary>Reads the volume with the backups of a set through a temporary Pod. The set need not exist anymore.</summary>
+/// <summary>
+/// Reads the volume with the backups of a set through a temporary Pod. The set need not exist anymore.
+/// </summary>
 internal sealed class BackupVolume(ClusterConnection cluster, string namespaceName, string set)
 {
     // The argument is the destination. The script destination.sh keeps the lists of its uploads on the volume.
@@ -17,12 +19,23 @@ internal sealed class BackupVolume(ClusterConnection cluster, string namespaceNa
     private readonly KubernetesApi api = cluster.Api;
 
     /// <summary>Returns all backups, with the newest first.</summary>
-    /// <exception cref="ConsulPetsException">BackupNotEnabled, WaitTimedOut, PodCommandFailed, KubernetesForbidden, and others.</exception>
-    public async Task<IReadOnlyList<ConsulBackup>> ListAsync(BackupDestination? destination, CancellationToken cancellationToken)
+    /// <exception cref="ConsulPetsException">
+    /// BackupNotEnabled, WaitTimedOut, PodCommandFailed, KubernetesForbidden, and others.
+    /// </exception>
+    public async Task<IReadOnlyList<ConsulBackup>> ListAsync(
+        BackupDestination? destination,
+        CancellationToken cancellationToken
+    )
     {
         using var output = new MemoryStream();
-        await RunAsync(["sh", "-c", List.ReplaceLineEndings("\n"), "sh", destination?.Path ?? "none"], output, cancellationToken);
-        string files = Encoding.UTF8.GetString(output.ToArray()).Replace($"{set}-", string.Empty, StringComparison.Ordinal);
+        await RunAsync(
+            ["sh", "-c", List.ReplaceLineEndings("\n"), "sh", destination?.Path ?? "none"],
+            output,
+            cancellationToken
+        );
+        string files = Encoding
+            .UTF8.GetString(output.ToArray())
+            .Replace($"{set}-", string.Empty, StringComparison.Ordinal);
         BackupReport report = BackupReport.Parse($"{files}done", set)!;
         return
         [
@@ -35,18 +48,30 @@ internal sealed class BackupVolume(ClusterConnection cluster, string namespaceNa
         ];
     }
 
-    /// <summary>Copies a file to a stream. The caller must verify it, because the connection can end too early.</summary>
-    /// <exception cref="ConsulPetsException">BackupNotEnabled, WaitTimedOut, PodCommandFailed, KubernetesForbidden, and others.</exception>
+    /// <summary>
+    /// Copies a file to a stream. The caller must verify it, because the connection can end too early.
+    /// </summary>
+    /// <exception cref="ConsulPetsException">
+    /// BackupNotEnabled, WaitTimedOut, PodCommandFailed, KubernetesForbidden, and others.
+    /// </exception>
     public Task CopyToAsync(string file, Stream output, CancellationToken cancellationToken) =>
         RunAsync(["cat", $"{BackupManifest.Folder}/{file}"], output, cancellationToken);
 
     private async Task RunAsync(string[] command, Stream output, CancellationToken cancellationToken) =>
-        await ReadingPod.RunAsync(cluster, await PodAsync(cancellationToken), command, output, NotStarted, cancellationToken);
+        await ReadingPod.RunAsync(
+            cluster,
+            await PodAsync(cancellationToken),
+            command,
+            output,
+            NotStarted,
+            cancellationToken
+        );
 
     private ConsulPetsException NotStarted(string state) =>
         new(
             ErrorId.WaitTimedOut,
-            $"Cannot read the backups of '{set}', because the Pod that mounts their volume does not start: {state.TrimEnd('.')}.",
+            $"Cannot read the backups of '{set}', because the Pod that mounts their volume does not start: "
+                + $"{state.TrimEnd('.')}.",
             "If a backup is running, wait until it has finished. Otherwise, fix the reported problem. Then retry.",
             $"{namespaceName}/{set}"
         );
@@ -54,7 +79,11 @@ internal sealed class BackupVolume(ClusterConnection cluster, string namespaceNa
     private async Task<JsonObject> PodAsync(CancellationToken cancellationToken)
     {
         var reader = new BackupReader(api);
-        (KubernetesResource resource, JsonElement cronJob) = await reader.GetCronJobAsync(namespaceName, set, cancellationToken);
+        (KubernetesResource resource, JsonElement cronJob) = await reader.GetCronJobAsync(
+            namespaceName,
+            set,
+            cancellationToken
+        );
         JsonElement template = await reader.TemplateAsync(cronJob, cancellationToken);
         var container = new JsonObject
         {
@@ -63,7 +92,12 @@ internal sealed class BackupVolume(ClusterConnection cluster, string namespaceNa
             ["resources"] = HelperResources.OfShell(BackupManifest.Container(cronJob)),
             ["volumeMounts"] = new JsonArray(HelperPod.Mount(BackupManifest.Volume, BackupManifest.Folder)),
         };
-        JsonObject spec = HelperPod.Spec(template, BackupManifest.Container(cronJob), container, BackupManifest.PodVolume(set));
+        JsonObject spec = HelperPod.Spec(
+            template,
+            BackupManifest.Container(cronJob),
+            container,
+            BackupManifest.PodVolume(set)
+        );
         JsonObject owner = HelperPod.Owner(resource, cronJob);
         string name = $"{BackupManifest.NameOf(set)}-{Guid.NewGuid().ToString("n")[..8]}";
         return Sidecars.Refuse(HelperPod.Build(name, namespaceName, owner, template, spec));

@@ -4,7 +4,10 @@ namespace ConsulPets.Engine.Backups;
 
 internal static class CronSchedule
 {
-    /// <summary>Returns when a CronJob runs next. Null for a schedule or a time zone that is not known here, such as <c>@every 1h</c>.</summary>
+    /// <summary>
+    /// Returns when a CronJob runs next. Null for a schedule or a time zone that is not known here, such as <c>@every
+    /// 1h</c>.
+    /// </summary>
     /// <param name="timeZone">Null for that of the controllers, which is assumed to be UTC.</param>
     public static DateTimeOffset? Next(string schedule, string? timeZone, DateTimeOffset now)
     {
@@ -18,6 +21,8 @@ internal static class CronSchedule
             is [var minute, var hour, not ("*" or "?") and var day, var month, not ("*" or "?") and var weekday]
             ? [$"{minute} {hour} {day} {month} *", $"{minute} {hour} * {month} {weekday}"]
             : [schedule];
-        return alternatives.Min(text => CronExpression.TryParse(text, out CronExpression? cron) ? cron.GetNextOccurrence(now, zone) : null);
+        return alternatives.Min(text =>
+            CronExpression.TryParse(text, out CronExpression? cron) ? cron.GetNextOccurrence(now, zone) : null
+        );
     }
 }

@@ -5,7 +5,9 @@ using ConsulPets.Backups;
 
 namespace ConsulPets.Engine.Backups;
 
-/// <summary>Builds the containers that run rclone. They get the credentials of the destination, but none of Consul.</summary>
+/// <summary>
+/// Builds the containers that run rclone. They get the credentials of the destination, but none of Consul.
+/// </summary>
 internal static class DestinationPod
 {
     public const string UploadContainer = "upload";
@@ -17,8 +19,12 @@ internal static class DestinationPod
     private const string ScriptVariable = "DESTINATION_SCRIPT";
     private const string ManifestVolume = "manifest";
 
-    /// <summary>Returns the command for a task in a Pod of <see cref="Build"/>. It is short, because a command for a running Pod is sent in the URL.</summary>
-    public static string[] Command(params string[] task) => ["/bin/sh", "-c", $"eval \"${ScriptVariable}\"", "sh", .. task];
+    /// <summary>
+    /// Returns the command for a task in a Pod of <see cref="Build"/>. It is short, because a command for a running Pod
+    /// is sent in the URL.
+    /// </summary>
+    public static string[] Command(params string[] task) =>
+        ["/bin/sh", "-c", $"eval \"${ScriptVariable}\"", "sh", .. task];
 
     /// <summary>Azure gives a Pod the identity of its account only with this label.</summary>
     public static Dictionary<string, string> Labels(BackupDestination? destination) =>
@@ -56,7 +62,12 @@ internal static class DestinationPod
 
     /// <summary>Returns a Pod that runs one command. Kubernetes deletes it together with the Secret.</summary>
     /// <param name="template">The template of the CronJob, which shows where and as whom a Pod can run.</param>
-    public static JsonObject Build(BackupDestination destination, JsonElement secret, JsonElement template, IEnumerable<string> command)
+    public static JsonObject Build(
+        BackupDestination destination,
+        JsonElement secret,
+        JsonElement template,
+        IEnumerable<string> command
+    )
     {
         JsonObject pod = HelperPod.ForCommand(
             $"consul-destination-{Guid.NewGuid().ToString("n")[..8]}",
@@ -67,7 +78,10 @@ internal static class DestinationPod
             command,
             (HelperPod.EmptyVolume("tmp"), HelperPod.Mount("tmp", "/tmp"))
         );
-        pod["metadata"]!["labels"] = Sidecars.Labels(template, new(Labels(destination)) { [PetSetLabels.ManagedBy] = PetSetLabels.Manager });
+        pod["metadata"]!["labels"] = Sidecars.Labels(
+            template,
+            new(Labels(destination)) { [PetSetLabels.ManagedBy] = PetSetLabels.Manager }
+        );
         Connect(pod["spec"]!.AsObject(), destination, secret.Namespace());
         JsonNode container = pod["spec"]!["containers"]![0]!;
         container["resources"] = HelperResources.OfProgram(template.Items("spec", "containers").First());
@@ -82,15 +96,22 @@ internal static class DestinationPod
             ? new(path, upload.Items("envFrom").FirstOrDefault().Text("secretRef", "name"))
             {
                 Image = upload.Text("image"),
-                ServiceAccount = BackupManifest.Variable(upload, AccountVariable) is { Length: > 0 } account ? account : null,
+                ServiceAccount = BackupManifest.Variable(upload, AccountVariable) is { Length: > 0 } account
+                    ? account
+                    : null,
                 Keep = int.Parse(BackupManifest.Variable(upload, KeepVariable), CultureInfo.InvariantCulture),
-                IsEncrypted = bool.TryParse(BackupManifest.Variable(upload, EncryptedVariable), out bool isEncrypted) ? isEncrypted : null,
+                IsEncrypted = bool.TryParse(BackupManifest.Variable(upload, EncryptedVariable), out bool isEncrypted)
+                    ? isEncrypted
+                    : null,
             }
             : null;
 
     /// <summary>Returns the path to which the Pod of a run uploads. Empty if there is none.</summary>
     public static string PathOf(JsonElement pod) =>
-        BackupManifest.Variable(pod.Items("spec", "containers").FirstOrDefault(static one => one.Text("name") == UploadContainer), PathVariable);
+        BackupManifest.Variable(
+            pod.Items("spec", "containers").FirstOrDefault(static one => one.Text("name") == UploadContainer),
+            PathVariable
+        );
 
     // The account is a variable too, because Remove-ConsulPetSet removes it from the paused CronJob.
     private static void Connect(JsonObject spec, BackupDestination destination, string namespaceName)
@@ -98,7 +119,9 @@ internal static class DestinationPod
         JsonObject container = spec["containers"]![0]!.AsObject();
         container.Remove("imagePullPolicy");
         container["image"] = destination.Image;
-        container["envFrom"] = new JsonArray(new JsonObject { ["secretRef"] = new JsonObject { ["name"] = destination.Secret } });
+        container["envFrom"] = new JsonArray(
+            new JsonObject { ["secretRef"] = new JsonObject { ["name"] = destination.Secret } }
+        );
         container["env"] = new JsonArray(
             HelperPod.Variable(PathVariable, destination.Path),
             HelperPod.Variable(KeepVariable, destination.Keep.ToString(CultureInfo.InvariantCulture)),

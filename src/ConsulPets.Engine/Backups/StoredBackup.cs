@@ -38,8 +38,17 @@ internal sealed class StoredBackup(ClusterConnection cluster, ConsulBackup backu
         {
             await (
                 backup.Remote is { } destination
-                    ? new RemoteBackups(cluster, backup.Namespace!, destination).CopyToAsync(backup.Series!, backup.Name, file, cancellationToken)
-                    : new BackupVolume(cluster, backup.Namespace!, backup.PetSet).CopyToAsync(backup.Name, file, cancellationToken)
+                    ? new RemoteBackups(cluster, backup.Namespace!, destination).CopyToAsync(
+                        backup.Series!,
+                        backup.Name,
+                        file,
+                        cancellationToken
+                    )
+                    : new BackupVolume(cluster, backup.Namespace!, backup.PetSet).CopyToAsync(
+                        backup.Name,
+                        file,
+                        cancellationToken
+                    )
             );
             return null;
         }
@@ -55,7 +64,12 @@ internal sealed class StoredBackup(ClusterConnection cluster, ConsulBackup backu
         }
 
         using var content = new MemoryStream();
-        await new RemoteBackups(cluster, backup.Namespace!, destination).CopyToAsync(backup.Series!, name, content, cancellationToken);
+        await new RemoteBackups(cluster, backup.Namespace!, destination).CopyToAsync(
+            backup.Series!,
+            name,
+            content,
+            cancellationToken
+        );
         string text = Encoding.UTF8.GetString(content.ToArray());
         string path = $"{snapshotPath}.yaml";
         if (File.Exists(path) && await File.ReadAllTextAsync(path, cancellationToken) != text)

@@ -5,8 +5,8 @@ using ConsulPets.Engine.Manifests;
 namespace ConsulPets.Engine.Backups;
 
 /// <summary>
-/// The manifest of a set without secrets, which each run uploads beside its backup. It is in a ConfigMap, because the Pods of the runs have no access to the
-/// API server.
+/// The manifest of a set without secrets, which each run uploads beside its backup. It is in a ConfigMap, because the
+/// Pods of the runs have no access to the API server.
 /// </summary>
 internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload workload)
 {
@@ -18,14 +18,29 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
 
     /// <summary>Creates or updates the ConfigMap. Kubernetes deletes it with the CronJob.</summary>
     /// <returns>Why there is no manifest, or null.</returns>
-    public async Task<string?> StoreAsync(KubernetesResource resource, JsonElement cronJob, CancellationToken cancellationToken)
+    public async Task<string?> StoreAsync(
+        KubernetesResource resource,
+        JsonElement cronJob,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
-            JsonObject map = BackupManifest.Object(KubernetesResource.ConfigMaps, workload, "data", new() { [File] = await TextAsync(cancellationToken) });
+            JsonObject map = BackupManifest.Object(
+                KubernetesResource.ConfigMaps,
+                workload,
+                "data",
+                new() { [File] = await TextAsync(cancellationToken) }
+            );
             map["metadata"]!["name"] = name;
             map["metadata"]!["ownerReferences"] = new JsonArray(HelperPod.Owner(resource, cronJob));
-            await cluster.Api.ApplyAsync(KubernetesResource.ConfigMaps, map, force: true, dryRun: false, cancellationToken);
+            await cluster.Api.ApplyAsync(
+                KubernetesResource.ConfigMaps,
+                map,
+                force: true,
+                dryRun: false,
+                cancellationToken
+            );
             return null;
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
@@ -34,12 +49,18 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
         }
     }
 
-    /// <summary>Updates the manifest after a change of the set, if there is one. A failure is only a detail, because the change has succeeded.</summary>
+    /// <summary>
+    /// Updates the manifest after a change of the set, if there is one. A failure is only a detail, because the change
+    /// has succeeded.
+    /// </summary>
     public Task RefreshAsync(CancellationToken cancellationToken) =>
         cluster.ReadOptionalAsync<object?>(
             async limit =>
             {
-                if (await cluster.Api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, limit) is not { } stored)
+                if (
+                    await cluster.Api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, limit)
+                    is not { } stored
+                )
                 {
                     return null;
                 }
@@ -52,7 +73,13 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
                 )
                 {
                     var patch = new JsonObject { ["data"] = new JsonObject { [File] = text } };
-                    await cluster.Api.TryMergeAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, patch, limit);
+                    await cluster.Api.TryMergeAsync(
+                        KubernetesResource.ConfigMaps,
+                        workload.Namespace,
+                        name,
+                        patch,
+                        limit
+                    );
                 }
 
                 return null;
@@ -60,18 +87,31 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
             cancellationToken
         );
 
-    /// <summary>Returns whether the set has changed without this module since the manifest was stored. False if that is unknown.</summary>
+    /// <summary>
+    /// Returns whether the set has changed without this module since the manifest was stored. False if that is unknown.
+    /// </summary>
     public async Task<bool> IsOutdatedAsync(CancellationToken cancellationToken) =>
         workload is { Replicas: > 0, HasOperation: false }
         && await cluster.ReadOptionalAsync<object>(
             async limit =>
             {
-                Task<JsonElement?> found = cluster.Api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, limit);
-                PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(workload, withSecrets: false, limit);
+                Task<JsonElement?> found = cluster.Api.FindAsync(
+                    KubernetesResource.ConfigMaps,
+                    workload.Namespace,
+                    name,
+                    limit
+                );
+                PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(
+                    workload,
+                    withSecrets: false,
+                    limit
+                );
 
                 // Only a Secret says whether gossip is encrypted, and the account need not be able to read it.
                 string? stored = (await found)?.Text("data", File);
-                return stored is not null && stored != Text(workload, objects, encrypts: true) && stored != Text(workload, objects, encrypts: false);
+                return stored is not null
+                    && stored != Text(workload, objects, encrypts: true)
+                    && stored != Text(workload, objects, encrypts: false);
             },
             cancellationToken
         )
@@ -80,9 +120,18 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
     private async Task<string> TextAsync(CancellationToken cancellationToken)
     {
         ObservedWorkload current = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
-        PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(current, withSecrets: false, cancellationToken);
+        PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(
+            current,
+            withSecrets: false,
+            cancellationToken
+        );
         JsonElement? secret = HasOwnSecrets(current, objects)
-            ? await cluster.Api.FindAsync(KubernetesResource.Secrets, current.Namespace, SecretNames.ServerSecrets(current.Name), cancellationToken)
+            ? await cluster.Api.FindAsync(
+                KubernetesResource.Secrets,
+                current.Namespace,
+                SecretNames.ServerSecrets(current.Name),
+                cancellationToken
+            )
             : null;
         return Text(current, objects, secret is null || SecretData.Configuration(secret.Value)["encrypt"] is not null);
     }
@@ -92,7 +141,10 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
         var export = PetSetExport.Of(objects, withSecrets: false);
         if (HasOwnSecrets(current, objects))
         {
-            export = export.WithNewSecrets(current, new(encrypts, current.CAConfigMap is not null, current.TokenSecret is not null));
+            export = export.WithNewSecrets(
+                current,
+                new(encrypts, current.CAConfigMap is not null, current.TokenSecret is not null)
+            );
         }
 
         return ExportedFile.Of([export], ManifestLayout.File)[0].Text;

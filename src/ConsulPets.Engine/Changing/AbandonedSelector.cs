@@ -2,26 +2,34 @@ using System.Text.Json;
 
 namespace ConsulPets.Engine.Changing;
 
-/// <summary>Distinguishes the <see cref="TemporarySelector"/> of a running command from one that a killed command has left. It only reads.</summary>
+/// <summary>
+/// Distinguishes the <see cref="TemporarySelector"/> of a running command from one that a killed command has left. It
+/// only reads.
+/// </summary>
 internal sealed class AbandonedSelector(ClusterConnection cluster, ObservedWorkload workload)
 {
     /// <summary>Returns whether a Service has a temporary selector that no command uses.</summary>
     public async Task<bool> IsInAsync(string service, CancellationToken cancellationToken)
     {
-        // The order of these reads matters. A command can restore the selector at any time, so the Service must be the same before and after the others.
+        // The order of these reads matters. A command can restore the selector at any time, so the Service must be the
+        // same before and after the others.
         ReadAhead.End();
         return await ReadAsync() is { } before
             && ServiceSelectors.Temporary(before) is not null
             && !await CanBeInUseAsync(cancellationToken)
             && (await ReadAsync())?.ResourceVersion() == before.ResourceVersion();
 
-        Task<JsonElement?> ReadAsync() => cluster.Api.FindInListAsync(KubernetesResource.Services, workload.Namespace, service, cancellationToken);
+        Task<JsonElement?> ReadAsync() =>
+            cluster.Api.FindInListAsync(KubernetesResource.Services, workload.Namespace, service, cancellationToken);
     }
 
     private async Task<bool> CanBeInUseAsync(CancellationToken cancellationToken)
     {
         ObservedWorkload now = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
-        if (!now.HasOperation || !(await cluster.Observer.PodsAsync(now, cancellationToken)).Any(static pod => pod.IsOutsideService))
+        if (
+            !now.HasOperation
+            || !(await cluster.Observer.PodsAsync(now, cancellationToken)).Any(static pod => pod.IsOutsideService)
+        )
         {
             return false;
         }
@@ -48,12 +56,18 @@ internal sealed class AbandonedSelector(ClusterConnection cluster, ObservedWorkl
             Pause = static () => TimeSpan.FromSeconds(1),
         };
         string? unchanged = await waiter.TryWaitAsync(
-            async () => (await ReadAsync())?.ResourceVersion() == lease.ResourceVersion() ? "the Lease is not renewed" : null,
+            async () =>
+                (await ReadAsync())?.ResourceVersion() == lease.ResourceVersion() ? "the Lease is not renewed" : null,
             cancellationToken
         );
         return unchanged is null;
 
         Task<JsonElement?> ReadAsync() =>
-            cluster.Api.FindAsync(KubernetesResource.Leases, workload.Namespace, OperationLease.NameOf(workload), cancellationToken);
+            cluster.Api.FindAsync(
+                KubernetesResource.Leases,
+                workload.Namespace,
+                OperationLease.NameOf(workload),
+                cancellationToken
+            );
     }
 }

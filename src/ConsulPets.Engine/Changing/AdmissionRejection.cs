@@ -11,7 +11,9 @@ internal sealed record QuotaExcess(string Name, decimal Requested, decimal Used,
 
     /// <summary>Returns the place of a quota's value in the resources of a container.</summary>
     public static (string Field, string Resource) PlaceOf(string name) =>
-        name.Split('.', 2) is [var field and ("limits" or "requests"), var resource] ? (field, resource) : ("requests", name);
+        name.Split('.', 2) is [var field and ("limits" or "requests"), var resource]
+            ? (field, resource)
+            : ("requests", name);
 
     /// <summary>Returns what a quota's value counts for a container.</summary>
     public static decimal UseOf(string name, JsonElement container) =>
@@ -27,7 +29,9 @@ internal sealed record QuotaExcess(string Name, decimal Requested, decimal Used,
 
         ILookup<bool, decimal> values = pod.Items("spec", "initContainers")
             .Select(static container => (Container: container, IsInitial: container.Text("restartPolicy") != "Always"))
-            .Concat(pod.Items("spec", "containers").Select(static container => (Container: container, IsInitial: false)))
+            .Concat(
+                pod.Items("spec", "containers").Select(static container => (Container: container, IsInitial: false))
+            )
             .ToLookup(static item => item.IsInitial, item => UseOf(Name, item.Container));
         decimal overhead = Quantity.Parse(pod.TextOrNull("spec", "overhead", PlaceOf(Name).Resource)) ?? 0;
         return Math.Max(values[false].Sum(), values[true].DefaultIfEmpty().Max()) + overhead;
@@ -36,7 +40,9 @@ internal sealed record QuotaExcess(string Name, decimal Requested, decimal Used,
 
 /// <summary>A rule of a LimitRange that a Pod violates.</summary>
 /// <param name="Kind"><c>minimum</c>, <c>maximum</c>, or <c>ratio</c>.</param>
-/// <param name="Actual">The limit that exceeds a maximum, which can be that of the whole Pod. Zero if there is none.</param>
+/// <param name="Actual">
+/// The limit that exceeds a maximum, which can be that of the whole Pod. Zero if there is none.
+/// </param>
 internal sealed record LimitRule(string Kind, string Resource, decimal Value, decimal Actual);
 
 /// <summary>Why Kubernetes does not admit a Pod. The API server reports the details only as text.</summary>
@@ -55,15 +61,20 @@ internal sealed partial record AdmissionRejection(string Reason)
                 Number(rule.Groups["actual"].Value)
             ));
 
-    /// <summary>Whether a webhook or a policy has denied the Pod. Its decision can depend on who creates the Pod.</summary>
+    /// <summary>
+    /// Whether a webhook or a policy has denied the Pod. Its decision can depend on who creates the Pod.
+    /// </summary>
     public bool IsByPolicy => Policy().IsMatch(Reason);
 
-    /// <summary>Whether a quota, a LimitRange, or PodSecurity rejects the Pod, which they do for each account.</summary>
+    /// <summary>
+    /// Whether a quota, a LimitRange, or PodSecurity rejects the Pod, which they do for each account.
+    /// </summary>
     public bool IsCertain => Limits.Any() || Certain().IsMatch(Reason);
 
     /// <returns>Null if the request has failed for another reason, so that it says nothing about the Pod.</returns>
     public static AdmissionRejection? Of(ConsulPetsException exception) =>
-        exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid && !Unanswered().IsMatch(exception.Message)
+        exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid
+        && !Unanswered().IsMatch(exception.Message)
             ? OfText(exception.Message)
             : null;
 
@@ -73,7 +84,13 @@ internal sealed partial record AdmissionRejection(string Reason)
     private static QuotaExcess[] ExcessIn(string reason)
     {
         Match exceeded = ExceededQuota().Match(reason);
-        return exceeded.Success ? [.. Values(3).Select(limit => new QuotaExcess(limit.Key, Value(1, limit.Key), Value(2, limit.Key), limit.Value))] : [];
+        return exceeded.Success
+            ?
+            [
+                .. Values(3)
+                    .Select(limit => new QuotaExcess(limit.Key, Value(1, limit.Key), Value(2, limit.Key), limit.Value)),
+            ]
+            : [];
 
         decimal Value(int group, string name) => Values(group).GetValueOrDefault(name);
 
@@ -94,7 +111,10 @@ internal sealed partial record AdmissionRejection(string Reason)
     )]
     private static partial Regex Preamble();
 
-    [GeneratedRegex("exceeded quota: [^,]+, requested: (.+), used: (.+), limited: (.+)$", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        "exceeded quota: [^,]+, requested: (.+), used: (.+), limited: (.+)$",
+        RegexOptions.CultureInvariant
+    )]
     private static partial Regex ExceededQuota();
 
     [GeneratedRegex(

@@ -3,7 +3,10 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Changing;
 
-/// <summary>Leaves a Kubernetes Event on a set at the start and at the end of a change. An Event that cannot be written never stops the change.</summary>
+/// <summary>
+/// Leaves a Kubernetes Event on a set at the start and at the end of a change. An Event that cannot be written never
+/// stops the change.
+/// </summary>
 /// <param name="command">The command with its parameters. Everyone who can list Events reads it.</param>
 internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
 {
@@ -12,8 +15,14 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
     /// <summary>What changes for the servers, without values that can be secret. Empty if nothing does.</summary>
     public string Changes { get; init; } = string.Empty;
 
-    /// <param name="find">Returns the set, or null if it does not exist. The change can create, replace, or delete it.</param>
-    public async Task RunAsync(Func<CancellationToken, Task<ObservedWorkload?>> find, Func<Task> change, CancellationToken cancellationToken)
+    /// <param name="find">
+    /// Returns the set, or null if it does not exist. The change can create, replace, or delete it.
+    /// </param>
+    public async Task RunAsync(
+        Func<CancellationToken, Task<ObservedWorkload?>> find,
+        Func<Task> change,
+        CancellationToken cancellationToken
+    )
     {
         DateTimeOffset started = cluster.Clock.GetUtcNow();
         ObservedWorkload? set = null;
@@ -28,7 +37,9 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
         {
             // The message of an error can contain local paths and lines of logs.
             string id = exception is ConsulPetsException known ? $" ({known.ErrorId})" : string.Empty;
-            end = cancellationToken.IsCancellationRequested ? ("Warning", "CommandInterrupted", "Interrupted") : ("Warning", "CommandFailed", $"Failed{id}");
+            end = cancellationToken.IsCancellationRequested
+                ? ("Warning", "CommandInterrupted", "Interrupted")
+                : ("Warning", "CommandFailed", $"Failed{id}");
             throw;
         }
         finally
@@ -64,13 +75,19 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
         {
             await write(limit.Token);
         }
-        catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException or HttpRequestException or IOException)
+        catch (Exception exception)
+            when (exception is ConsulPetsException or OperationCanceledException or HttpRequestException or IOException)
         {
             cluster.OnDetail?.Invoke($"Cannot record the command as an Event: {exception.Message}");
         }
     }
 
-    private Task<bool> WriteAsync(ObservedWorkload set, (string Type, string Reason, string Verb) kind, DateTimeOffset time, CancellationToken limit)
+    private Task<bool> WriteAsync(
+        ObservedWorkload set,
+        (string Type, string Reason, string Verb) kind,
+        DateTimeOffset time,
+        CancellationToken limit
+    )
     {
         string timestamp = time.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
         var item = new JsonObject
@@ -81,7 +98,9 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
             // As in client-go, the name ends with the time in nanoseconds. It orders the Events of one second.
             ["metadata"] = new JsonObject
             {
-                ["name"] = FormattableString.Invariant($"{set.Name}.{(time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick:x}"),
+                ["name"] = FormattableString.Invariant(
+                    $"{set.Name}.{(time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick:x}"
+                ),
                 ["namespace"] = set.Namespace,
             },
             ["involvedObject"] = new JsonObject
@@ -94,7 +113,9 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
             },
             ["type"] = kind.Type,
             ["reason"] = kind.Reason,
-            ["message"] = $"{kind.Verb}: {command} ({Environment.UserName}@{Environment.MachineName})" + (Changes.Length == 0 ? null : $". Changes: {Changes}"),
+            ["message"] =
+                $"{kind.Verb}: {command} ({Environment.UserName}@{Environment.MachineName})"
+                + (Changes.Length == 0 ? null : $". Changes: {Changes}"),
             ["source"] = new JsonObject { ["component"] = KubernetesApi.FieldManager },
             ["firstTimestamp"] = timestamp,
             ["lastTimestamp"] = timestamp,

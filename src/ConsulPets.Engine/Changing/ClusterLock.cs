@@ -1,8 +1,9 @@
 namespace ConsulPets.Engine.Changing;
 
 /// <summary>
-/// Prevents two commands from changing one Consul cluster at the same time. The servers of several sets can form one cluster, so a command takes the Lease of
-/// each set. It takes them in the order of their names, so that two commands never wait for each other.
+/// Prevents two commands from changing one Consul cluster at the same time. The servers of several sets can form one
+/// cluster, so a command takes the Lease of each set. It takes them in the order of their names, so that two commands
+/// never wait for each other.
 /// </summary>
 internal sealed class ClusterLock : IAsyncDisposable
 {
@@ -19,8 +20,15 @@ internal sealed class ClusterLock : IAsyncDisposable
     /// <summary>Whether an earlier command did not release its Lease.</summary>
     public bool IsTakenOver => leases.Any(static lease => lease.IsTakenOver);
 
-    /// <summary>Takes the Leases. If there are several sets, it waits until other commands release them. Refuses merged clusters.</summary>
-    public static async Task<ClusterLock> TakeAsync(ClusterConnection cluster, ObservedWorkload workload, CancellationToken cancellationToken)
+    /// <summary>
+    /// Takes the Leases. If there are several sets, it waits until other commands release them. Refuses merged
+    /// clusters.
+    /// </summary>
+    public static async Task<ClusterLock> TakeAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
         ObservedWorkload[] sets =
         [
@@ -34,10 +42,14 @@ internal sealed class ClusterLock : IAsyncDisposable
         {
             foreach (ObservedWorkload set in sets)
             {
-                taken.leases.Add(await OperationLease.TakeAsync(cluster, set, waits: sets.Length > 1, cancellationToken));
+                taken.leases.Add(
+                    await OperationLease.TakeAsync(cluster, set, waits: sets.Length > 1, cancellationToken)
+                );
             }
 
-            taken.lost = CancellationTokenSource.CreateLinkedTokenSource([.. taken.leases.Select(static lease => lease.Lost)]);
+            taken.lost = CancellationTokenSource.CreateLinkedTokenSource([
+                .. taken.leases.Select(static lease => lease.Lost),
+            ]);
             return taken;
         }
         catch

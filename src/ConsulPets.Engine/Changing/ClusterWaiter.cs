@@ -14,7 +14,11 @@ internal sealed class ClusterWaiter(TimeProvider clock, TimeSpan timeout)
 
     /// <param name="check">Returns what is missing; null if nothing is.</param>
     /// <param name="problem">Returns the error after the timeout, for what is missing.</param>
-    public async Task WaitAsync(Func<Task<string?>> check, Func<string, ConsulPetsException> problem, CancellationToken cancellationToken)
+    public async Task WaitAsync(
+        Func<Task<string?>> check,
+        Func<string, ConsulPetsException> problem,
+        CancellationToken cancellationToken
+    )
     {
         if (await TryWaitAsync(check, cancellationToken) is { } missing)
         {

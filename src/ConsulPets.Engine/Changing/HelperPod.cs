@@ -3,7 +3,9 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Changing;
 
-/// <summary>Builds Pods that do one task for a set. They use the image of the servers, and can run wherever the servers can.</summary>
+/// <summary>
+/// Builds Pods that do one task for a set. They use the image of the servers, and can run wherever the servers can.
+/// </summary>
 internal static class HelperPod
 {
     private static readonly string[] PodFields =
@@ -16,7 +18,13 @@ internal static class HelperPod
 
     /// <param name="owner">Kubernetes deletes the Pod together with this object.</param>
     /// <param name="servers">The Pod of a server, or the template.</param>
-    public static JsonObject Build(string name, string namespaceName, JsonObject owner, JsonElement servers, JsonObject spec) =>
+    public static JsonObject Build(
+        string name,
+        string namespaceName,
+        JsonObject owner,
+        JsonElement servers,
+        JsonObject spec
+    ) =>
         new()
         {
             ["apiVersion"] = KubernetesResource.Pods.ApiVersion,
@@ -37,7 +45,12 @@ internal static class HelperPod
     /// <param name="servers">The Pod of a server, or the template.</param>
     /// <param name="server">Its Consul container.</param>
     /// <param name="container">What the new container has instead of the server's settings, or in addition.</param>
-    public static JsonObject Spec(JsonElement servers, JsonElement server, JsonObject container, params JsonNode[] volumes)
+    public static JsonObject Spec(
+        JsonElement servers,
+        JsonElement server,
+        JsonObject container,
+        params JsonNode[] volumes
+    )
     {
         JsonElement source = servers.GetProperty("spec");
         JsonObject spec = source.Copy(PodFields);
@@ -48,7 +61,9 @@ internal static class HelperPod
             spec["affinity"] = source.GetProperty("affinity").Copy("nodeAffinity");
         }
 
-        foreach ((string field, JsonNode? value) in server.Copy("image", "imagePullPolicy", "resources", "securityContext"))
+        foreach (
+            (string field, JsonNode? value) in server.Copy("image", "imagePullPolicy", "resources", "securityContext")
+        )
         {
             container[field] ??= value!.DeepClone();
         }
@@ -64,7 +79,9 @@ internal static class HelperPod
     /// <param name="servers">The Pod of a server, or the template.</param>
     /// <param name="server">Its Consul container.</param>
     /// <param name="command">What it writes to <c>/dev/termination-log</c> is the result.</param>
-    /// <param name="volumes">The volumes, for example <see cref="ClaimVolume"/>, each with its <see cref="Mount"/>.</param>
+    /// <param name="volumes">
+    /// The volumes, for example <see cref="ClaimVolume"/>, each with its <see cref="Mount"/>.
+    /// </param>
     public static JsonObject ForCommand(
         string name,
         string namespaceName,
@@ -92,7 +109,12 @@ internal static class HelperPod
 
     /// <summary>Copies the license of the servers. Consul Enterprise does not start without one.</summary>
     /// <param name="configuredPath">The result of <see cref="ServerLicense.ConfiguredPathAsync"/>.</param>
-    public static void AddLicense(JsonObject spec, JsonElement servers, JsonElement server, string? configuredPath = null)
+    public static void AddLicense(
+        JsonObject spec,
+        JsonElement servers,
+        JsonElement server,
+        string? configuredPath = null
+    )
     {
         JsonNode container = spec["containers"]![0]!;
         JsonObject[] variables =
@@ -109,14 +131,21 @@ internal static class HelperPod
         ]) ?? configuredPath;
 
         // Consul prefers the variables to license_path.
-        foreach (JsonObject variable in variables.Length == 0 && path is not null ? [Variable(ServerLicense.PathVariable, path)] : variables)
+        foreach (
+            JsonObject variable in variables.Length == 0 && path is not null
+                ? [Variable(ServerLicense.PathVariable, path)]
+                : variables
+        )
         {
             container["env"]!.AsArray().Add(variable);
             IEnumerable<(JsonElement, JsonElement)> files =
                 from mount in server.Items("volumeMounts")
                 join volume in servers.Items("spec", "volumes") on mount.Text("name") equals volume.Text("name")
                 where
-                    $"{variable["value"]}/".StartsWith($"{mount.Text("mountPath").TrimEnd('/')}/", StringComparison.Ordinal) && volume.Find("emptyDir") is null
+                    $"{variable["value"]}/".StartsWith(
+                        $"{mount.Text("mountPath").TrimEnd('/')}/",
+                        StringComparison.Ordinal
+                    ) && volume.Find("emptyDir") is null
                 select (mount, volume);
             foreach ((JsonElement mount, JsonElement volume) in files)
             {
@@ -126,9 +155,11 @@ internal static class HelperPod
         }
     }
 
-    public static JsonObject Owner(KubernetesResource resource, JsonElement item) => Owner(resource, item.Name(), item.Uid());
+    public static JsonObject Owner(KubernetesResource resource, JsonElement item) =>
+        Owner(resource, item.Name(), item.Uid());
 
-    public static JsonObject Owner(ObservedWorkload workload) => Owner(KubernetesResource.Of(workload.Kind), workload.Name, workload.Uid);
+    public static JsonObject Owner(ObservedWorkload workload) =>
+        Owner(KubernetesResource.Of(workload.Kind), workload.Name, workload.Uid);
 
     public static JsonObject Owner(KubernetesResource resource, string name, string uid) =>
         new()

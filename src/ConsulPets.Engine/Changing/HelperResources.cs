@@ -3,7 +3,9 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Changing;
 
-/// <summary>What the container of a helper Pod asks for. Each method receives the Consul container of a server.</summary>
+/// <summary>
+/// What the container of a helper Pod asks for. Each method receives the Consul container of a server.
+/// </summary>
 internal static class HelperResources
 {
     /// <summary>Returns what a shell with small tools needs, for example to copy a file or to resolve a name.</summary>
@@ -13,8 +15,8 @@ internal static class HelperResources
     public static JsonObject OfProgram(JsonElement server) => Of(server, ("100m", "500m"), ("128Mi", "256Mi"));
 
     /// <summary>
-    /// Returns what a backup needs. It loads the data, so it has the limits of a server. Its requests are small, because the node of its volume can lack the
-    /// resources for a second server.
+    /// Returns what a backup needs. It loads the data, so it has the limits of a server. Its requests are small,
+    /// because the node of its volume can lack the resources for a second server.
     /// </summary>
     public static JsonObject OfBackup(JsonElement server)
     {
@@ -33,7 +35,11 @@ internal static class HelperResources
     }
 
     // A quota can require a value for local storage too.
-    private static JsonObject Of(JsonElement server, (string Request, string Limit) cpu, (string Request, string Limit) memory)
+    private static JsonObject Of(
+        JsonElement server,
+        (string Request, string Limit) cpu,
+        (string Request, string Limit) memory
+    )
     {
         JsonObject requests = server.Find("resources", "requests")?.Copy("ephemeral-storage") ?? [];
         JsonObject limits = server.Find("resources", "limits")?.Copy("ephemeral-storage") ?? [];

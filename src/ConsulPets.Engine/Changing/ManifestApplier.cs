@@ -4,11 +4,18 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Engine.Changing;
 
-/// <summary>Applies the objects of a manifest, without optional fields that the cluster's version does not have.</summary>
+/// <summary>
+/// Applies the objects of a manifest, without optional fields that the cluster's version does not have.
+/// </summary>
 internal sealed partial class ManifestApplier(ClusterConnection cluster)
 {
     /// <param name="item">The object. Unknown optional fields are removed from it.</param>
-    public async Task<JsonElement> ApplyAsync(ManifestObject item, bool force, bool dryRun, CancellationToken cancellationToken)
+    public async Task<JsonElement> ApplyAsync(
+        ManifestObject item,
+        bool force,
+        bool dryRun,
+        CancellationToken cancellationToken
+    )
     {
         // The API server's error names a field that its schema does not have.
         while (true)
@@ -17,7 +24,8 @@ internal sealed partial class ManifestApplier(ClusterConnection cluster)
             {
                 return await cluster.Api.ApplyAsync(item.Resource, item.Json, force, dryRun, cancellationToken);
             }
-            catch (ConsulPetsException exception) when (UndeclaredField(exception.Message, item.Optional) is { } field && Remove(item.Json, field))
+            catch (ConsulPetsException exception)
+                when (UndeclaredField(exception.Message, item.Optional) is { } field && Remove(item.Json, field))
             {
                 cluster.OnDetail?.Invoke($"the cluster's {item.Resource.Kind} has no field {field}, so it is omitted");
             }
@@ -26,7 +34,9 @@ internal sealed partial class ManifestApplier(ClusterConnection cluster)
 
     private static string? UndeclaredField(string message, IReadOnlyList<string> optional) =>
         message.Contains("field not declared in schema", StringComparison.Ordinal)
-            ? optional.FirstOrDefault(field => FieldPath().Matches(message).Any(match => match.Value.TrimStart('.') == field))
+            ? optional.FirstOrDefault(field =>
+                FieldPath().Matches(message).Any(match => match.Value.TrimStart('.') == field)
+            )
             : null;
 
     [GeneratedRegex(@"\.spec(\.\w+)+", RegexOptions.CultureInvariant)]

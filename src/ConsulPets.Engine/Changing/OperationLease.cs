@@ -5,9 +5,9 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Engine.Changing;
 
 /// <summary>
-/// Prevents two commands from changing one set at the same time, with a Lease that is renewed while an operation runs. Like client-go's leader election
-/// (k8s.io/client-go, tools/leaderelection), a command takes over a Lease that did not change for its whole duration, and never compares the clocks of two
-/// computers.
+/// Prevents two commands from changing one set at the same time, with a Lease that is renewed while an operation runs.
+/// Like client-go's leader election (k8s.io/client-go, tools/leaderelection), a command takes over a Lease that did not
+/// change for its whole duration, and never compares the clocks of two computers.
 /// </summary>
 internal sealed class OperationLease : IAsyncDisposable
 {
@@ -42,8 +42,8 @@ internal sealed class OperationLease : IAsyncDisposable
     public bool IsTakenOver { get; private set; }
 
     /// <summary>
-    /// Whether another command can have the Lease. After a freeze, this is true sooner than <see cref="Lost"/>, which needs a timer. While a computer sleeps,
-    /// only its wall clock advances.
+    /// Whether another command can have the Lease. After a freeze, this is true sooner than <see cref="Lost"/>, which
+    /// needs a timer. While a computer sleeps, only its wall clock advances.
     /// </summary>
     public bool HasEnded =>
         !ending.IsCancellationRequested
@@ -60,7 +60,12 @@ internal sealed class OperationLease : IAsyncDisposable
     /// <summary>Takes the Lease of a set, or takes it over if it is not renewed.</summary>
     /// <param name="waits">Whether to wait until another command releases it, instead of throwing an exception.</param>
     /// <returns>The Lease, which is renewed until it is disposed.</returns>
-    public static async Task<OperationLease> TakeAsync(ClusterConnection cluster, ObservedWorkload workload, bool waits, CancellationToken cancellationToken)
+    public static async Task<OperationLease> TakeAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        bool waits,
+        CancellationToken cancellationToken
+    )
     {
         var lease = new OperationLease(cluster, workload);
         try
@@ -99,7 +104,12 @@ internal sealed class OperationLease : IAsyncDisposable
         long since = 0;
         while (true)
         {
-            JsonElement? found = await cluster.Api.FindAsync(KubernetesResource.Leases, workload.Namespace, Name, cancellationToken);
+            JsonElement? found = await cluster.Api.FindAsync(
+                KubernetesResource.Leases,
+                workload.Namespace,
+                Name,
+                cancellationToken
+            );
             string other = found?.TextOrNull("spec", "holderIdentity") ?? string.Empty;
             if (other.Length == 0 || other == holder)
             {
@@ -123,7 +133,9 @@ internal sealed class OperationLease : IAsyncDisposable
                 since = cluster.Clock.GetTimestamp();
             }
 
-            TimeSpan duration = TimeSpan.FromSeconds(found.Value.Number("spec", "leaseDurationSeconds") ?? (long)Duration.TotalSeconds);
+            TimeSpan duration = TimeSpan.FromSeconds(
+                found.Value.Number("spec", "leaseDurationSeconds") ?? (long)Duration.TotalSeconds
+            );
             if (cluster.Clock.GetElapsedTime(since) >= duration)
             {
                 if (await TryWriteAsync(found, cancellationToken))
@@ -172,13 +184,21 @@ internal sealed class OperationLease : IAsyncDisposable
 
             // A request that hangs must not outlive the Lease, because another operator can take it over then.
             TimeSpan left = Duration - cluster.Clock.GetElapsedTime(renewed);
-            using var deadline = new CancellationTokenSource(left > TimeSpan.Zero ? left : TimeSpan.Zero, cluster.Clock);
+            using var deadline = new CancellationTokenSource(
+                left > TimeSpan.Zero ? left : TimeSpan.Zero,
+                cluster.Clock
+            );
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(ending.Token, deadline.Token);
             bool isTaken = false;
             bool isRenewed = false;
             try
             {
-                JsonElement? found = await cluster.Api.FindAsync(KubernetesResource.Leases, workload.Namespace, Name, limit.Token);
+                JsonElement? found = await cluster.Api.FindAsync(
+                    KubernetesResource.Leases,
+                    workload.Namespace,
+                    Name,
+                    limit.Token
+                );
                 isTaken = found?.TextOrNull("spec", "holderIdentity") != holder;
                 isRenewed = !isTaken && await TryWriteAsync(found, limit.Token);
             }
@@ -186,12 +206,22 @@ internal sealed class OperationLease : IAsyncDisposable
             {
                 return;
             }
-            catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException or HttpRequestException or IOException)
+            catch (Exception exception)
+                when (exception
+                        is ConsulPetsException
+                            or OperationCanceledException
+                            or HttpRequestException
+                            or IOException
+                )
             {
                 // The API server can recover in time.
             }
 
-            if (isTaken || (!isRenewed && deadline.IsCancellationRequested) || cluster.Clock.GetElapsedTime(renewed) >= Duration)
+            if (
+                isTaken
+                || (!isRenewed && deadline.IsCancellationRequested)
+                || cluster.Clock.GetElapsedTime(renewed) >= Duration
+            )
             {
                 return;
             }
@@ -238,11 +268,15 @@ internal sealed class OperationLease : IAsyncDisposable
             {
                 // A renewal that was canceled on its way can still arrive, and cause a conflict.
                 if (
-                    await cluster.Api.FindAsync(KubernetesResource.Leases, workload.Namespace, Name, atMost.Token) is not { } found
+                    await cluster.Api.FindAsync(KubernetesResource.Leases, workload.Namespace, Name, atMost.Token)
+                        is not { } found
                     || found.TextOrNull("spec", "holderIdentity") != holder
                     || await cluster.Api.TryReplaceAsync(
                         KubernetesResource.Leases,
-                        Manifest(new JsonObject { ["holderIdentity"] = string.Empty, ["leaseDurationSeconds"] = 1 }, found),
+                        Manifest(
+                            new JsonObject { ["holderIdentity"] = string.Empty, ["leaseDurationSeconds"] = 1 },
+                            found
+                        ),
                         atMost.Token
                     )
                 )
@@ -257,7 +291,8 @@ internal sealed class OperationLease : IAsyncDisposable
         }
     }
 
-    // Kubernetes deletes the Lease with its owner, the set. A renewal keeps the owner, because the command can replace the set.
+    // Kubernetes deletes the Lease with its owner, the set. A renewal keeps the owner, because the command can replace
+    // the set.
     private JsonObject Manifest(JsonObject spec, JsonElement? found)
     {
         var metadata = new JsonObject
@@ -292,5 +327,10 @@ internal sealed class OperationLease : IAsyncDisposable
     }
 
     private ConsulPetsException Locked(string other) =>
-        new(ErrorId.PetSetIsLocked, $"Another command is changing '{workload.Name}': {other}.", "Wait until it has finished, then retry.", workload.FullName);
+        new(
+            ErrorId.PetSetIsLocked,
+            $"Another command is changing '{workload.Name}': {other}.",
+            "Wait until it has finished, then retry.",
+            workload.FullName
+        );
 }

@@ -3,7 +3,10 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Changing;
 
-/// <summary>Creates a helper Pod under the rules of its namespace. If the quota has room for only one such Pod, they run one after another.</summary>
+/// <summary>
+/// Creates a helper Pod under the rules of its namespace. If the quota has room for only one such Pod, they run one
+/// after another.
+/// </summary>
 internal sealed class PodCreator(ClusterConnection cluster, string namespaceName)
 {
     /// <summary>A quota counts a Pod a moment before it exists, and a moment after it is gone.</summary>
@@ -26,7 +29,8 @@ internal sealed class PodCreator(ClusterConnection cluster, string namespaceName
             }
             catch (ConsulPetsException exception) when (AdmissionRejection.Of(exception) is { } rejection)
             {
-                IReadOnlyList<JsonElement> others = rejection.Quota.Count == 0 ? [] : await HelpersAsync(cancellationToken);
+                IReadOnlyList<JsonElement> others =
+                    rejection.Quota.Count == 0 ? [] : await HelpersAsync(cancellationToken);
                 if (others.Any(other => other.Name() == pod.Name()))
                 {
                     return false;
@@ -65,7 +69,9 @@ internal sealed class PodCreator(ClusterConnection cluster, string namespaceName
         string selector = $"{PetSetLabels.ManagedBy}={PetSetLabels.Manager}";
         return
         [
-            .. (await cluster.Api.ListAsync(KubernetesResource.Pods, namespaceName, selector, null, cancellationToken)).Where(static pod =>
+            .. (
+                await cluster.Api.ListAsync(KubernetesResource.Pods, namespaceName, selector, null, cancellationToken)
+            ).Where(static pod =>
                 pod.Text("status", "phase") is not ("Succeeded" or "Failed")
                 && pod.Owners().All(static owner => !owner.Is("controller") || owner.Text("kind") == "Job")
             ),
@@ -76,7 +82,9 @@ internal sealed class PodCreator(ClusterConnection cluster, string namespaceName
         new(
             cause.ErrorId,
             $"The quota of the namespace has no room for the short-lived Pod '{name}': {rejection.Reason}.",
-            Advice.Run("Raise the quota, then retry. To show it", $"kubectl describe resourcequota").In(cluster.Api.Connection.ScopeOf(namespaceName)),
+            Advice
+                .Run("Raise the quota, then retry. To show it", $"kubectl describe resourcequota")
+                .In(cluster.Api.Connection.ScopeOf(namespaceName)),
             $"{namespaceName}/{name}",
             cause
         );

@@ -3,8 +3,12 @@ using static System.FormattableString;
 
 namespace ConsulPets.Engine.Changing;
 
-/// <summary>Changes a helper Pod after each rejection, until it meets the rules of its namespace. It sends no request.</summary>
-/// <param name="pod">A Pod or a Pod template. All its containers have the same resources, and run one after another.</param>
+/// <summary>
+/// Changes a helper Pod after each rejection, until it meets the rules of its namespace. It sends no request.
+/// </summary>
+/// <param name="pod">
+/// A Pod or a Pod template. All its containers have the same resources, and run one after another.
+/// </param>
 internal sealed class PodFit(JsonObject pod)
 {
     private const int MostChanges = 8;
@@ -19,7 +23,8 @@ internal sealed class PodFit(JsonObject pod)
         ["requests.memory"] = 32 * Mi,
     };
 
-    // The resources whose request a quota has lowered. A ratio must then lower the limit, instead of raising the request again.
+    // The resources whose request a quota has lowered. A ratio must then lower the limit, instead of raising the
+    // request again.
     private readonly HashSet<string> capped = [];
     private int changes;
 
@@ -40,7 +45,10 @@ internal sealed class PodFit(JsonObject pod)
 
         JsonNode before = Resources ?? new JsonObject();
         JsonNode resources = before.DeepClone();
-        if (!rejection.Limits.All(rule => Obey(resources, rule)) || !rejection.Quota.All(excess => Lower(resources, excess)))
+        if (
+            !rejection.Limits.All(rule => Obey(resources, rule))
+            || !rejection.Quota.All(excess => Lower(resources, excess))
+        )
         {
             return false;
         }
@@ -52,7 +60,9 @@ internal sealed class PodFit(JsonObject pod)
     /// <summary>Sets the resources of all containers.</summary>
     public void Use(JsonNode resources)
     {
-        foreach (JsonObject container in pod.ObjectsAt("spec.initContainers[]").Concat(pod.ObjectsAt("spec.containers[]")))
+        foreach (
+            JsonObject container in pod.ObjectsAt("spec.initContainers[]").Concat(pod.ObjectsAt("spec.containers[]"))
+        )
         {
             container["resources"] = resources.DeepClone();
         }
@@ -60,7 +70,10 @@ internal sealed class PodFit(JsonObject pod)
 
     private bool Obey(JsonNode resources, LimitRule rule)
     {
-        (decimal? request, decimal? limit) = (Get(resources, "requests", rule.Resource), Get(resources, "limits", rule.Resource));
+        (decimal? request, decimal? limit) = (
+            Get(resources, "requests", rule.Resource),
+            Get(resources, "limits", rule.Resource)
+        );
         switch (rule.Kind)
         {
             case "minimum":
@@ -75,7 +88,12 @@ internal sealed class PodFit(JsonObject pod)
                 return request is not null;
             default:
                 decimal unit = UnitOf(rule.Resource);
-                Set(resources, "requests", rule.Resource, Math.Max(request ?? 0, Math.Ceiling(limit!.Value / rule.Value / unit) * unit));
+                Set(
+                    resources,
+                    "requests",
+                    rule.Resource,
+                    Math.Max(request ?? 0, Math.Ceiling(limit!.Value / rule.Value / unit) * unit)
+                );
                 return true;
         }
     }
@@ -84,7 +102,8 @@ internal sealed class PodFit(JsonObject pod)
     {
         (string field, string resource) = QuotaExcess.PlaceOf(excess.Name);
 
-        // Without a value, a LimitRange has added its default. A value that this rejection has lowered already can be low enough.
+        // Without a value, a LimitRange has added its default. A value that this rejection has lowered already can be
+        // low enough.
         decimal asked = Get(Resources, field, resource) ?? excess.Requested;
         decimal room = Math.Floor((asked - excess.Missing) / UnitOf(resource)) * UnitOf(resource);
         if (!Least.TryGetValue($"{field}.{resource}", out decimal least) || room < Math.Min(least, asked))
@@ -101,7 +120,8 @@ internal sealed class PodFit(JsonObject pod)
         return true;
     }
 
-    private static decimal? Get(JsonNode? resources, string field, string resource) => Quantity.Parse(resources?[field]?[resource]?.ToString());
+    private static decimal? Get(JsonNode? resources, string field, string resource) =>
+        Quantity.Parse(resources?[field]?[resource]?.ToString());
 
     // A request is never above its limit, so the other value follows.
     private static void Set(JsonNode resources, string field, string resource, decimal value)

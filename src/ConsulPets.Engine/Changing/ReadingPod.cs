@@ -6,8 +6,15 @@ namespace ConsulPets.Engine.Changing;
 /// <summary>A temporary Pod that sends the output of a command to this machine.</summary>
 internal static class ReadingPod
 {
-    /// <summary>If the command is killed, the Pod ends after the copy, and other Pods can mount its volume again.</summary>
-    public static readonly string[] Life = ["sh", "-c", "sleep 60; while grep -qsxE 'cat|rclone' /proc/[0-9]*/comm; do sleep 5; done"];
+    /// <summary>
+    /// If the command is killed, the Pod ends after the copy, and other Pods can mount its volume again.
+    /// </summary>
+    public static readonly string[] Life =
+    [
+        "sh",
+        "-c",
+        "sleep 60; while grep -qsxE 'cat|rclone' /proc/[0-9]*/comm; do sleep 5; done",
+    ];
 
     private const int LongestLifeSeconds = 4 * 3600;
 
@@ -28,7 +35,12 @@ internal static class ReadingPod
         Task ReadAsync()
         {
             cluster.OnWaiting?.Invoke($"{pod.Name()}: reading");
-            var container = new PodCommand(cluster.Api.Connection, (string)pod["metadata"]!["namespace"]!, pod.Name(), ShortPod.ContainerOf(pod));
+            var container = new PodCommand(
+                cluster.Api.Connection,
+                (string)pod["metadata"]!["namespace"]!,
+                pod.Name(),
+                ShortPod.ContainerOf(pod)
+            );
             return container.RunAsync(command, output, cancellationToken);
         }
     }
@@ -64,10 +76,20 @@ internal static class ReadingPod
 
         async Task<string?> StateAsync()
         {
-            JsonElement? found = await cluster.Api.FindInListAsync(KubernetesResource.Pods, namespaceName, name, cancellationToken);
-            ObservedPod started = found is { } json ? WorkloadReader.Pod(json, container) : throw notStarted("it does not exist");
+            JsonElement? found = await cluster.Api.FindInListAsync(
+                KubernetesResource.Pods,
+                namespaceName,
+                name,
+                cancellationToken
+            );
+            ObservedPod started = found is { } json
+                ? WorkloadReader.Pod(json, container)
+                : throw notStarted("it does not exist");
             return started.Running ? null
-                : started.Waiting.FirstOrDefault(static one => one is { IsImageProblem: true, Reason: not "ErrImagePull" }) is { } problem
+                : started.Waiting.FirstOrDefault(static one =>
+                    one is { IsImageProblem: true, Reason: not "ErrImagePull" }
+                )
+                    is { } problem
                     ? throw notStarted(problem.Message)
                 : ShortPod.StateOf(started);
         }

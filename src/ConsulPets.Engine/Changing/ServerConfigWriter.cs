@@ -9,11 +9,19 @@ internal sealed class ServerConfigWriter(KubernetesApi api)
     private readonly ServerConfigMaps maps = new(api);
 
     /// <summary>Changes <c>bootstrap_expect</c> in all of them, for the next server that starts without data.</summary>
-    /// <returns>False if another client changed a ConfigMap at the same time. The next run changes what is left.</returns>
-    public async Task<bool> SetBootstrapExpectAsync(ObservedWorkload workload, int servers, CancellationToken cancellationToken)
+    /// <returns>
+    /// False if another client changed a ConfigMap at the same time. The next run changes what is left.
+    /// </returns>
+    public async Task<bool> SetBootstrapExpectAsync(
+        ObservedWorkload workload,
+        int servers,
+        CancellationToken cancellationToken
+    )
     {
         bool isWritten = true;
-        foreach (JsonElement map in (await maps.FindAsync(workload, cancellationToken)).Where(ServerConfigMaps.CanChange))
+        foreach (
+            JsonElement map in (await maps.FindAsync(workload, cancellationToken)).Where(ServerConfigMaps.CanChange)
+        )
         {
             var data = new JsonObject(
                 from file in map.Map("data")
@@ -31,7 +39,13 @@ internal sealed class ServerConfigWriter(KubernetesApi api)
                     ["metadata"] = new JsonObject { ["resourceVersion"] = map.ResourceVersion() },
                     ["data"] = data,
                 };
-                isWritten &= await api.TryMergeAsync(KubernetesResource.ConfigMaps, workload.Namespace, map.Name(), patch, cancellationToken);
+                isWritten &= await api.TryMergeAsync(
+                    KubernetesResource.ConfigMaps,
+                    workload.Namespace,
+                    map.Name(),
+                    patch,
+                    cancellationToken
+                );
             }
         }
 
@@ -41,9 +55,12 @@ internal sealed class ServerConfigWriter(KubernetesApi api)
     /// <summary>Creates the ConfigMap of an update, before any Pod reads it.</summary>
     public async Task CreateAsync(ObservedWorkload workload, JsonObject map, CancellationToken cancellationToken)
     {
-        // The set can have been resized since the update was prepared, or since an earlier update created this ConfigMap.
+        // The set can have been resized since the update was prepared, or since an earlier update created this
+        // ConfigMap.
         JsonObject data = map["data"]!.AsObject();
-        if (ServerConfigMaps.Values(await maps.FindAsync(workload, cancellationToken)).Cast<int?>().Max() is { } servers)
+        if (
+            ServerConfigMaps.Values(await maps.FindAsync(workload, cancellationToken)).Cast<int?>().Max() is { } servers
+        )
         {
             data[ServerConfigMaps.File] = BootstrapSettings.Change((string)data[ServerConfigMaps.File]!, servers);
         }
@@ -51,13 +68,24 @@ internal sealed class ServerConfigWriter(KubernetesApi api)
         if (!await api.TryCreateAsync(KubernetesResource.ConfigMaps, map, cancellationToken))
         {
             var patch = new JsonObject { ["data"] = data.DeepClone() };
-            await api.TryMergeAsync(KubernetesResource.ConfigMaps, workload.Namespace, map.Name(), patch, cancellationToken);
+            await api.TryMergeAsync(
+                KubernetesResource.ConfigMaps,
+                workload.Namespace,
+                map.Name(),
+                patch,
+                cancellationToken
+            );
         }
     }
 
-    // A server reads the new ConfigMap only when its Pod is replaced. That is sufficient, because only a server without data needs the value. If this is
-    // interrupted, the copy remains, and the next run continues with it.
-    private async Task ReplaceAsync(string namespaceName, JsonElement map, JsonObject changes, CancellationToken cancellationToken)
+    // A server reads the new ConfigMap only when its Pod is replaced. That is sufficient, because only a server without
+    // data needs the value. If this is interrupted, the copy remains, and the next run continues with it.
+    private async Task ReplaceAsync(
+        string namespaceName,
+        JsonElement map,
+        JsonObject changes,
+        CancellationToken cancellationToken
+    )
     {
         string name = map.Name().Replace(ServerConfigMaps.CopySuffix, string.Empty, StringComparison.Ordinal);
         JsonObject copy = JsonObject.Create(map)!.DeepClone().AsObject();
@@ -78,6 +106,12 @@ internal sealed class ServerConfigWriter(KubernetesApi api)
         }
 
         await api.TryCreateAsync(KubernetesResource.ConfigMaps, replacement, cancellationToken);
-        await api.DeleteAsync(KubernetesResource.ConfigMaps, namespaceName, name + ServerConfigMaps.CopySuffix, null, cancellationToken);
+        await api.DeleteAsync(
+            KubernetesResource.ConfigMaps,
+            namespaceName,
+            name + ServerConfigMaps.CopySuffix,
+            null,
+            cancellationToken
+        );
     }
 }

@@ -11,14 +11,26 @@ internal sealed class ServerSecret(KubernetesApi api, string namespaceName, stri
     public Task<JsonElement?> FindAsync(CancellationToken cancellationToken) =>
         api.FindAsync(KubernetesResource.Secrets, namespaceName, name, cancellationToken);
 
-    /// <summary>Throws an exception if another tool writes the Secret from its own source, because it would undo a rotation.</summary>
+    /// <summary>
+    /// Throws an exception if another tool writes the Secret from its own source, because it would undo a rotation.
+    /// </summary>
     /// <exception cref="ConsulPetsException">SecretIsManaged, KubernetesForbidden.</exception>
     public async Task CheckManagerAsync(CancellationToken cancellationToken) =>
-        await CheckManagerAsync(api, await FindAsync(cancellationToken) ?? default, KubernetesResource.Secrets.Kind, cancellationToken);
+        await CheckManagerAsync(
+            api,
+            await FindAsync(cancellationToken) ?? default,
+            KubernetesResource.Secrets.Kind,
+            cancellationToken
+        );
 
     /// <inheritdoc cref="CheckManagerAsync(CancellationToken)"/>
     /// <param name="found">The Secret or ConfigMap. Undefined if it is missing.</param>
-    public static async Task CheckManagerAsync(KubernetesApi api, JsonElement found, string kind, CancellationToken cancellationToken)
+    public static async Task CheckManagerAsync(
+        KubernetesApi api,
+        JsonElement found,
+        string kind,
+        CancellationToken cancellationToken
+    )
     {
         if (found.ValueKind != JsonValueKind.Object)
         {
@@ -28,7 +40,8 @@ internal sealed class ServerSecret(KubernetesApi api, string namespaceName, stri
         string path = $"{found.Namespace()}/{found.Name()}";
         ManagingTool? tool = ManagingTool.Of(found)
             ?? (
-                (await new GitOpsReader(api).FindAsync(kind, found, cancellationToken)).Value is { Mode: SyncMode.ByItself } controller
+                (await new GitOpsReader(api).FindAsync(kind, found, cancellationToken)).Value
+                    is { Mode: SyncMode.ByItself } controller
                     ? ManagingTool.Of(controller)
                     : null
             );

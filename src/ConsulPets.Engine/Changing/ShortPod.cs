@@ -4,14 +4,16 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Engine.Changing;
 
 /// <param name="ExitCode">Null if the command did not run to its end.</param>
-/// <param name="Output">What the command wrote to <c>/dev/termination-log</c>, the end of its log if it failed, or why it did not run.</param>
+/// <param name="Output">
+/// What the command wrote to <c>/dev/termination-log</c>, the end of its log if it failed, or why it did not run.
+/// </param>
 /// <param name="LacksImage">Whether the node could not get the image.</param>
 /// <param name="HasStarted">Whether the command has started, although it did not run to its end.</param>
 internal sealed record ShortPodResult(int? ExitCode, string Output, bool LacksImage = false, bool HasStarted = false);
 
 /// <summary>
-/// Creates a Pod for a task, and deletes it afterwards. A Pod with the same name is from an interrupted command, so the caller needs the set's Lease or a
-/// unique name.
+/// Creates a Pod for a task, and deletes it afterwards. A Pod with the same name is from an interrupted command, so the
+/// caller needs the set's Lease or a unique name.
 /// </summary>
 internal sealed class ShortPod(ClusterConnection cluster)
 {
@@ -24,14 +26,28 @@ internal sealed class ShortPod(ClusterConnection cluster)
     // How long a Pod that has a node can wait for a problem to pass.
     private static readonly TimeSpan LongestProblem = TimeSpan.FromSeconds(30);
 
-    /// <summary>Runs a Pod of <see cref="HelperPod.ForCommand"/> to its end. The command must succeed again if it has run before.</summary>
-    /// <exception cref="ConsulPetsException">KubernetesForbidden, KubernetesInvalid, and others, if the Pod cannot be created.</exception>
+    /// <summary>
+    /// Runs a Pod of <see cref="HelperPod.ForCommand"/> to its end. The command must succeed again if it has run
+    /// before.
+    /// </summary>
+    /// <exception cref="ConsulPetsException">
+    /// KubernetesForbidden, KubernetesInvalid, and others, if the Pod cannot be created.
+    /// </exception>
     public async Task<ShortPodResult> RunAsync(JsonObject pod, CancellationToken cancellationToken)
     {
         // Ends the Pod if this command is killed.
         pod["spec"]!["activeDeadlineSeconds"] = (int)StartTimeout.TotalSeconds;
-        ShortPodResult result = await UseAsync(pod, events => WaitAsync(pod, events, cancellationToken), cancellationToken);
-        return result.LacksImage && await cluster.TryAsync("cannot read the pull Secrets", () => MissingPullSecretAsync(pod, cancellationToken)) is { } secret
+        ShortPodResult result = await UseAsync(
+            pod,
+            events => WaitAsync(pod, events, cancellationToken),
+            cancellationToken
+        );
+        return
+            result.LacksImage
+            && await cluster.TryAsync("cannot read the pull Secrets", () =>
+                MissingPullSecretAsync(pod, cancellationToken)
+            )
+                is { } secret
             ? result with
             {
                 Output = $"the pull Secret '{secret}' does not exist in this namespace: {result.Output}",
@@ -41,11 +57,21 @@ internal sealed class ShortPod(ClusterConnection cluster)
 
     /// <summary>Does some work while a Pod exists.</summary>
     /// <param name="work">The work. It receives the events of the Pod.</param>
-    /// <exception cref="ConsulPetsException">KubernetesForbidden, KubernetesInvalid, and others, if the Pod cannot be created.</exception>
-    public async Task<T> UseAsync<T>(JsonObject pod, Func<ClusterEvents, Task<T>> work, CancellationToken cancellationToken)
+    /// <exception cref="ConsulPetsException">
+    /// KubernetesForbidden, KubernetesInvalid, and others, if the Pod cannot be created.
+    /// </exception>
+    public async Task<T> UseAsync<T>(
+        JsonObject pod,
+        Func<ClusterEvents, Task<T>> work,
+        CancellationToken cancellationToken
+    )
     {
         (string namespaceName, string name) = PlaceOf(pod);
-        await using ClusterEvents events = new ClusterEvents(cluster, namespaceName).Watch(KubernetesResource.Pods, null, $"metadata.name={name}");
+        await using ClusterEvents events = new ClusterEvents(cluster, namespaceName).Watch(
+            KubernetesResource.Pods,
+            null,
+            $"metadata.name={name}"
+        );
         try
         {
             while (!await new PodCreator(cluster, namespaceName).TryCreateAsync(pod, cancellationToken))
@@ -63,17 +89,33 @@ internal sealed class ShortPod(ClusterConnection cluster)
         }
     }
 
-    /// <summary>Deletes the Pods that an interrupted command has created for a set. The caller holds the set's Lease.</summary>
+    /// <summary>
+    /// Deletes the Pods that an interrupted command has created for a set. The caller holds the set's Lease.
+    /// </summary>
     public Task DeleteLeftOverAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>
         cluster.TryAsync($"{workload.FullName}: cannot delete the Pods of an interrupted command", async () =>
         {
             string selector = $"{PetSetLabels.ManagedBy}={PetSetLabels.Manager}";
-            foreach (JsonElement pod in await cluster.Api.ListAsync(KubernetesResource.Pods, workload.Namespace, selector, null, cancellationToken))
+            foreach (
+                JsonElement pod in await cluster.Api.ListAsync(
+                    KubernetesResource.Pods,
+                    workload.Namespace,
+                    selector,
+                    null,
+                    cancellationToken
+                )
+            )
             {
                 // The set owns servers and helper Pods, but it is the controller only of the servers.
                 if (pod.Owners().Any(owner => owner.Find("controller") is null && BelongsTo(workload, owner)))
                 {
-                    await cluster.Api.DeleteAsync(KubernetesResource.Pods, workload.Namespace, pod.Name(), pod.Uid(), cancellationToken);
+                    await cluster.Api.DeleteAsync(
+                        KubernetesResource.Pods,
+                        workload.Namespace,
+                        pod.Name(),
+                        pod.Uid(),
+                        cancellationToken
+                    );
                 }
             }
 
@@ -86,7 +128,13 @@ internal sealed class ShortPod(ClusterConnection cluster)
         {
             if (
                 (string?)secret!["name"] is [_, ..] name
-                && await cluster.Api.FindAsync(KubernetesResource.Secrets, PlaceOf(pod).Namespace, name, cancellationToken) is null
+                && await cluster.Api.FindAsync(
+                    KubernetesResource.Secrets,
+                    PlaceOf(pod).Namespace,
+                    name,
+                    cancellationToken
+                )
+                    is null
             )
             {
                 return name;
@@ -100,7 +148,9 @@ internal sealed class ShortPod(ClusterConnection cluster)
     private static bool BelongsTo(ObservedWorkload workload, JsonElement owner) =>
         owner.Text("kind") switch
         {
-            "PersistentVolumeClaim" => workload.ClaimTemplates.Any(template => PetName.ClaimOrdinal(owner.Text("name"), template, workload.Name) is not null),
+            "PersistentVolumeClaim" => workload.ClaimTemplates.Any(template =>
+                PetName.ClaimOrdinal(owner.Text("name"), template, workload.Name) is not null
+            ),
             "Pod" => PetName.Ordinal(owner.Text("name"), workload.Name) is not null,
             _ => owner.Text("uid") == workload.Uid,
         };
@@ -123,23 +173,40 @@ internal sealed class ShortPod(ClusterConnection cluster)
         }
     }
 
-    private async Task<ShortPodResult> WaitAsync(JsonObject created, ClusterEvents events, CancellationToken cancellationToken)
+    private async Task<ShortPodResult> WaitAsync(
+        JsonObject created,
+        ClusterEvents events,
+        CancellationToken cancellationToken
+    )
     {
         (string namespaceName, string name) = PlaceOf(created);
         long? stuck = null;
         bool isRunning = false;
         string pullProblem = string.Empty;
         ShortPodResult? result = null;
-        var waiter = new ClusterWaiter(cluster.Clock, StartTimeout) { Events = events, OnWaiting = state => cluster.OnWaiting?.Invoke($"{name}: {state}") };
+        var waiter = new ClusterWaiter(cluster.Clock, StartTimeout)
+        {
+            Events = events,
+            OnWaiting = state => cluster.OnWaiting?.Invoke($"{name}: {state}"),
+        };
         string? last = await waiter.TryWaitAsync(CheckAsync, cancellationToken);
-        return result ?? (isRunning ? new(null, $"the Pod {name} does not finish", HasStarted: true) : NotStarted(last));
+        return result
+            ?? (isRunning ? new(null, $"the Pod {name} does not finish", HasStarted: true) : NotStarted(last));
 
-        ShortPodResult NotStarted(string? state) => new(null, $"the Pod {name} does not start: {state}", pullProblem.Length > 0);
+        ShortPodResult NotStarted(string? state) =>
+            new(null, $"the Pod {name} does not start: {state}", pullProblem.Length > 0);
 
         async Task<string?> CheckAsync()
         {
-            JsonElement? json = await cluster.Api.FindInListAsync(KubernetesResource.Pods, namespaceName, name, cancellationToken);
-            result = json is null ? new ShortPodResult(null, $"the Pod {name} was deleted") : EndOf(json.Value, ContainerOf(created));
+            JsonElement? json = await cluster.Api.FindInListAsync(
+                KubernetesResource.Pods,
+                namespaceName,
+                name,
+                cancellationToken
+            );
+            result = json is null
+                ? new ShortPodResult(null, $"the Pod {name} was deleted")
+                : EndOf(json.Value, ContainerOf(created));
             if (result is not null)
             {
                 return null;
@@ -148,16 +215,22 @@ internal sealed class ShortPod(ClusterConnection cluster)
             ObservedPod pod = WorkloadReader.Pod(json!.Value, ContainerOf(created));
             string state = StateOf(pod);
             isRunning = pod.Running;
-            if (pod.Waiting.FirstOrDefault(waiting => waiting.IsImageProblem && waiting.Container == pod.Container) is { } problem)
+            if (
+                pod.Waiting.FirstOrDefault(waiting => waiting.IsImageProblem && waiting.Container == pod.Container) is
+                { } problem
+            )
             {
                 // The kubelet tries again after the first failure. Later, its message lacks the cause.
-                pullProblem = problem.Reason == "ErrImagePull" || pullProblem.Length == 0 ? problem.Message : pullProblem;
-                result = problem.Reason == "ErrImagePull" ? null : new ShortPodResult(null, pullProblem, LacksImage: true);
+                pullProblem =
+                    problem.Reason == "ErrImagePull" || pullProblem.Length == 0 ? problem.Message : pullProblem;
+                result =
+                    problem.Reason == "ErrImagePull" ? null : new ShortPodResult(null, pullProblem, LacksImage: true);
             }
 
             // Without a detail, the Pod makes progress. Without a node, an autoscaler can be adding one.
             stuck = pod.PhaseDetail is null || pod.Node is null ? null : stuck ?? cluster.Clock.GetTimestamp();
-            result ??= stuck is { } since && cluster.Clock.GetElapsedTime(since) >= LongestProblem ? NotStarted(state) : null;
+            result ??=
+                stuck is { } since && cluster.Clock.GetElapsedTime(since) >= LongestProblem ? NotStarted(state) : null;
             return result is null ? state : null;
         }
     }
@@ -174,7 +247,8 @@ internal sealed class ShortPod(ClusterConnection cluster)
             _ => pod.Phase,
         };
 
-    private static (string Namespace, string Name) PlaceOf(JsonObject pod) => ((string)pod["metadata"]!["namespace"]!, pod.Name());
+    private static (string Namespace, string Name) PlaceOf(JsonObject pod) =>
+        ((string)pod["metadata"]!["namespace"]!, pod.Name());
 
     private Task<bool> DeleteAsync(string namespaceName, string name, CancellationToken cancellationToken) =>
         cluster.Api.DeleteAsync(KubernetesResource.Pods, namespaceName, name, uid: null, cancellationToken);

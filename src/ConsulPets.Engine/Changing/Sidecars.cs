@@ -17,16 +17,24 @@ internal static class Sidecars
         "config.beta.linkerd.io/proxy-enable-native-sidecar",
     ];
 
-    /// <summary>Returns the annotations of a Pod that is in a mesh only if the servers are. Istio's proxy must run before the Pod connects.</summary>
+    /// <summary>
+    /// Returns the annotations of a Pod that is in a mesh only if the servers are. Istio's proxy must run before the
+    /// Pod connects.
+    /// </summary>
     public static JsonObject Annotations(JsonElement servers) =>
         AsServers(
             servers,
             "annotations",
-            new() { ["consul.hashicorp.com/connect-inject"] = "false", ["proxy.istio.io/config"] = "holdApplicationUntilProxyStarts: true" }
+            new()
+            {
+                ["consul.hashicorp.com/connect-inject"] = "false",
+                ["proxy.istio.io/config"] = "holdApplicationUntilProxyStarts: true",
+            }
         );
 
     /// <summary>Adds the servers' labels that keep sidecars out. Istio prefers them to annotations.</summary>
-    public static JsonObject Labels(JsonElement servers, Dictionary<string, string> own) => AsServers(servers, "labels", own);
+    public static JsonObject Labels(JsonElement servers, Dictionary<string, string> own) =>
+        AsServers(servers, "labels", own);
 
     /// <summary>Keeps sidecars out of a Pod that connects to nothing. They would cost time and quota.</summary>
     public static JsonObject Refuse(JsonObject pod)
@@ -38,14 +46,22 @@ internal static class Sidecars
 
     /// <summary>Reverts <see cref="Refuse"/>, which a policy can forbid. Returns whether the Pod has changed.</summary>
     public static bool Allow(JsonObject pod) =>
-        pod["metadata"]!["labels"]!.AsObject().Remove(Istio) | pod["metadata"]!["annotations"]!.AsObject().Remove(Linkerd);
+        pod["metadata"]!["labels"]!.AsObject().Remove(Istio)
+        | pod["metadata"]!["annotations"]!.AsObject().Remove(Linkerd);
 
-    /// <summary>Asks for native sidecars. They serve init containers too, and Kubernetes ends them when the work is done.</summary>
-    public static void AskForNative(JsonObject pod) => Array.ForEach(Native, name => pod["metadata"]!["annotations"]![name] = "true");
+    /// <summary>
+    /// Asks for native sidecars. They serve init containers too, and Kubernetes ends them when the work is done.
+    /// </summary>
+    public static void AskForNative(JsonObject pod) =>
+        Array.ForEach(Native, name => pod["metadata"]!["annotations"]![name] = "true");
 
     private static JsonObject AsServers(JsonElement servers, string field, Dictionary<string, string> own) =>
         PetSetLabels.Json(
-            servers.Map("metadata", field).Where(static item => item.Key.EndsWith("inject", StringComparison.Ordinal) && item.Value is "false" or "disabled"),
+            servers
+                .Map("metadata", field)
+                .Where(static item =>
+                    item.Key.EndsWith("inject", StringComparison.Ordinal) && item.Value is "false" or "disabled"
+                ),
             own
         );
 }

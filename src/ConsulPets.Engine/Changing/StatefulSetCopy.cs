@@ -4,8 +4,8 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Engine.Changing;
 
 /// <summary>
-/// A copy of a StatefulSet that is replaced. If the command is interrupted before it creates the new StatefulSet, the next run creates it from here. It is a
-/// Secret, because a Pod template can contain secrets.
+/// A copy of a StatefulSet that is replaced. If the command is interrupted before it creates the new StatefulSet, the
+/// next run creates it from here. It is a Secret, because a Pod template can contain secrets.
 /// </summary>
 internal sealed class StatefulSetCopy(ClusterConnection cluster, string namespaceName, string set)
 {
@@ -20,7 +20,9 @@ internal sealed class StatefulSetCopy(ClusterConnection cluster, string namespac
     public async Task<JsonObject?> FindAsync(CancellationToken cancellationToken)
     {
         JsonElement? secret = await api.FindAsync(KubernetesResource.Secrets, namespaceName, Name, cancellationToken);
-        return secret is { } found && SecretData.Entry(found, Entry) is { } text ? JsonNode.Parse(text)!.AsObject() : null;
+        return secret is { } found && SecretData.Entry(found, Entry) is { } text
+            ? JsonNode.Parse(text)!.AsObject()
+            : null;
     }
 
     public Task SaveAsync(JsonObject statefulSet, CancellationToken cancellationToken) =>
@@ -53,17 +55,22 @@ internal sealed class StatefulSetCopy(ClusterConnection cluster, string namespac
 
     /// <summary>Returns the error for a set that does not exist. An interrupted command can have deleted it.</summary>
     /// <param name="notFound">The error to return if no interrupted command has deleted it.</param>
-    public async Task<ConsulPetsException> MissingAsync(ConsulPetsException notFound, CancellationToken cancellationToken)
+    public async Task<ConsulPetsException> MissingAsync(
+        ConsulPetsException notFound,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
             return await FindAsync(cancellationToken) is { } copy
                 ? new ConsulPetsException(
                     ErrorId.PetSetNotFound,
-                    $"An interrupted command has deleted the StatefulSet '{set}'. Its servers still run, but Kubernetes does not replace them.",
+                    $"An interrupted command has deleted the StatefulSet '{set}'. "
+                        + "Its servers still run, but Kubernetes does not replace them.",
                     Advice.Run(
                         "To create the StatefulSet again",
-                        $"Update-ConsulPetSet {set} -StorageSize {copy.ObjectsAt("spec.volumeClaimTemplates[].spec.resources.requests")[0]["storage"]}"
+                        $"Update-ConsulPetSet {set} -StorageSize "
+                            + $"{copy.ObjectsAt("spec.volumeClaimTemplates[].spec.resources.requests")[0]["storage"]}"
                     ),
                     $"{namespaceName}/{set}"
                 )
@@ -75,5 +82,6 @@ internal sealed class StatefulSetCopy(ClusterConnection cluster, string namespac
         }
     }
 
-    public Task DeleteAsync(CancellationToken cancellationToken) => api.DeleteAsync(KubernetesResource.Secrets, namespaceName, Name, null, cancellationToken);
+    public Task DeleteAsync(CancellationToken cancellationToken) =>
+        api.DeleteAsync(KubernetesResource.Secrets, namespaceName, Name, null, cancellationToken);
 }

@@ -27,7 +27,9 @@ internal readonly record struct StepResult(bool IsDone, string? Waiting)
         : Done;
 }
 
-/// <summary>Runs the steps of a change under the set's Lease. Each step observes the set and writes at most once.</summary>
+/// <summary>
+/// Runs the steps of a change under the set's Lease. Each step observes the set and writes at most once.
+/// </summary>
 /// <param name="subject">The change, for messages, for example <c>The rotation of the gossip key of</c>.</param>
 internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload workload, string subject)
 {
@@ -35,16 +37,23 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
 
     /// <summary>The message if the Lease is lost.</summary>
     public string LossMessage { get; init; } =
-        $"Cannot renew the Lease of '{workload.Name}'. The API server did not respond in time, this computer slept, or another user is changing the set.";
+        $"Cannot renew the Lease of '{workload.Name}'. The API server did not respond in time, "
+        + "this computer slept, or another user is changing the set.";
 
     /// <summary>What the user can do if there is no progress.</summary>
-    public Advice Advice { get; init; } = "Fix the reported problem, then run the command again. It continues where it stopped.";
+    public Advice Advice { get; init; } =
+        "Fix the reported problem, then run the command again. It continues where it stopped.";
 
     /// <param name="timeout">The maximum time without progress.</param>
     /// <param name="cancellationToken">Stops the change after the current write. The next run continues it.</param>
-    /// <exception cref="ConsulPetsException">PetSetIsLocked, LeaseLost, WaitTimedOut, and the errors of the steps.</exception>
-    public Task RunAsync(Func<CancellationToken, Task<StepResult>> step, TimeSpan timeout, CancellationToken cancellationToken) =>
-        RunAsync(running => RepeatAsync(step, timeout, null, running), cancellationToken);
+    /// <exception cref="ConsulPetsException">
+    /// PetSetIsLocked, LeaseLost, WaitTimedOut, and the errors of the steps.
+    /// </exception>
+    public Task RunAsync(
+        Func<CancellationToken, Task<StepResult>> step,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    ) => RunAsync(running => RepeatAsync(step, timeout, null, running), cancellationToken);
 
     /// <summary>Runs a change that does not wait for anything, or that calls <see cref="RepeatAsync"/>.</summary>
     /// <param name="change">The change. Its token is canceled if the Lease is lost.</param>
@@ -69,17 +78,29 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
 
             await change(running.Token);
         }
-        catch (OperationCanceledException) when (lease.Lost.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException)
+            when (lease.Lost.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
             throw Loss();
         }
 
-        ConsulPetsException Loss() => new(ErrorId.LeaseLost, LossMessage, "Run the command again. It continues where it stopped.", workload.FullName);
+        ConsulPetsException Loss() =>
+            new(
+                ErrorId.LeaseLost,
+                LossMessage,
+                "Run the command again. It continues where it stopped.",
+                workload.FullName
+            );
     }
 
     /// <summary>Repeats a step until it is done. The caller holds the Lease.</summary>
     /// <param name="events">Events that can end a wait early. Null for none.</param>
-    public async Task RepeatAsync(Func<CancellationToken, Task<StepResult>> step, TimeSpan timeout, ClusterEvents? events, CancellationToken cancellationToken)
+    public async Task RepeatAsync(
+        Func<CancellationToken, Task<StepResult>> step,
+        TimeSpan timeout,
+        ClusterEvents? events,
+        CancellationToken cancellationToken
+    )
     {
         StepResult result = default;
         var waiter = new ClusterWaiter(cluster.Clock, timeout)
@@ -95,7 +116,9 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
             if (await waiter.TryWaitAsync(NextAsync, cancellationToken) is { } reason)
             {
                 string set = workload.FullName;
-                string message = FormattableString.Invariant($"{subject} '{set}' made no progress for {timeout.TotalSeconds:0} s: {reason.TrimEnd('.')}.");
+                string message = FormattableString.Invariant(
+                    $"{subject} '{set}' made no progress for {timeout.TotalSeconds:0} s: {reason.TrimEnd('.')}."
+                );
                 throw new ConsulPetsException(ErrorId.WaitTimedOut, message, Advice, set);
             }
         }

@@ -2,8 +2,8 @@ using System.Net;
 
 namespace ConsulPets.Engine.Consul;
 
-// A token that only the name of its Secret suggests can be from an earlier installation. But a server that has just started does not know the right token
-// either, so only the leader can tell the two apart.
+// A token that only the name of its Secret suggests can be from an earlier installation. But a server that has just
+// started does not know the right token either, so only the leader can tell the two apart.
 internal sealed partial class AgentConnection
 {
     /// <summary>Repeats a request without the token. Returns null if that does not help.</summary>
@@ -27,7 +27,8 @@ internal sealed partial class AgentConnection
             guessed.RejectToken();
         }
 
-        // Before it has applied its log, an old version denies a request without a token. A new version hides all results instead.
+        // Before it has applied its log, an old version denies a request without a token. A new version hides all
+        // results instead.
         bool hidesAll = response.Body.AsSpan().StartsWith("[]"u8);
         return guessed.HasToken && hidesAll ? null : response;
     }
@@ -35,14 +36,26 @@ internal sealed partial class AgentConnection
     private async Task<bool> IsTokenUnknownToLeaderAsync(CancellationToken cancellationToken)
     {
         // Without a leader, Consul would hold the second request for 7 s.
-        ConsulResponse leader = await SendAsync(HttpMethod.Get, "v1/status/leader", null, Anonymous, TimeoutOf(HttpMethod.Get), cancellationToken);
+        ConsulResponse leader = await SendAsync(
+            HttpMethod.Get,
+            "v1/status/leader",
+            null,
+            Anonymous,
+            TimeoutOf(HttpMethod.Get),
+            cancellationToken
+        );
         if (leader.Body.AsSpan().StartsWith("\"\""u8))
         {
             return false;
         }
 
         using HttpRequestMessage request = Request(HttpMethod.Get, "v1/acl/token/self?consistent", null);
-        using HttpResponseMessage response = await SendAsync(request, HttpCompletionOption.ResponseContentRead, TimeoutOf(HttpMethod.Get), cancellationToken);
+        using HttpResponseMessage response = await SendAsync(
+            request,
+            HttpCompletionOption.ResponseContentRead,
+            TimeoutOf(HttpMethod.Get),
+            cancellationToken
+        );
         return response.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.NotFound;
     }
 }

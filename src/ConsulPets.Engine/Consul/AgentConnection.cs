@@ -3,7 +3,9 @@ using System.Text;
 
 namespace ConsulPets.Engine.Consul;
 
-/// <summary>Sends requests to one Consul agent, with the right token, and reports failures as errors that a user can act on.</summary>
+/// <summary>
+/// Sends requests to one Consul agent, with the right token, and reports failures as errors that a user can act on.
+/// </summary>
 /// <param name="name">The Pod or address, for messages.</param>
 /// <param name="route">How the Pod is reached; null for an address that the user specified.</param>
 /// <param name="open">Returns the HTTP client. Its base address is the root of the agent's API.</param>
@@ -29,7 +31,10 @@ internal sealed partial class AgentConnection(
 
     public bool OmitsPassword { get; set; }
 
-    /// <summary>Whether a later command can use the connection before it has seen the Pod again. An IP address can belong to another Pod by then.</summary>
+    /// <summary>
+    /// Whether a later command can use the connection before it has seen the Pod again. An IP address can belong to
+    /// another Pod by then.
+    /// </summary>
     public bool CanBeRemembered => route != ConsulRoute.Direct;
 
     private Action<HttpRequestMessage>? OnRequest { get; init; }
@@ -51,13 +56,19 @@ internal sealed partial class AgentConnection(
                 api.OnRequest?.Invoke(
                     route.ForwardsRequest(request.Method)
                         ? $"{request.Method} {request.RequestUri} by port-forward to {pod.Name}"
-                        : $"{request.Method} {api.Connection.Server.MakeRelativeUri(route.ProxyAddress)}{request.RequestUri}"
+                        : $"{request.Method} "
+                            + $"{api.Connection.Server.MakeRelativeUri(route.ProxyAddress)}{request.RequestUri}"
                 ),
         };
     }
 
     public static AgentConnection To(ConsulAddress address, string? token) =>
-        new(address.UnixSocket ?? address.Server.GetLeftPart(UriPartial.Authority), null, _ => Task.FromResult(AgentHttpClient.To(address)), token);
+        new(
+            address.UnixSocket ?? address.Server.GetLeftPart(UriPartial.Authority),
+            null,
+            _ => Task.FromResult(AgentHttpClient.To(address)),
+            token
+        );
 
     /// <param name="otherToken">The ACL token; null for that of the connection.</param>
     public static HttpRequestMessage Request(HttpMethod method, string path, string? otherToken)
@@ -74,20 +85,39 @@ internal sealed partial class AgentConnection(
     public Task<ConsulResponse> GetWithoutTokenAsync(string path, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Get, path, null, Anonymous, TimeoutOf(HttpMethod.Get), cancellationToken);
 
-    /// <summary>Returns a connection with the present address and token, which reads nothing from Kubernetes and can outlive the command.</summary>
+    /// <summary>
+    /// Returns a connection with the present address and token, which reads nothing from Kubernetes and can outlive the
+    /// command.
+    /// </summary>
     public async Task<AgentConnection> PinAsync(CancellationToken cancellationToken) =>
-        Pin(name, route, await open(cancellationToken), await TokenAsync(cancellationToken) ?? Anonymous, OmitsPassword);
+        Pin(
+            name,
+            route,
+            await open(cancellationToken),
+            await TokenAsync(cancellationToken) ?? Anonymous,
+            OmitsPassword
+        );
 
     public bool IsSameAs(AgentConnection other) => Pinned is not null && Pinned == other.Pinned;
 
-    /// <summary>Returns the token for a request about the agent itself, if the response shows that it does not know the set's token.</summary>
+    /// <summary>
+    /// Returns the token for a request about the agent itself, if the response shows that it does not know the set's
+    /// token.
+    /// </summary>
     public async Task<string?> RecoveryTokenAsync(string path, string response, CancellationToken cancellationToken) =>
-        token is null && credentials is not null && IsTokenUnknown(response) && path.StartsWith("v1/agent/", StringComparison.Ordinal)
+        token is null
+        && credentials is not null
+        && IsTokenUnknown(response)
+        && path.StartsWith("v1/agent/", StringComparison.Ordinal)
             ? await credentials.RecoveryTokenAsync(cancellationToken)
             : null;
 
-    public Task<ConsulResponse> SendAsync(HttpMethod method, string path, string? body, CancellationToken cancellationToken) =>
-        SendAsync(method, path, body, null, TimeoutOf(method), cancellationToken);
+    public Task<ConsulResponse> SendAsync(
+        HttpMethod method,
+        string path,
+        string? body,
+        CancellationToken cancellationToken
+    ) => SendAsync(method, path, body, null, TimeoutOf(method), cancellationToken);
 
     /// <summary>Sends a request for a response that can take long.</summary>
     public Task<ConsulResponse> GetAsync(string path, TimeSpan timeout, CancellationToken cancellationToken) =>
@@ -104,14 +134,23 @@ internal sealed partial class AgentConnection(
     {
         using HttpRequestMessage request = Request(method, path, otherToken);
         request.Content = body is null ? null : new StringContent(body, Encoding.UTF8, "application/json");
-        using HttpResponseMessage response = await SendAsync(request, HttpCompletionOption.ResponseContentRead, timeout, cancellationToken);
+        using HttpResponseMessage response = await SendAsync(
+            request,
+            HttpCompletionOption.ResponseContentRead,
+            timeout,
+            cancellationToken
+        );
         byte[] content = await response.Content.ReadAsByteArrayAsync(cancellationToken);
         if (response.StatusCode == HttpStatusCode.Forbidden)
         {
             string text = Encoding.UTF8.GetString(content);
             if (IsTokenUnknown(text) && token is null && credentials is not null && otherToken is null)
             {
-                if (credentials.IsTokenGuessed && await WithoutTokenAsync(credentials, method, path, body, timeout, cancellationToken) is { } accepted)
+                if (
+                    credentials.IsTokenGuessed
+                    && await WithoutTokenAsync(credentials, method, path, body, timeout, cancellationToken)
+                        is { } accepted
+                )
                 {
                     return accepted;
                 }
@@ -128,12 +167,18 @@ internal sealed partial class AgentConnection(
             }
         }
 
-        if (response.IsSuccessStatusCode && otherToken is null && path.StartsWith("v1/operator/", StringComparison.Ordinal))
+        if (
+            response.IsSuccessStatusCode
+            && otherToken is null
+            && path.StartsWith("v1/operator/", StringComparison.Ordinal)
+        )
         {
             credentials?.ReportAcceptedToken();
         }
 
-        bool isFiltered = response.Headers.TryGetValues("X-Consul-Results-Filtered-By-ACLs", out IEnumerable<string>? values) && values.Contains("true");
+        bool isFiltered =
+            response.Headers.TryGetValues("X-Consul-Results-Filtered-By-ACLs", out IEnumerable<string>? values)
+            && values.Contains("true");
         TimeSpan offset = response.Headers.Date - DateTimeOffset.UtcNow ?? TimeSpan.Zero;
         return new ConsulResponse((int)response.StatusCode, content, isFiltered)
         {
@@ -143,7 +188,9 @@ internal sealed partial class AgentConnection(
     }
 
     /// <summary>Sends a request whose body, and that of the response, can be a stream.</summary>
-    /// <param name="completion">Whether to return when the headers of the response have arrived, or its whole body.</param>
+    /// <param name="completion">
+    /// Whether to return when the headers of the response have arrived, or its whole body.
+    /// </param>
     /// <param name="timeout">The longest wait for that.</param>
     public async Task<HttpResponseMessage> SendAsync(
         HttpRequestMessage request,
@@ -174,7 +221,9 @@ internal sealed partial class AgentConnection(
         {
             OnRequest?.Invoke(request);
             HttpResponseMessage response = await (
-                request.Method == HttpMethod.Get && CanBeRemembered && completion == HttpCompletionOption.ResponseContentRead
+                request.Method == HttpMethod.Get
+                && CanBeRemembered
+                && completion == HttpCompletionOption.ResponseContentRead
                     ? ReadAhead.SendAsync(client, request, Reader(client, timeout), deadline.Token)
                     : client.SendAsync(request, completion, deadline.Token)
             );
@@ -190,17 +239,27 @@ internal sealed partial class AgentConnection(
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
             TimeSpan limit = exception.InnerException is TimeoutException ? AgentHttpClient.ConnectTimeout : timeout;
-            throw Unreachable(client.BaseAddress!, FormattableString.Invariant($"no response within {limit.TotalSeconds:0} seconds"), exception);
+            throw Unreachable(
+                client.BaseAddress!,
+                FormattableString.Invariant($"no response within {limit.TotalSeconds:0} seconds"),
+                exception
+            );
         }
         catch (Exception exception) when (IsConnectionFailure(exception))
         {
-            throw Known(exception) ?? Unreachable(client.BaseAddress!, exception.GetBaseException().Message.TrimEnd('.'), exception);
+            throw Known(exception)
+                ?? Unreachable(client.BaseAddress!, exception.GetBaseException().Message.TrimEnd('.'), exception);
         }
     }
 
     /// <summary>Copies the body of a response to a stream.</summary>
     /// <param name="onReceived">Called with the number of bytes that have arrived.</param>
-    public async Task ReceiveAsync(HttpResponseMessage response, Stream target, Action<long>? onReceived, CancellationToken cancellationToken)
+    public async Task ReceiveAsync(
+        HttpResponseMessage response,
+        Stream target,
+        Action<long>? onReceived,
+        CancellationToken cancellationToken
+    )
     {
         using Stream body = await response.Content.ReadAsStreamAsync(cancellationToken);
         byte[] chunk = new byte[ChunkBytes];
@@ -222,20 +281,30 @@ internal sealed partial class AgentConnection(
                 return await body.ReadAsync(chunk, silence.Token);
             }
             catch (Exception exception)
-                when (IsConnectionFailure(exception) || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+                when (IsConnectionFailure(exception)
+                    || (exception is OperationCanceledException && !cancellationToken.IsCancellationRequested)
+                )
             {
                 string problem =
                     exception is OperationCanceledException
                         ? FormattableString.Invariant($"no more data within {LongestSilence.TotalSeconds:0} seconds")
                         : exception.GetBaseException().Message.TrimEnd('.');
                 Uri address = response.RequestMessage!.RequestUri!;
-                throw Unreachable(address, FormattableString.Invariant($"the response ended after {received} bytes ({problem})"), exception);
+                throw Unreachable(
+                    address,
+                    FormattableString.Invariant($"the response ended after {received} bytes ({problem})"),
+                    exception
+                );
             }
         }
     }
 
-    /// <summary>Returns whether <c>http_config.block_endpoints</c> has caused a status 403. Consul checks that setting before it looks at the token.</summary>
-    public static bool IsEndpointBlocked(string response) => response.StartsWith("Endpoint is blocked", StringComparison.Ordinal);
+    /// <summary>
+    /// Returns whether <c>http_config.block_endpoints</c> has caused a status 403. Consul checks that setting before it
+    /// looks at the token.
+    /// </summary>
+    public static bool IsEndpointBlocked(string response) =>
+        response.StartsWith("Endpoint is blocked", StringComparison.Ordinal);
 
     /// <summary>Explains why Consul denied a request, if the set's own token is the reason.</summary>
     /// <param name="response">The body of the response with status 403.</param>
@@ -249,25 +318,45 @@ internal sealed partial class AgentConnection(
         credentials.Retry();
         if (credentials is { HasToken: false, TokenProblem: { } problem })
         {
-            throw new ConsulPetsException(ErrorId.ConsulPermissionDenied, problem.Message, problem.Advice, name, problem);
+            throw new ConsulPetsException(
+                ErrorId.ConsulPermissionDenied,
+                problem.Message,
+                problem.Advice,
+                name,
+                problem
+            );
         }
 
         // A server of an old version that has just joined can deny everything before it knows the tokens.
-        if (credentials.HasToken && (IsTokenUnknown(response) || (credentials.HasManagementToken && response.Trim() == "Permission denied")))
+        if (
+            credentials.HasToken
+            && (IsTokenUnknown(response) || (credentials.HasManagementToken && response.Trim() == "Permission denied"))
+        )
         {
             credentials.ReportUnknownToken();
             throw new ConsulPetsException(
                 ErrorId.TokenNotYetValid,
                 $"Consul on '{name}' does not know the set's token.",
-                "If the set is new, wait for its first leader, which creates the token. Otherwise, specify another token with -Token. "
+                "If the set is new, wait for its first leader, which creates the token. "
+                    + "Otherwise, specify another token with -Token. "
                     + ConsulPreconditions.NewToken,
                 name
             );
         }
     }
 
-    private static AgentConnection Pin(string name, ConsulRoute? route, HttpClient client, string token, bool omitsPassword) =>
-        new(name, route, _ => Task.FromResult(client), token) { OmitsPassword = omitsPassword, Pinned = (client, token) };
+    private static AgentConnection Pin(
+        string name,
+        ConsulRoute? route,
+        HttpClient client,
+        string token,
+        bool omitsPassword
+    ) =>
+        new(name, route, _ => Task.FromResult(client), token)
+        {
+            OmitsPassword = omitsPassword,
+            Pinned = (client, token),
+        };
 
     private static HttpSender Reader(HttpClient client, TimeSpan timeout) =>
         async (request, cancellationToken) =>
@@ -280,9 +369,11 @@ internal sealed partial class AgentConnection(
     private async Task<string?> TokenAsync(CancellationToken cancellationToken) =>
         token ?? (credentials is null ? null : await credentials.TokenAsync(cancellationToken));
 
-    private static bool IsTokenUnknown(string response) => response.Contains("ACL not found", StringComparison.OrdinalIgnoreCase);
+    private static bool IsTokenUnknown(string response) =>
+        response.Contains("ACL not found", StringComparison.OrdinalIgnoreCase);
 
-    private static bool IsConnectionFailure(Exception exception) => exception is HttpRequestException or IOException or ObjectDisposedException;
+    private static bool IsConnectionFailure(Exception exception) =>
+        exception is HttpRequestException or IOException or ObjectDisposedException;
 
     private ConsulPetsException? Known(Exception exception)
     {
@@ -308,7 +399,8 @@ internal sealed partial class AgentConnection(
             return TimeSpan.FromSeconds(30);
         }
 
-        // A Pod on a lost node never responds, and another Pod can be asked. Without a leader, Consul holds some requests for 7 s.
+        // A Pod on a lost node never responds, and another Pod can be asked. Without a leader, Consul holds some
+        // requests for 7 s.
         return TimeSpan.FromSeconds(route is null ? 10 : 5);
     }
 

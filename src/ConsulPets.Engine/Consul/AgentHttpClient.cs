@@ -6,7 +6,9 @@ namespace ConsulPets.Engine.Consul;
 /// <summary>Creates HTTP clients for Consul agents. The base address of each is the root of the agent's API.</summary>
 internal static class AgentHttpClient
 {
-    /// <summary>The most port-forwards to one Pod at a time. Each is a socket of the API server and of the kubelet too.</summary>
+    /// <summary>
+    /// The most port-forwards to one Pod at a time. Each is a socket of the API server and of the kubelet too.
+    /// </summary>
     public const int MostPortForwards = 8;
 
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
@@ -45,12 +47,19 @@ internal static class AgentHttpClient
         return Create(handler, new Uri(FormattableString.Invariant($"{port.Scheme}://localhost:{port.Number}/")), tls);
     }
 
-    public static HttpClient ThroughApiServer(KubernetesConnection connection, string namespaceName, string pod, ConsulPort port) =>
+    public static HttpClient ThroughApiServer(
+        KubernetesConnection connection,
+        string namespaceName,
+        string pod,
+        ConsulPort port
+    ) =>
         new(new PodProxyHandler(connection, namespaceName, pod))
         {
             BaseAddress = new Uri(
                 connection.Server,
-                FormattableString.Invariant($"{KubernetesResource.Pods.Path(namespaceName)}/{port.Scheme}:{Uri.EscapeDataString(pod)}:{port.Number}/proxy/")
+                FormattableString.Invariant(
+                    $"{KubernetesResource.Pods.Path(namespaceName)}/{port.Scheme}:{Uri.EscapeDataString(pod)}:{port.Number}/proxy/"
+                )
             ),
             Timeout = Timeout.InfiniteTimeSpan,
         };

@@ -13,7 +13,8 @@ internal sealed record ConsulAddress
 
     public ConsulTls Tls { get; init; } = ConsulTls.None;
 
-    public static bool HasTokenInEnvironment => (ConsulEnvironment.Text("CONSUL_HTTP_TOKEN") ?? ConsulEnvironment.Text("CONSUL_HTTP_TOKEN_FILE")) is not null;
+    public static bool HasTokenInEnvironment =>
+        (ConsulEnvironment.Text("CONSUL_HTTP_TOKEN") ?? ConsulEnvironment.Text("CONSUL_HTTP_TOKEN_FILE")) is not null;
 
     public static string? FromEnvironment() => ConsulEnvironment.Text("CONSUL_HTTP_ADDR");
 
@@ -45,7 +46,9 @@ internal sealed record ConsulAddress
         }
     }
 
-    /// <summary>Parses an address as the <c>consul</c> command does: <c>host:port</c>, a URL, or <c>unix:///path</c>.</summary>
+    /// <summary>
+    /// Parses an address as the <c>consul</c> command does: <c>host:port</c>, a URL, or <c>unix:///path</c>.
+    /// </summary>
     /// <param name="tls">How its certificate is verified; null for the environment variables.</param>
     public static ConsulAddress Parse(string address, ConsulTls? tls = null)
     {
@@ -61,7 +64,11 @@ internal sealed record ConsulAddress
             url = $"{(ConsulEnvironment.Flag("CONSUL_HTTP_SSL") == true ? "https" : "http")}://{address}";
         }
 
-        if (!Uri.TryCreate(url, UriKind.Absolute, out Uri? server) || server.Scheme is not ("http" or "https") || server.Host.Length == 0)
+        if (
+            !Uri.TryCreate(url, UriKind.Absolute, out Uri? server)
+            || server.Scheme is not ("http" or "https")
+            || server.Host.Length == 0
+        )
         {
             throw new ConsulPetsException(
                 ErrorId.AddressInvalid,
@@ -83,7 +90,8 @@ internal sealed record ConsulAddress
     /// <summary>Returns the address of a Pod's agent in the cluster's network.</summary>
     public static ConsulAddress Of(ObservedPod pod, ConsulTls tls)
     {
-        string host = pod.PodIP?.Contains(':', StringComparison.Ordinal) == true ? $"[{pod.PodIP}]" : pod.PodIP ?? string.Empty;
+        string host =
+            pod.PodIP?.Contains(':', StringComparison.Ordinal) == true ? $"[{pod.PodIP}]" : pod.PodIP ?? string.Empty;
         return Parse(FormattableString.Invariant($"{pod.ConsulPort.Scheme}://{host}:{pod.ConsulPort.Number}"), tls);
     }
 }

@@ -17,7 +17,9 @@ internal sealed record ApiCall(
 
 internal sealed partial class ConsulClient
 {
-    /// <summary>Sends a user's request, and copies the body of the response to a stream. A write is sent only once.</summary>
+    /// <summary>
+    /// Sends a user's request, and copies the body of the response to a stream. A write is sent only once.
+    /// </summary>
     public async Task<ConsulApiResponse> InvokeAsync(ApiCall call, Stream target, CancellationToken cancellationToken)
     {
         try
@@ -25,10 +27,15 @@ internal sealed partial class ConsulClient
             return await InvokeAsync(call, target, null, cancellationToken);
         }
         catch (ConsulPetsException exception)
-            when (call.Request.IsWrite && (exception.Kind == ErrorKind.ConnectionError || exception.ErrorId == ErrorId.ConsulRequestFailed))
+            when (call.Request.IsWrite
+                && (exception.Kind == ErrorKind.ConnectionError || exception.ErrorId == ErrorId.ConsulRequestFailed)
+            )
         {
             Advice action = "Check whether Consul applied the change before you retry. " + exception.Advice;
-            throw new ConsulPetsException(exception.ErrorId, exception.Message, action, exception.Target, exception) { EndsCommand = exception.EndsCommand };
+            throw new ConsulPetsException(exception.ErrorId, exception.Message, action, exception.Target, exception)
+            {
+                EndsCommand = exception.EndsCommand,
+            };
         }
     }
 
@@ -36,7 +43,11 @@ internal sealed partial class ConsulClient
     public Task<AgentConnection> PinAsync(CancellationToken cancellationToken) => agent.PinAsync(cancellationToken);
 
     /// <summary>Returns which keys a request would delete now. A token can lack the permission to list them.</summary>
-    public async Task<string> DescribeDeletedAsync(ApiRequest request, IReadOnlyList<string> prefixes, CancellationToken cancellationToken)
+    public async Task<string> DescribeDeletedAsync(
+        ApiRequest request,
+        IReadOnlyList<string> prefixes,
+        CancellationToken cancellationToken
+    )
     {
         var keys = new SortedSet<string>(StringComparer.Ordinal);
         bool isFiltered = false;
@@ -44,8 +55,14 @@ internal sealed partial class ConsulClient
         {
             foreach (string prefix in prefixes)
             {
-                ConsulResponse response = await agent.SendAsync(HttpMethod.Get, request.ListKeys(prefix).Address, null, cancellationToken);
-                string[] found = response.Status == 404 ? [] : Json(Checked(response, "key:list")).Deserialize<string[]>() ?? [];
+                ConsulResponse response = await agent.SendAsync(
+                    HttpMethod.Get,
+                    request.ListKeys(prefix).Address,
+                    null,
+                    cancellationToken
+                );
+                string[] found =
+                    response.Status == 404 ? [] : Json(Checked(response, "key:list")).Deserialize<string[]>() ?? [];
                 keys.UnionWith(found.Where(key => key.StartsWith(prefix, StringComparison.Ordinal)));
                 isFiltered |= response.IsFiltered;
             }
@@ -58,13 +75,27 @@ internal sealed partial class ConsulClient
         return ApiRequest.DescribeDeleted(keys) + (isFiltered ? " ACLs hide more keys." : null);
     }
 
-    private async Task<ConsulApiResponse> InvokeAsync(ApiCall call, Stream target, string? otherToken, CancellationToken cancellationToken)
+    private async Task<ConsulApiResponse> InvokeAsync(
+        ApiCall call,
+        Stream target,
+        string? otherToken,
+        CancellationToken cancellationToken
+    )
     {
-        using HttpRequestMessage request = AgentConnection.Request(new HttpMethod(call.Request.Method), call.Request.Address, otherToken);
+        using HttpRequestMessage request = AgentConnection.Request(
+            new HttpMethod(call.Request.Method),
+            call.Request.Address,
+            otherToken
+        );
         request.Content = call.Body;
         request.Headers.ExpectContinue = call.Body is StreamContent;
         request.Headers.AcceptEncoding.ParseAdd("gzip;q=0");
-        using HttpResponseMessage response = await agent.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, call.Timeout, cancellationToken);
+        using HttpResponseMessage response = await agent.SendAsync(
+            request,
+            HttpCompletionOption.ResponseHeadersRead,
+            call.Timeout,
+            cancellationToken
+        );
         int status = (int)response.StatusCode;
         if (!response.IsSuccessStatusCode)
         {
@@ -72,7 +103,10 @@ internal sealed partial class ConsulClient
             await agent.ReceiveAsync(response, body, null, cancellationToken);
             string text = Encoding.UTF8.GetString(body.ToArray()).Trim();
             bool canRepeat = status == 403 && !call.Request.IsWrite && otherToken is null;
-            if (canRepeat && await agent.RecoveryTokenAsync(call.Request.Address, text, cancellationToken) is { } recovery)
+            if (
+                canRepeat
+                && await agent.RecoveryTokenAsync(call.Request.Address, text, cancellationToken) is { } recovery
+            )
             {
                 return await InvokeAsync(call, target, recovery, cancellationToken);
             }
@@ -103,14 +137,20 @@ internal sealed partial class ConsulClient
             StatusCode = status,
             Headers = response
                 .Headers.Concat(response.Content.Headers)
-                .ToDictionary(static header => header.Key, static header => string.Join(", ", header.Value), StringComparer.OrdinalIgnoreCase),
+                .ToDictionary(
+                    static header => header.Key,
+                    static header => string.Join(", ", header.Value),
+                    StringComparer.OrdinalIgnoreCase
+                ),
         };
     }
 
     private void Fail(ApiRequest request, int status, string text)
     {
         // "ACL not found" can also mean the token that the request is about.
-        bool isAboutToken = request.Address.StartsWith("v1/acl/token/", StringComparison.Ordinal) && text.Contains("not found", StringComparison.Ordinal);
+        bool isAboutToken =
+            request.Address.StartsWith("v1/acl/token/", StringComparison.Ordinal)
+            && text.Contains("not found", StringComparison.Ordinal);
         if (status == 403 && !isAboutToken)
         {
             agent.CheckToken(text);
@@ -124,12 +164,23 @@ internal sealed partial class ConsulClient
         (ErrorId error, string action) = status switch
         {
             404 => (ErrorId.ConsulNotFound, "Check the path. To get this status as a result, use -FullResponse."),
-            409 => (ErrorId.ConsulConflict, "Read the current data, then retry. To get the details as objects, use -FullResponse."),
-            < 400 => (ErrorId.ConsulRequestInvalid, "Check the path and its final slash. The command does not follow redirects."),
-            _ => (ErrorId.ConsulRequestInvalid, "Check the path, the method, and the body. See https://developer.hashicorp.com/consul/api-docs"),
+            409 => (
+                ErrorId.ConsulConflict,
+                "Read the current data, then retry. To get the details as objects, use -FullResponse."
+            ),
+            < 400 => (
+                ErrorId.ConsulRequestInvalid,
+                "Check the path and its final slash. The command does not follow redirects."
+            ),
+            _ => (
+                ErrorId.ConsulRequestInvalid,
+                "Check the path, the method, and the body. See https://developer.hashicorp.com/consul/api-docs"
+            ),
         };
         string reason = text.Length == 0 ? string.Empty : $": {text[..Math.Min(text.Length, 1000)].TrimEnd('.')}";
-        string message = FormattableString.Invariant($"Consul on '{Name}' returned status {status} for {request}{reason}.");
+        string message = FormattableString.Invariant(
+            $"Consul on '{Name}' returned status {status} for {request}{reason}."
+        );
         throw new ConsulPetsException(error, message, action, request.ToString());
     }
 }

@@ -15,8 +15,15 @@ internal sealed partial class ConsulClient
     public async Task<ObservedLoad?> LoadAsync(ObservedPod pod, bool isLeader, CancellationToken cancellationToken)
     {
         string[] paths = isLeader || pod.HasGuard ? ["v1/agent/metrics", "v1/agent/self"] : ["v1/agent/metrics"];
-        JsonElement[] answers = await Task.WhenAll(paths.Select(path => GetAsync(path, "agent:read", cancellationToken)));
-        JsonElement[] metrics = [.. answers[0].Items("Gauges"), .. answers[0].Items("Counters"), .. answers[0].Items("Samples")];
+        JsonElement[] answers = await Task.WhenAll(
+            paths.Select(path => GetAsync(path, "agent:read", cancellationToken))
+        );
+        JsonElement[] metrics =
+        [
+            .. answers[0].Items("Gauges"),
+            .. answers[0].Items("Counters"),
+            .. answers[0].Items("Samples"),
+        ];
         if ((Metric("runtime.alloc_bytes"), Metric("runtime.sys_bytes")) is not ({ } heap, { } reserved))
         {
             return null;
@@ -24,12 +31,18 @@ internal sealed partial class ConsulClient
 
         // Without writes, the counter is missing. Consul 2.0.3 has no Raft metrics at all (hashicorp/consul#23813).
         double? writes = Metric("raft.apply", "Sum")
-            ?? (metrics.Any(static one => one.Text("Name").Contains(".raft.leader.", StringComparison.Ordinal)) ? 0 : null);
+            ?? (
+                metrics.Any(static one => one.Text("Name").Contains(".raft.leader.", StringComparison.Ordinal))
+                    ? 0
+                    : null
+            );
         LeaderLog? log =
             isLeader && writes is { } count
                 ? new LeaderLog(
                     count / MetricsSeconds,
-                    answers[1].Number("DebugConfig", "RaftTrailingLogs") is > 0 and long trailing ? trailing : DefaultTrailingLogs,
+                    answers[1].Number("DebugConfig", "RaftTrailingLogs") is > 0 and long trailing
+                        ? trailing
+                        : DefaultTrailingLogs,
                     Index("last_log_index"),
                     Index("last_snapshot_index"),
                     (Metric("raft.leader.oldestLogAge") ?? 0) / 1000
@@ -41,14 +54,25 @@ internal sealed partial class ConsulClient
             RefusedWrites = Refused("write"),
             Collections = (long)(Metric("runtime.total_gc_runs") ?? 0),
             Writes = WritesIn([.. answers[0].Items("Samples")]),
-            Counts = new(Count("nodes"), Count("service_instances"), Count("config_entries"), Count("kv_entries"), Count("peerings")),
-            HasMeshData = metrics.Any(static one => one.Number("Value") > 0 && CountsMeshData(one.Text("Name"), one.Text("Labels", "kind"))),
+            Counts = new(
+                Count("nodes"),
+                Count("service_instances"),
+                Count("config_entries"),
+                Count("kv_entries"),
+                Count("peerings")
+            ),
+            HasMeshData = metrics.Any(static one =>
+                one.Number("Value") > 0 && CountsMeshData(one.Text("Name"), one.Text("Labels", "kind"))
+            ),
             Start = StartOf(answers.ElementAtOrDefault(1)),
         };
 
         static bool CountsMeshData(string name, string kind) =>
             name.EndsWith(".state.connect_instances", StringComparison.Ordinal)
-            || (name.EndsWith(".state.config_entries", StringComparison.Ordinal) && kind.StartsWith("service-", StringComparison.Ordinal));
+            || (
+                name.EndsWith(".state.config_entries", StringComparison.Ordinal)
+                && kind.StartsWith("service-", StringComparison.Ordinal)
+            );
 
         // There is one gauge for each kind or namespace, and some versions report each gauge under two names.
         long? Count(string items) =>
@@ -65,11 +89,15 @@ internal sealed partial class ConsulClient
 
         // A name starts with a prefix that the user can change, and that of a gauge can contain the host name.
         double? Metric(string name, string field = "Value") =>
-            Array.Find(metrics, one => one.Text("Name").EndsWith($".{name}", StringComparison.Ordinal)).Find(field) is { ValueKind: JsonValueKind.Number } value
+            Array.Find(metrics, one => one.Text("Name").EndsWith($".{name}", StringComparison.Ordinal)).Find(field)
+                is { ValueKind: JsonValueKind.Number } value
                 ? value.GetDouble()
                 : null;
 
-        long Index(string name) => long.TryParse(answers[1].Text("Stats", "raft", name), CultureInfo.InvariantCulture, out long index) ? index : 0;
+        long Index(string name) =>
+            long.TryParse(answers[1].Text("Stats", "raft", name), CultureInfo.InvariantCulture, out long index)
+                ? index
+                : 0;
     }
 
     /// <summary>Returns the active CA of the service mesh; null if the mesh is off.</summary>
@@ -82,20 +110,35 @@ internal sealed partial class ConsulClient
 
         // A token without agent:read learns only here that the mesh is off.
         ConsulResponse response = await agent.SendAsync(HttpMethod.Get, "v1/connect/ca/roots", null, cancellationToken);
-        if (response.Status == 404 || (response.Status != 200 && Text(response).Contains("Connect must be enabled", StringComparison.OrdinalIgnoreCase)))
+        if (
+            response.Status == 404
+            || (
+                response.Status != 200
+                && Text(response).Contains("Connect must be enabled", StringComparison.OrdinalIgnoreCase)
+            )
+        )
         {
             return null;
         }
 
-        JsonElement active = Json(Checked(response, "none")).Items("Roots").FirstOrDefault(static root => root.Is("Active"));
-        return new ObservedMeshCA(Parse(active.Text("RootCert")), [.. active.Texts("IntermediateCerts").Select(Parse).OfType<MeshCertificate>()]);
+        JsonElement active = Json(Checked(response, "none"))
+            .Items("Roots")
+            .FirstOrDefault(static root => root.Is("Active"));
+        return new ObservedMeshCA(
+            Parse(active.Text("RootCert")),
+            [.. active.Texts("IntermediateCerts").Select(Parse).OfType<MeshCertificate>()]
+        );
 
         static MeshCertificate? Parse(string pem)
         {
             try
             {
                 using var certificate = X509Certificate2.CreateFromPem(pem);
-                return new MeshCertificate(certificate.GetPublicKeyString(), certificate.NotBefore, certificate.NotAfter);
+                return new MeshCertificate(
+                    certificate.GetPublicKeyString(),
+                    certificate.NotBefore,
+                    certificate.NotAfter
+                );
             }
             catch (CryptographicException)
             {
@@ -104,7 +147,10 @@ internal sealed partial class ConsulClient
         }
     }
 
-    /// <summary>Returns the Vault that is the CA of the service mesh. Null if the mesh has another CA, or if the token cannot read the settings.</summary>
+    /// <summary>
+    /// Returns the Vault that is the CA of the service mesh. Null if the mesh has another CA, or if the token cannot
+    /// read the settings.
+    /// </summary>
     public async Task<ObservedVault?> VaultAsync(CancellationToken cancellationToken)
     {
         if (
@@ -120,7 +166,11 @@ internal sealed partial class ConsulClient
         JsonElement login = Setting(settings, "AuthMethod");
         return new ObservedVault(
             Setting(settings, "Address").Text(),
-            [.. ((string[])["CAFile", "CAPath", "CertFile", "KeyFile"]).Select(name => Setting(settings, name).TextOrNull()).OfType<string>()],
+            [
+                .. ((string[])["CAFile", "CAPath", "CertFile", "KeyFile"])
+                    .Select(name => Setting(settings, name).TextOrNull())
+                    .OfType<string>(),
+            ],
             Setting(login, "Type").Text(),
             [.. Fields(Setting(login, "Params")).Select(static field => field.Name)]
         );
@@ -128,10 +178,16 @@ internal sealed partial class ConsulClient
         // Consul returns the names as they were written, for example AuthMethod or auth_method.
         static JsonElement Setting(JsonElement parent, string name) =>
             Fields(parent)
-                .FirstOrDefault(field => name.Equals(field.Name.Replace("_", string.Empty, StringComparison.Ordinal), StringComparison.OrdinalIgnoreCase))
+                .FirstOrDefault(field =>
+                    name.Equals(
+                        field.Name.Replace("_", string.Empty, StringComparison.Ordinal),
+                        StringComparison.OrdinalIgnoreCase
+                    )
+                )
                 .Value;
 
-        static IEnumerable<JsonProperty> Fields(JsonElement item) => item.ValueKind == JsonValueKind.Object ? item.EnumerateObject() : [];
+        static IEnumerable<JsonProperty> Fields(JsonElement item) =>
+            item.ValueKind == JsonValueKind.Object ? item.EnumerateObject() : [];
     }
 
     private static ObservedWrites WritesIn(JsonElement[] samples)
@@ -140,7 +196,10 @@ internal sealed partial class ConsulClient
         (string? kind, int count) = (
             from sample in samples
             let parts = sample.Text("Name").Split(".fsm.")
-            where parts is [_, not "persist"] && !parts[0].EndsWith("raft", StringComparison.Ordinal) && !parts[0].EndsWith("thread", StringComparison.Ordinal)
+            where
+                parts is [_, not "persist"]
+                && !parts[0].EndsWith("raft", StringComparison.Ordinal)
+                && !parts[0].EndsWith("thread", StringComparison.Ordinal)
             group sample.Count("Count") by (Prefix: parts[0], Kind: parts[1]) into same
             orderby same.Sum() descending
             select (same.Key.Kind, same.Sum())
@@ -155,13 +214,18 @@ internal sealed partial class ConsulClient
 
         double? Mean(string name)
         {
-            JsonElement sample = Array.Find(samples, one => one.Text("Name").EndsWith($".raft.{name}", StringComparison.Ordinal));
+            JsonElement sample = Array.Find(samples, one =>
+                one.Text("Name").EndsWith($".raft.{name}", StringComparison.Ordinal)
+            );
             double? sum = sample.Find("Sum")?.GetDouble();
-            return sample.Count("Count") > 1 ? (sum - sample.Find("Max")?.GetDouble()) / (sample.Count("Count") - 1) : sum;
+            return sample.Count("Count") > 1
+                ? (sum - sample.Find("Max")?.GetDouble()) / (sample.Count("Count") - 1)
+                : sum;
         }
     }
 
     // If the mesh is off, a request about its CA writes an error to the server's log.
     private async Task<bool> IsMeshOffAsync(CancellationToken cancellationToken) =>
-        (await TryGetAsync("v1/agent/self", "agent:read", cancellationToken))?.Find("DebugConfig", "ConnectEnabled") is { ValueKind: JsonValueKind.False };
+        (await TryGetAsync("v1/agent/self", "agent:read", cancellationToken))?.Find("DebugConfig", "ConnectEnabled")
+            is { ValueKind: JsonValueKind.False };
 }

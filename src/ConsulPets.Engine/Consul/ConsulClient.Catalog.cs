@@ -9,14 +9,24 @@ internal sealed partial class ConsulClient
         [
             .. (await GetAsync("v1/catalog/nodes", "node:read", cancellationToken))
                 .EnumerateArray()
-                .Select(static node => new CatalogNode(node.Text("Node"), node.Text("ID"), node.Text("Datacenter"), node.Find("TaggedAddresses") is not null)),
+                .Select(static node => new CatalogNode(
+                    node.Text("Node"),
+                    node.Text("ID"),
+                    node.Text("Datacenter"),
+                    node.Find("TaggedAddresses") is not null
+                )),
         ];
 
     public async Task<IReadOnlyList<ObservedSession>> SessionsAsync(CancellationToken cancellationToken) =>
         [
             .. (await GetAsync("v1/session/list?stale", "session:read", cancellationToken))
                 .Items()
-                .Select(static one => new ObservedSession(one.Text("ID"), one.Text("Name"), one.Text("Node"), one.Texts("NodeChecks").Any())
+                .Select(static one => new ObservedSession(
+                    one.Text("ID"),
+                    one.Text("Name"),
+                    one.Text("Node"),
+                    one.Texts("NodeChecks").Any()
+                )
                 {
                     EndsByItself =
                         one.Text("TTL") is not ("" or "0s")
@@ -38,21 +48,33 @@ internal sealed partial class ConsulClient
             .Items()
             .Any(static instance => instance.Items("Checks").All(static check => check.Text("Status") != "critical"));
 
-    /// <summary>Returns the output of a check that this agent runs. The catalog gets it minutes later, unless the status changes.</summary>
+    /// <summary>
+    /// Returns the output of a check that this agent runs. The catalog gets it minutes later, unless the status
+    /// changes.
+    /// </summary>
     public async Task<string> CheckOutputAsync(string check, CancellationToken cancellationToken) =>
         (await GetAsync("v1/agent/checks", "service:read", cancellationToken)).Text(check, "Output");
 
     /// <summary>Returns the names of the services that applications have registered on a node.</summary>
     public async Task<IReadOnlyList<string>> ServicesOfNodeAsync(string node, CancellationToken cancellationToken) =>
         [
-            .. (await GetAsync($"v1/catalog/node-services/{Uri.EscapeDataString(node)}?stale", "service:read", cancellationToken))
+            .. (
+                await GetAsync(
+                    $"v1/catalog/node-services/{Uri.EscapeDataString(node)}?stale",
+                    "service:read",
+                    cancellationToken
+                )
+            )
                 .Items("Services")
                 .Select(static service => service.Text("Service"))
                 .Except(["consul"]),
         ];
 
     /// <param name="stale">True to read this server's own copy.</param>
-    public async Task<IReadOnlyList<Registration>> RegistrationsAsync(bool stale, CancellationToken cancellationToken) =>
+    public async Task<IReadOnlyList<Registration>> RegistrationsAsync(
+        bool stale,
+        CancellationToken cancellationToken
+    ) =>
         [
             .. (await GetAsync(Stale("v1/catalog/service/consul", stale), "service:read", cancellationToken))
                 .Items()
@@ -60,7 +82,8 @@ internal sealed partial class ConsulClient
         ];
 
     /// <summary>
-    /// Replaces the outdated entry of a running server in one transaction, so that DNS always returns the server. The leader and the agent add details later.
+    /// Replaces the outdated entry of a running server in one transaction, so that DNS always returns the server. The
+    /// leader and the agent add details later.
     /// </summary>
     public Task ReplaceNodeAsync(CatalogNode outdated, ObservedMember server, CancellationToken cancellationToken)
     {
@@ -110,6 +133,12 @@ internal sealed partial class ConsulClient
                 },
             },
         ];
-        return SendAsync(HttpMethod.Put, "v1/txn", "node:write and service:write", cancellationToken, JsonSerializer.Serialize(changes));
+        return SendAsync(
+            HttpMethod.Put,
+            "v1/txn",
+            "node:write and service:write",
+            cancellationToken,
+            JsonSerializer.Serialize(changes)
+        );
     }
 }

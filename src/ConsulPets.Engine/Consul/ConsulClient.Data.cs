@@ -11,38 +11,67 @@ namespace ConsulPets.Engine.Consul;
 /// <param name="LargestValue">The most bytes that the server accepts for the value of a key.</param>
 internal sealed record ServerStore(long SnapshotIndex, bool HasAcls, bool HasTokens, bool HasMesh, long LargestValue);
 
-/// <content>A server's own copy of the data. A snapshot would show it too, but makes a gap in that copy permanent.</content>
+/// <content>A server's own copy of the data. A snapshot would show it too, but makes a gap in that copy
+/// permanent.</content>
 internal sealed partial class ConsulClient
 {
-    /// <summary>Returns the index of the last entry that Raft has handed over to the data store, and whether entries are still waiting there.</summary>
+    /// <summary>
+    /// Returns the index of the last entry that Raft has handed over to the data store, and whether entries are still
+    /// waiting there.
+    /// </summary>
     public async Task<(long Index, bool IsBusy)> AppliedAsync(CancellationToken cancellationToken)
     {
-        JsonElement raft = (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Find("Stats", "raft") ?? default;
+        JsonElement raft = (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Find("Stats", "raft")
+            ?? default;
         _ = long.TryParse(raft.Text("applied_index"), CultureInfo.InvariantCulture, out long index);
         return (index, raft.Text("fsm_pending") is not ("" or "0"));
     }
 
-    /// <summary>Returns the index of the last change to any service, check, or config entry. Even an empty list has the index of its whole table.</summary>
+    /// <summary>
+    /// Returns the index of the last change to any service, check, or config entry. Even an empty list has the index of
+    /// its whole table.
+    /// </summary>
     public async Task<long?> LastMeshChangeAsync(CancellationToken cancellationToken)
     {
-        string[] lists = ["v1/catalog/services?node-meta=consulpets:none&stale", "v1/health/state/unknown?stale", "v1/config/proxy-defaults?stale"];
-        ConsulResponse[] responses = await Task.WhenAll(lists.Select(path => SendAsync(HttpMethod.Get, path, "service:read", cancellationToken)));
+        string[] lists =
+        [
+            "v1/catalog/services?node-meta=consulpets:none&stale",
+            "v1/health/state/unknown?stale",
+            "v1/config/proxy-defaults?stale",
+        ];
+        ConsulResponse[] responses = await Task.WhenAll(
+            lists.Select(path => SendAsync(HttpMethod.Get, path, "service:read", cancellationToken))
+        );
         return responses.Max(static response => response.Index);
     }
 
     public async Task<ServerStore> StoreAsync(CancellationToken cancellationToken)
     {
         JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);
-        _ = long.TryParse(self.Text("Stats", "raft", "last_snapshot_index"), CultureInfo.InvariantCulture, out long index);
+        _ = long.TryParse(
+            self.Text("Stats", "raft", "last_snapshot_index"),
+            CultureInfo.InvariantCulture,
+            out long index
+        );
         JsonElement settings = self.Find("DebugConfig") ?? default;
         bool hasAcls = settings.Is("ACLsEnabled");
-        bool isPrimary = settings.Text("PrimaryDatacenter") is var primary && (primary.Length == 0 || primary == settings.Text("Datacenter"));
+        bool isPrimary =
+            settings.Text("PrimaryDatacenter") is var primary
+            && (primary.Length == 0 || primary == settings.Text("Datacenter"));
         long largestValue = Math.Clamp(settings.Number("KVMaxValueSize") ?? 0, KeyEntry.TransactionBytes, int.MaxValue);
-        return new(index, hasAcls, hasAcls && (isPrimary || settings.Is("ACLTokenReplication")), settings.Is("ConnectEnabled"), largestValue);
+        return new(
+            index,
+            hasAcls,
+            hasAcls && (isPrimary || settings.Is("ACLTokenReplication")),
+            settings.Is("ConnectEnabled"),
+            largestValue
+        );
     }
 
     /// <summary>Reads a list from the server's own copy, item by item.</summary>
-    /// <returns>The index of the last change of the list, and whether Consul rejects the name of a key in its path.</returns>
+    /// <returns>
+    /// The index of the last change of the list, and whether Consul rejects the name of a key in its path.
+    /// </returns>
     /// <exception cref="ConsulPetsException">ConsulResultsFiltered, ConsulPermissionDenied, and others.</exception>
     public async Task<(long? Index, bool IsRejected)> OwnListAsync(
         DataList list,
@@ -57,12 +86,20 @@ internal sealed partial class ConsulClient
 
         // Otherwise, the API server asks for compression, which takes Consul much longer than the list itself.
         request.Headers.AcceptEncoding.Add(new StringWithQualityHeaderValue("gzip", 0));
-        using HttpResponseMessage response = await agent.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, LongestList, cancellationToken);
+        using HttpResponseMessage response = await agent.SendAsync(
+            request,
+            HttpCompletionOption.ResponseHeadersRead,
+            LongestList,
+            cancellationToken
+        );
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(LongestList);
         try
         {
-            if (response.Headers.TryGetValues("X-Consul-Results-Filtered-By-ACLs", out IEnumerable<string>? values) && values.Contains("true"))
+            if (
+                response.Headers.TryGetValues("X-Consul-Results-Filtered-By-ACLs", out IEnumerable<string>? values)
+                && values.Contains("true")
+            )
             {
                 throw new ConsulPetsException(
                     ErrorId.ConsulResultsFiltered,
@@ -79,7 +116,11 @@ internal sealed partial class ConsulClient
                 return (ConsulResponse.IndexOf(response), false);
             }
 
-            var failure = new ConsulResponse((int)response.StatusCode, await response.Content.ReadAsByteArrayAsync(deadline.Token), IsFiltered: false);
+            var failure = new ConsulResponse(
+                (int)response.StatusCode,
+                await response.Content.ReadAsByteArrayAsync(deadline.Token),
+                IsFiltered: false
+            );
             if (list.NamesKey && RejectsName(failure))
             {
                 return (null, true);
@@ -88,10 +129,16 @@ internal sealed partial class ConsulClient
             CheckList(response, failure, list.Permission);
             return (ConsulResponse.IndexOf(response), false);
         }
-        catch (Exception exception) when (exception is not ConsulPetsException && !cancellationToken.IsCancellationRequested)
+        catch (Exception exception)
+            when (exception is not ConsulPetsException && !cancellationToken.IsCancellationRequested)
         {
             // The text of a JSON error can quote a value.
-            throw new ConsulPetsException(ErrorId.ConsulRequestFailed, $"Consul on '{Name}' did not return all {list.Content}.", "Retry.", Name);
+            throw new ConsulPetsException(
+                ErrorId.ConsulRequestFailed,
+                $"Consul on '{Name}' did not return all {list.Content}.",
+                "Retry.",
+                Name
+            );
         }
     }
 

@@ -13,18 +13,26 @@ internal sealed partial class ConsulClient
             ("members", GetAsync("v1/agent/members", "node:read", cancellationToken)),
             ("members-wan", GetAsync("v1/agent/members?wan=1", "node:read", cancellationToken)),
             ("raft", GetAsync("v1/operator/raft/configuration?stale", "operator:read", cancellationToken)),
-            ("autopilot-configuration", GetAsync("v1/operator/autopilot/configuration?stale", "operator:read", cancellationToken)),
+            (
+                "autopilot-configuration",
+                GetAsync("v1/operator/autopilot/configuration?stale", "operator:read", cancellationToken)
+            ),
         ];
 
-    public async Task<JsonElement> HealthReportAsync(CancellationToken cancellationToken) => Json(await AutopilotHealthAsync(cancellationToken));
+    public async Task<JsonElement> HealthReportAsync(CancellationToken cancellationToken) =>
+        Json(await AutopilotHealthAsync(cancellationToken));
 
     /// <summary>Returns the dates of the license of Consul Enterprise. Null if the agent has none.</summary>
-    public async Task<(DateTimeOffset Expires, DateTimeOffset? Terminates)?> LicenseAsync(CancellationToken cancellationToken)
+    public async Task<(DateTimeOffset Expires, DateTimeOffset? Terminates)?> LicenseAsync(
+        CancellationToken cancellationToken
+    )
     {
-        JsonElement license = (await GetAsync("v1/operator/license?stale", "none", cancellationToken)).Find("License") ?? default;
+        JsonElement license = (await GetAsync("v1/operator/license?stale", "none", cancellationToken)).Find("License")
+            ?? default;
 
         // Go's zero time means never.
-        DateTimeOffset? terminates = license.Time("termination_time") is { Year: > 1 } time && !license.Is("ignore_termination") ? time : null;
+        DateTimeOffset? terminates =
+            license.Time("termination_time") is { Year: > 1 } time && !license.Is("ignore_termination") ? time : null;
         return license.Time("expiration_time") is { Year: > 1 } expires ? (expires, terminates) : null;
     }
 
@@ -36,16 +44,31 @@ internal sealed partial class ConsulClient
     }
 
     /// <summary>Returns the lines that the agent logs from now on, whatever its own log level is.</summary>
-    public async IAsyncEnumerable<string> MonitorAsync(string level, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<string> MonitorAsync(
+        string level,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, $"v1/agent/monitor?loglevel={level}");
 
         // A compressed stream cannot always be read to its end.
         request.Headers.AcceptEncoding.ParseAdd("gzip;q=0");
-        using HttpResponseMessage response = await agent.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, agent.LongestSilence, cancellationToken);
+        using HttpResponseMessage response = await agent.SendAsync(
+            request,
+            HttpCompletionOption.ResponseHeadersRead,
+            agent.LongestSilence,
+            cancellationToken
+        );
         if (!response.IsSuccessStatusCode)
         {
-            Checked(new ConsulResponse((int)response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken), false), "agent:read");
+            Checked(
+                new ConsulResponse(
+                    (int)response.StatusCode,
+                    await response.Content.ReadAsByteArrayAsync(cancellationToken),
+                    false
+                ),
+                "agent:read"
+            );
         }
 
         using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(cancellationToken));

@@ -8,14 +8,22 @@ internal sealed partial class ConsulClient
     /// <returns>The value and the index of its last change; null if the key does not exist.</returns>
     public async Task<(string Value, long Index)?> FindKeyAsync(string key, CancellationToken cancellationToken)
     {
-        ConsulResponse response = await agent.SendAsync(HttpMethod.Get, $"v1/kv/{key}?consistent", null, cancellationToken);
+        ConsulResponse response = await agent.SendAsync(
+            HttpMethod.Get,
+            $"v1/kv/{key}?consistent",
+            null,
+            cancellationToken
+        );
         if (response.Status == 404)
         {
             return null;
         }
 
         JsonElement entry = Json(Checked(response, "key:read"))[0];
-        return (Encoding.UTF8.GetString(entry.GetProperty("Value").GetBytesFromBase64()), entry.Number("ModifyIndex")!.Value);
+        return (
+            Encoding.UTF8.GetString(entry.GetProperty("Value").GetBytesFromBase64()),
+            entry.Number("ModifyIndex")!.Value
+        );
     }
 
     public Task PutKeyAsync(string key, string value, CancellationToken cancellationToken) =>
@@ -25,10 +33,16 @@ internal sealed partial class ConsulClient
     public async Task<bool> ReplaceKeyAsync(string key, string value, long index, CancellationToken cancellationToken)
     {
         string path = FormattableString.Invariant($"v1/kv/{key}?cas={index}");
-        return Json(await SendAsync(HttpMethod.Put, path, "key:write", cancellationToken, value)).ValueKind == JsonValueKind.True;
+        return Json(await SendAsync(HttpMethod.Put, path, "key:write", cancellationToken, value)).ValueKind
+            == JsonValueKind.True;
     }
 
     /// <param name="index">The index that the key must have to be deleted; null for any.</param>
     public Task DeleteKeyAsync(string key, long? index, CancellationToken cancellationToken) =>
-        SendAsync(HttpMethod.Delete, FormattableString.Invariant($"v1/kv/{key}{(index is null ? null : $"?cas={index}")}"), "key:write", cancellationToken);
+        SendAsync(
+            HttpMethod.Delete,
+            FormattableString.Invariant($"v1/kv/{key}{(index is null ? null : $"?cas={index}")}"),
+            "key:write",
+            cancellationToken
+        );
 }

@@ -11,7 +11,10 @@ internal sealed partial class ConsulClient
     public async Task<string> OwnAccessorAsync(CancellationToken cancellationToken) =>
         (await GetAsync("v1/acl/token/self", "none", cancellationToken)).Text("AccessorID");
 
-    /// <summary>Returns the accessor ID of another token. Empty if Consul does not know it, and null if the response does not say.</summary>
+    /// <summary>
+    /// Returns the accessor ID of another token. Empty if Consul does not know it, and null if the response does not
+    /// say.
+    /// </summary>
     public async Task<string?> AccessorOfAsync(string token, CancellationToken cancellationToken)
     {
         using HttpRequestMessage request = AgentConnection.Request(HttpMethod.Get, "v1/acl/token/self", token);
@@ -21,7 +24,11 @@ internal sealed partial class ConsulClient
             TimeSpan.FromSeconds(5),
             cancellationToken
         );
-        var content = new ConsulResponse((int)response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken), IsFiltered: false);
+        var content = new ConsulResponse(
+            (int)response.StatusCode,
+            await response.Content.ReadAsByteArrayAsync(cancellationToken),
+            IsFiltered: false
+        );
         return content.Status switch
         {
             200 => Json(content).Text("AccessorID"),
@@ -32,10 +39,13 @@ internal sealed partial class ConsulClient
 
     /// <summary>Returns the accessor IDs of the tokens that have the policy with all permissions.</summary>
     public async Task<IEnumerable<string>> ManagementAccessorsAsync(CancellationToken cancellationToken) =>
-        (await GetAsync($"v1/acl/tokens?policy={ManagementPolicy}", "acl:read", cancellationToken)).Items().Select(static token => token.Text("AccessorID"));
+        (await GetAsync($"v1/acl/tokens?policy={ManagementPolicy}", "acl:read", cancellationToken))
+            .Items()
+            .Select(static token => token.Text("AccessorID"));
 
     /// <summary>
-    /// Uses up the request that gives anybody a management token. Consul 1.8 still allows it if the first leader with ACLs saw a server without them.
+    /// Uses up the request that gives anybody a management token. Consul 1.8 still allows it if the first leader with
+    /// ACLs saw a server without them.
     /// </summary>
     /// <returns>False if it was no longer allowed.</returns>
     public async Task<bool> EndAclBootstrapAsync(CancellationToken cancellationToken)
@@ -46,19 +56,33 @@ internal sealed partial class ConsulClient
             return false;
         }
 
-        await SendAsync(HttpMethod.Delete, $"v1/acl/token/{Json(Checked(response, "none")).Text("AccessorID")}", "acl:write", cancellationToken);
+        await SendAsync(
+            HttpMethod.Delete,
+            $"v1/acl/token/{Json(Checked(response, "none")).Text("AccessorID")}",
+            "acl:write",
+            cancellationToken
+        );
         return true;
     }
 
     /// <summary>Returns whether the server requires a certificate from agents. Consul 1.12 moved the setting.</summary>
     public async Task<bool> VerifiesAgentsAsync(CancellationToken cancellationToken) =>
         (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Find("DebugConfig") is { } settings
-        && (settings.Is("TLS", "InternalRPC", "VerifyIncoming") || settings.Is("VerifyIncomingRPC") || settings.Is("VerifyIncoming"));
+        && (
+            settings.Is("TLS", "InternalRPC", "VerifyIncoming")
+            || settings.Is("VerifyIncomingRPC")
+            || settings.Is("VerifyIncoming")
+        );
 
     /// <summary>Returns the running members that have no gossip key. Consul names them only in an error.</summary>
     public async Task<IEnumerable<string>> MembersWithoutKeyAsync(CancellationToken cancellationToken)
     {
-        ConsulResponse response = await agent.SendAsync(HttpMethod.Get, $"{Keyring}?local-only=true", null, cancellationToken);
+        ConsulResponse response = await agent.SendAsync(
+            HttpMethod.Get,
+            $"{Keyring}?local-only=true",
+            null,
+            cancellationToken
+        );
         string[] members = [.. EmptyKeyring().Matches(Text(response)).Select(static match => match.Groups[1].Value)];
         if (members.Length == 0)
         {

@@ -17,7 +17,13 @@ internal sealed partial class ConsulClient
         await Task.WhenAll(leader, peers, self, members);
         JsonElement agent = await self ?? default;
         ObservedMember[] known = [.. ConsulJson.Members(await members ?? default)];
-        string[] alive = [.. known.Where(static member => member.Status == ConsulMemberStatus.Alive).Select(static member => member.NodeId).OfType<string>()];
+        string[] alive =
+        [
+            .. known
+                .Where(static member => member.Status == ConsulMemberStatus.Alive)
+                .Select(static member => member.NodeId)
+                .OfType<string>(),
+        ];
         return new ObservedServer
         {
             Pod = Name,
@@ -27,33 +33,57 @@ internal sealed partial class ConsulClient
 
             // A server that has read a peers.json has no log until it is elected, but a snapshot of all its data.
             Log = new[] { End("last_log"), End("last_snapshot") }.Max(),
-            Voters = [.. Voter().Matches(agent.Text("Stats", "raft", "latest_configuration")).Select(static match => match.Groups[1].Value)],
+            Voters =
+            [
+                .. Voter()
+                    .Matches(agent.Text("Stats", "raft", "latest_configuration"))
+                    .Select(static match => match.Groups[1].Value),
+            ],
 
             Joins = [.. agent.Texts("DebugConfig", "RetryJoinLAN")],
             Members = known,
-            EncryptsGossip = bool.TryParse(agent.Text("Stats", "serf_lan", "encrypted"), out bool encrypts) ? encrypts : null,
+            EncryptsGossip = bool.TryParse(agent.Text("Stats", "serf_lan", "encrypted"), out bool encrypts)
+                ? encrypts
+                : null,
             Start = StartOf(agent),
-            SinceLeader = agent.Text("Stats", "raft", "last_contact") is var contact && contact == "never" ? TimeSpan.MaxValue : ConsulDuration.Parse(contact),
+            SinceLeader =
+                agent.Text("Stats", "raft", "last_contact") is var contact && contact == "never"
+                    ? TimeSpan.MaxValue
+                    : ConsulDuration.Parse(contact),
             SnapshotIndex = Number("last_snapshot_index"),
-            Settings = Settings(agent.Find("DebugConfig") ?? default, string.Empty).DistinctBy(static setting => setting.Key).ToDictionary(),
+            Settings = Settings(agent.Find("DebugConfig") ?? default, string.Empty)
+                .DistinctBy(static setting => setting.Key)
+                .ToDictionary(),
 
             // An agent is always a member, so ACLs hide an empty list.
             Alive = alive.Length > 0 ? alive : null,
         };
 
-        RaftLog? End(string name) => Number($"{name}_term") is { } term && Number($"{name}_index") is { } index ? new RaftLog(term, index) : null;
+        RaftLog? End(string name) =>
+            Number($"{name}_term") is { } term && Number($"{name}_index") is { } index
+                ? new RaftLog(term, index)
+                : null;
 
         long? Number(string name) =>
-            long.TryParse(agent.Text("Stats", "raft", name), NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : null;
+            long.TryParse(
+                agent.Text("Stats", "raft", name),
+                NumberStyles.None,
+                CultureInfo.InvariantCulture,
+                out long number
+            )
+                ? number
+                : null;
     }
 
     /// <summary>
-    /// Makes the agent leave gossip and stop, so that Kubernetes restarts its container. Without a leader, the server stays in its own Raft configuration, and
-    /// this takes up to 20 s.
+    /// Makes the agent leave gossip and stop, so that Kubernetes restarts its container. Without a leader, the server
+    /// stays in its own Raft configuration, and this takes up to 20 s.
     /// </summary>
-    public Task LeaveAsync(CancellationToken cancellationToken) => SendAsync(HttpMethod.Put, "v1/agent/leave", "agent:write", cancellationToken);
+    public Task LeaveAsync(CancellationToken cancellationToken) =>
+        SendAsync(HttpMethod.Put, "v1/agent/leave", "agent:write", cancellationToken);
 
-    public async Task<ServerStart> StartAsync(CancellationToken cancellationToken) => StartOf(await GetAsync("v1/agent/self", "agent:read", cancellationToken));
+    public async Task<ServerStart> StartAsync(CancellationToken cancellationToken) =>
+        StartOf(await GetAsync("v1/agent/self", "agent:read", cancellationToken));
 
     private static ServerStart StartOf(JsonElement self) =>
         ServerStart.Of(
@@ -65,7 +95,9 @@ internal sealed partial class ConsulClient
     private static IEnumerable<KeyValuePair<string, string>> Settings(JsonElement value, string path) =>
         value.ValueKind switch
         {
-            JsonValueKind.Object => value.EnumerateObject().SelectMany(field => Settings(field.Value, path.Length == 0 ? field.Name : $"{path}.{field.Name}")),
+            JsonValueKind.Object => value
+                .EnumerateObject()
+                .SelectMany(field => Settings(field.Value, path.Length == 0 ? field.Name : $"{path}.{field.Name}")),
             JsonValueKind.Undefined => [],
             JsonValueKind.String => [new(path, value.GetString()!)],
             _ => [new(path, value.GetRawText())],
@@ -77,7 +109,8 @@ internal sealed partial class ConsulClient
         {
             return await GetAsync(path, permission, cancellationToken);
         }
-        catch (ConsulPetsException exception) when (exception.ErrorId is ErrorId.ConsulPermissionDenied or ErrorId.TokenNotYetValid)
+        catch (ConsulPetsException exception)
+            when (exception.ErrorId is ErrorId.ConsulPermissionDenied or ErrorId.TokenNotYetValid)
         {
             return null;
         }

@@ -10,14 +10,21 @@ internal sealed partial class ConsulClient
         ("/v1/kv", "v1/kv/consulpets-serving/?keys&"),
     ];
 
-    /// <summary>Sends reads of the kind that applications send. Returns the best result of those that the server does not block.</summary>
+    /// <summary>
+    /// Sends reads of the kind that applications send. Returns the best result of those that the server does not block.
+    /// </summary>
     /// <param name="stale">True to read this server's own copy, which also works without a leader.</param>
     public async Task<ObservedReads> OrdinaryReadsAsync(bool stale, CancellationToken cancellationToken)
     {
         ObservedReads?[] results = await Task.WhenAll(
-            OrdinaryReads.Select(read => OrdinaryReadAsync(stale ? $"{read.Path}stale" : read.Path[..^1], cancellationToken))
+            OrdinaryReads.Select(read =>
+                OrdinaryReadAsync(stale ? $"{read.Path}stale" : read.Path[..^1], cancellationToken)
+            )
         );
-        string[] blocked = [.. OrdinaryReads.Where((_, place) => results[place] is null).Select(static read => read.Endpoint)];
+        string[] blocked =
+        [
+            .. OrdinaryReads.Where((_, place) => results[place] is null).Select(static read => read.Endpoint),
+        ];
 
         // The server can block the endpoint that has not responded, so another answer is not enough.
         bool isComplete = !results.Any(static reads => reads?.Result == ReadResult.Silent);
@@ -57,7 +64,9 @@ internal sealed partial class ConsulClient
                 ErrorId.ConsulRequestFailed => ReadResult.Failed,
                 _ => ReadResult.Silent,
             };
-            string message = response is null ? exception.Message : FormattableString.Invariant($"status {response.Status}, {Text(response).Split('\n')[0]}");
+            string message = response is null
+                ? exception.Message
+                : FormattableString.Invariant($"status {response.Status}, {Text(response).Split('\n')[0]}");
             return new(result, message.Trim().TrimEnd('.'));
         }
     }

@@ -7,12 +7,17 @@ namespace ConsulPets.Engine.Consul;
 
 internal sealed partial class ConsulClient
 {
-    // A server writes the whole snapshot to its disk before it sends the first byte. That took 26 s for 100 MB on a busy machine.
+    // A server writes the whole snapshot to its disk before it sends the first byte. That took 26 s for 100 MB on a
+    // busy machine.
     private static readonly TimeSpan SnapshotTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>Returns the setting <c>raft_logstore.backend</c>. Empty before Consul 1.15.</summary>
     public async Task<string> ConfiguredLogStoreAsync(CancellationToken cancellationToken) =>
-        (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Text("DebugConfig", "RaftLogStoreConfig", "Backend");
+        (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Text(
+            "DebugConfig",
+            "RaftLogStoreConfig",
+            "Backend"
+        );
 
     /// <summary>Returns whether this server leads, and the index of the newest change in its data.</summary>
     public async Task<(bool IsLeader, long Index)> RaftStateAsync(CancellationToken cancellationToken)
@@ -23,14 +28,18 @@ internal sealed partial class ConsulClient
     }
 
     /// <summary>
-    /// Returns whether the token may save a snapshot, without the cost of one. Consul requires acl:write for that, and to show the secret of a token. The
-    /// anonymous token always exists, and its secret is public.
+    /// Returns whether the token may save a snapshot, without the cost of one. Consul requires acl:write for that, and
+    /// to show the secret of a token. The anonymous token always exists, and its secret is public.
     /// </summary>
     public async Task<bool> MaySaveSnapshotAsync(bool stale, CancellationToken cancellationToken)
     {
         try
         {
-            JsonElement anonymous = await GetAsync(Stale("v1/acl/token/00000000-0000-0000-0000-000000000002", stale), "acl:write", cancellationToken);
+            JsonElement anonymous = await GetAsync(
+                Stale("v1/acl/token/00000000-0000-0000-0000-000000000002", stale),
+                "acl:write",
+                cancellationToken
+            );
             return anonymous.Text("SecretID") != "<hidden>";
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
@@ -41,19 +50,28 @@ internal sealed partial class ConsulClient
     }
 
     /// <summary>
-    /// Copies a new snapshot of the leader's data to a stream. The caller must verify it, because a follower can end it too early without an error.
+    /// Copies a new snapshot of the leader's data to a stream. The caller must verify it, because a follower can end it
+    /// too early without an error.
     /// </summary>
-    /// <param name="stale">True to get this server's own data, which also works without a leader, unless the server was restarted since.</param>
+    /// <param name="stale">
+    /// True to get this server's own data, which also works without a leader, unless the server was restarted since.
+    /// </param>
     /// <param name="target">Null if only the server needs the snapshot.</param>
     /// <param name="onReceived">Called with the number of bytes that have arrived.</param>
     /// <returns>The index of the snapshot; null if a proxy removed the header.</returns>
-    public async Task<long?> SaveSnapshotAsync(bool stale, Stream? target, Action<long>? onReceived, CancellationToken cancellationToken)
+    public async Task<long?> SaveSnapshotAsync(
+        bool stale,
+        Stream? target,
+        Action<long>? onReceived,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
             return await ReceiveSnapshotAsync(stale, target, onReceived, cancellationToken);
         }
-        catch (ConsulPetsException exception) when (exception.Message.Contains("cannot take snapshot now", StringComparison.Ordinal))
+        catch (ConsulPetsException exception)
+            when (exception.Message.Contains("cannot take snapshot now", StringComparison.Ordinal))
         {
             // After the servers have restarted, Raft refuses snapshots until the next write, which needs a leader.
             if (stale && await LeaderAddressAsync(cancellationToken) is null)
@@ -68,25 +86,45 @@ internal sealed partial class ConsulClient
     }
 
     /// <summary>
-    /// Replaces all data of the cluster. This must be sent only once: a snapshot that the leader cannot read stops it, and a repetition stops the next leader.
+    /// Replaces all data of the cluster. This must be sent only once: a snapshot that the leader cannot read stops it,
+    /// and a repetition stops the next leader.
     /// </summary>
     public async Task RestoreSnapshotAsync(Stream snapshot, CancellationToken cancellationToken)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Put, "v1/snapshot") { Content = new StreamContent(snapshot) };
+        using var request = new HttpRequestMessage(HttpMethod.Put, "v1/snapshot")
+        {
+            Content = new StreamContent(snapshot),
+        };
 
-        // Consul can then refuse the request before the body is sent. Otherwise, the connection breaks, and the result is unknown.
+        // Consul can then refuse the request before the body is sent. Otherwise, the connection breaks, and the result
+        // is unknown.
         request.Headers.ExpectContinue = true;
-        using HttpResponseMessage response = await agent.SendAsync(request, HttpCompletionOption.ResponseContentRead, SnapshotTimeout, cancellationToken);
+        using HttpResponseMessage response = await agent.SendAsync(
+            request,
+            HttpCompletionOption.ResponseContentRead,
+            SnapshotTimeout,
+            cancellationToken
+        );
         await CheckAsync(response, cancellationToken);
     }
 
-    private async Task<long?> ReceiveSnapshotAsync(bool stale, Stream? target, Action<long>? onReceived, CancellationToken cancellationToken)
+    private async Task<long?> ReceiveSnapshotAsync(
+        bool stale,
+        Stream? target,
+        Action<long>? onReceived,
+        CancellationToken cancellationToken
+    )
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, Stale("v1/snapshot", stale));
 
         // Otherwise, Consul compresses the snapshot a second time.
         request.Headers.AcceptEncoding.Add(new StringWithQualityHeaderValue("gzip", 0));
-        using HttpResponseMessage response = await agent.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, SnapshotTimeout, cancellationToken);
+        using HttpResponseMessage response = await agent.SendAsync(
+            request,
+            HttpCompletionOption.ResponseHeadersRead,
+            SnapshotTimeout,
+            cancellationToken
+        );
         await CheckAsync(response, cancellationToken);
         if (target is not null)
         {

@@ -4,18 +4,33 @@ using System.Text.Json.Serialization;
 
 namespace ConsulPets.Engine.Consul;
 
-// A transaction has the names of its keys in the body, where nothing normalizes them. The scope is null unless the servers run Consul Enterprise.
+// A transaction has the names of its keys in the body, where nothing normalizes them. The scope is null unless the
+// servers run Consul Enterprise.
 internal sealed partial class ConsulClient
 {
-    private static readonly JsonSerializerOptions WithoutNulls = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
+    private static readonly JsonSerializerOptions WithoutNulls = new()
+    {
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    };
 
-    /// <summary>Returns the keys that exist, by name. Null if Consul rejects one of the names, without saying which.</summary>
-    public async Task<Dictionary<string, KeyEntry>?> ReadKeysAsync(IEnumerable<string> names, KeyScope? scope, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns the keys that exist, by name. Null if Consul rejects one of the names, without saying which.
+    /// </summary>
+    public async Task<Dictionary<string, KeyEntry>?> ReadKeysAsync(
+        IEnumerable<string> names,
+        KeyScope? scope,
+        CancellationToken cancellationToken
+    )
     {
         string[] wanted = [.. names.Distinct()];
         while (wanted.Length > 0)
         {
-            ConsulResponse response = await TransactAsync("get", wanted.Select(static name => new KeyEntry(name, [])), scope, cancellationToken);
+            ConsulResponse response = await TransactAsync(
+                "get",
+                wanted.Select(static name => new KeyEntry(name, [])),
+                scope,
+                cancellationToken
+            );
             if (RejectsName(response))
             {
                 return null;
@@ -28,7 +43,10 @@ internal sealed partial class ConsulClient
                 continue;
             }
 
-            var found = Json(response).Items("Results").Select(static result => KeyOf(result.GetProperty("KV"))).ToDictionary(static key => key.Name);
+            var found = Json(response)
+                .Items("Results")
+                .Select(static result => KeyOf(result.GetProperty("KV")))
+                .ToDictionary(static key => key.Name);
             if (found.Count < wanted.Length)
             {
                 Checked(response with { Status = 403, Body = "ACLs hide some of the keys"u8.ToArray() }, "key:read");
@@ -41,8 +59,14 @@ internal sealed partial class ConsulClient
     }
 
     /// <summary>Writes the keys of one transaction, or one larger key, with check-and-set.</summary>
-    /// <returns>False if a key has another index, and null if Consul rejects one of the names. Then nothing was written.</returns>
-    public async Task<bool?> WriteKeysAsync(IReadOnlyList<KeyEntry> keys, KeyScope? scope, CancellationToken cancellationToken)
+    /// <returns>
+    /// False if a key has another index, and null if Consul rejects one of the names. Then nothing was written.
+    /// </returns>
+    public async Task<bool?> WriteKeysAsync(
+        IReadOnlyList<KeyEntry> keys,
+        KeyScope? scope,
+        CancellationToken cancellationToken
+    )
     {
         ConsulResponse response;
         if (keys is not [{ EncodedSize: > KeyEntry.TransactionBytes, FitsUrl: true } key])
@@ -59,17 +83,28 @@ internal sealed partial class ConsulClient
 
     // Consul 1.21.5 reports status 500. A URL with unprintable characters gets no text.
     private static bool RejectsName(ConsulResponse response) =>
-        response is { Status: 400, Body: [] } || (response.Status is 400 or 500 && Text(response).Contains("invalid key", StringComparison.OrdinalIgnoreCase));
+        response is { Status: 400, Body: [] }
+        || (
+            response.Status is 400 or 500 && Text(response).Contains("invalid key", StringComparison.OrdinalIgnoreCase)
+        );
 
     private static KeyEntry KeyOf(JsonElement key) =>
-        new(key.Text("Key"), key.Find("Value") is { ValueKind: JsonValueKind.String } value ? value.GetBytesFromBase64() : [])
+        new(
+            key.Text("Key"),
+            key.Find("Value") is { ValueKind: JsonValueKind.String } value ? value.GetBytesFromBase64() : []
+        )
         {
             Flags = key.GetProperty("Flags").GetUInt64(),
             Index = key.GetProperty("ModifyIndex").GetInt64(),
             IsLocked = key.Text("Session").Length > 0,
         };
 
-    private Task<ConsulResponse> TransactAsync(string verb, IEnumerable<KeyEntry> keys, KeyScope? scope, CancellationToken cancellationToken)
+    private Task<ConsulResponse> TransactAsync(
+        string verb,
+        IEnumerable<KeyEntry> keys,
+        KeyScope? scope,
+        CancellationToken cancellationToken
+    )
     {
         var operations = keys.Select(key => new
         {
@@ -84,14 +119,27 @@ internal sealed partial class ConsulClient
                 scope?.Partition,
             },
         });
-        return PutKeysAsync("v1/txn?consistent", JsonSerializer.SerializeToUtf8Bytes(operations, WithoutNulls), cancellationToken);
+        return PutKeysAsync(
+            "v1/txn?consistent",
+            JsonSerializer.SerializeToUtf8Bytes(operations, WithoutNulls),
+            cancellationToken
+        );
     }
 
     private async Task<ConsulResponse> PutKeysAsync(string path, byte[] body, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Put, path) { Content = new ByteArrayContent(body) };
-        using HttpResponseMessage sent = await agent.SendAsync(request, HttpCompletionOption.ResponseContentRead, TimeSpan.FromMinutes(1), cancellationToken);
-        var response = new ConsulResponse((int)sent.StatusCode, await sent.Content.ReadAsByteArrayAsync(cancellationToken), IsFiltered: false);
+        using HttpResponseMessage sent = await agent.SendAsync(
+            request,
+            HttpCompletionOption.ResponseContentRead,
+            TimeSpan.FromMinutes(1),
+            cancellationToken
+        );
+        var response = new ConsulResponse(
+            (int)sent.StatusCode,
+            await sent.Content.ReadAsByteArrayAsync(cancellationToken),
+            IsFiltered: false
+        );
         if (response.Status == 403)
         {
             agent.CheckToken(Text(response));
@@ -100,21 +148,30 @@ internal sealed partial class ConsulClient
         // The same request would fail again.
         if (response.Status == 400 && !RejectsName(response))
         {
-            string message = $"Consul on '{Name}' rejects the request as invalid: {Text(response).Trim().TrimEnd('.')}.";
-            throw new ConsulPetsException(ErrorId.SnapshotKeyNotRestored, message, "Fix the reported problem, then run the command again.", Name);
+            string message =
+                $"Consul on '{Name}' rejects the request as invalid: {Text(response).Trim().TrimEnd('.')}.";
+            throw new ConsulPetsException(
+                ErrorId.SnapshotKeyNotRestored,
+                message,
+                "Fix the reported problem, then run the command again.",
+                Name
+            );
         }
 
         return response.Status != 413
             ? response
             : throw new ConsulPetsException(
                 ErrorId.SnapshotKeyNotRestored,
-                FormattableString.Invariant($"Consul on '{Name}' rejects a request of {body.Length} bytes as too large."),
+                FormattableString.Invariant(
+                    $"Consul on '{Name}' rejects a request of {body.Length} bytes as too large."
+                ),
                 "Raise the setting 'limits.kv_max_value_size' of the servers, then run the command again.",
                 Name
             );
     }
 
-    // Returns the positions of the operations that failed for the expected reason. Status 409 also reports missing permissions.
+    // Returns the positions of the operations that failed for the expected reason. Status 409 also reports missing
+    // permissions.
     private HashSet<int> FailedOperations(ConsulResponse response, string expected, string permission)
     {
         if (response.Status != 409)
@@ -124,7 +181,9 @@ internal sealed partial class ConsulClient
         }
 
         JsonElement[] errors = [.. Json(response).Items("Errors")];
-        IEnumerable<string> reasons = errors.Select(static error => error.Text("What")).DefaultIfEmpty("the transaction failed");
+        IEnumerable<string> reasons = errors
+            .Select(static error => error.Text("What"))
+            .DefaultIfEmpty("the transaction failed");
         if (reasons.FirstOrDefault(reason => !reason.EndsWith(expected, StringComparison.Ordinal)) is { } other)
         {
             int status = other.StartsWith("Permission denied", StringComparison.Ordinal) ? 403 : response.Status;

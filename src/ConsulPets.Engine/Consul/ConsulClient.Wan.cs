@@ -23,17 +23,27 @@ internal sealed partial class ConsulClient
     {
         JsonElement status = await GetAsync("v1/acl/replication", "none", cancellationToken);
         bool hasFailed = status.Time("LastError") > (status.Time("LastSuccess") ?? default(DateTimeOffset));
-        return status.Is("Enabled") ? new(status.Text("SourceDatacenter"), hasFailed ? SecretPatterns.Hide(status.Text("LastErrorMessage")) : null) : null;
+        return status.Is("Enabled")
+            ? new(
+                status.Text("SourceDatacenter"),
+                hasFailed ? SecretPatterns.Hide(status.Text("LastErrorMessage")) : null
+            )
+            : null;
     }
 
-    /// <summary>Sends a request to each datacenter that is alive in gossip, because gossip uses another port and no certificate.</summary>
+    /// <summary>
+    /// Sends a request to each datacenter that is alive in gossip, because gossip uses another port and no certificate.
+    /// </summary>
     public async Task<ObservedWan> TryDatacentersAsync(ObservedWan wan, CancellationToken cancellationToken)
     {
         string[] alive = [.. wan.Others.Where(name => wan.StatusOf(name) is WanStatus.Connected or WanStatus.Degraded)];
         string?[] errors = await Task.WhenAll(alive.Select(ErrorAsync));
         return wan with
         {
-            Failures = alive.Zip(errors).Where(static one => one.Second is not null).ToDictionary(static one => one.First, static one => one.Second!),
+            Failures = alive
+                .Zip(errors)
+                .Where(static one => one.Second is not null)
+                .ToDictionary(static one => one.First, static one => one.Second!),
         };
 
         async Task<string?> ErrorAsync(string name)
@@ -50,22 +60,32 @@ internal sealed partial class ConsulClient
         }
     }
 
-    /// <summary>Returns the Raft configuration and the health of another datacenter, to which the agent forwards the requests.</summary>
+    /// <summary>
+    /// Returns the Raft configuration and the health of another datacenter, to which the agent forwards the requests.
+    /// </summary>
     public async Task<ObservedConsul> DatacenterAsync(string name, ObservedWan wan, CancellationToken cancellationToken)
     {
         string query = $"?dc={Uri.EscapeDataString(name)}";
         ObservedMember[] members =
         [
-            .. wan.Members.Where(member => member.Datacenter == name).Select(member => member with { Name = member.Name[..^(name.Length + 1)] }),
+            .. wan
+                .Members.Where(member => member.Datacenter == name)
+                .Select(member => member with { Name = member.Name[..^(name.Length + 1)] }),
         ];
         string? leader = await LeaderAddressAsync(cancellationToken, query);
-        JsonElement raft = await GetAsync($"v1/operator/raft/configuration{query}&stale", "operator:read", cancellationToken);
+        JsonElement raft = await GetAsync(
+            $"v1/operator/raft/configuration{query}&stale",
+            "operator:read",
+            cancellationToken
+        );
         return new ObservedConsul
         {
             AnsweredBy = Name,
             Members = members,
             Peers = RaftConfiguration.Complete([.. ConsulJson.Peers(raft)], members, leader),
-            Health = leader is null ? null : [.. ConsulJson.Health(Json(await AutopilotHealthAsync(cancellationToken, query)))],
+            Health = leader is null
+                ? null
+                : [.. ConsulJson.Health(Json(await AutopilotHealthAsync(cancellationToken, query)))],
         };
     }
 }

@@ -13,7 +13,12 @@ internal sealed partial class ConsulClient
     private static readonly TimeSpan TrialTimeout = TimeSpan.FromSeconds(10);
 
     // These writes have no form without an effect, so the server's settings decide.
-    private static readonly string[] UntriedEndpoints = ["/v1/session/create", "/v1/catalog/register", "/v1/agent/service/register"];
+    private static readonly string[] UntriedEndpoints =
+    [
+        "/v1/session/create",
+        "/v1/catalog/register",
+        "/v1/agent/service/register",
+    ];
 
     /// <summary>
     /// Sends a check-and-set with an impossible index, alone and in a transaction. Both pass all limits and Raft,
@@ -38,9 +43,16 @@ internal sealed partial class ConsulClient
         );
 
         JsonElement? settings = SettingsIn(responses[2]);
-        List<TriedWrite> writes = [ResultOf("/v1/kv", responses[0], settings), ResultOf("/v1/txn", responses[1], settings)];
+        List<TriedWrite> writes =
+        [
+            ResultOf("/v1/kv", responses[0], settings),
+            ResultOf("/v1/txn", responses[1], settings),
+        ];
         bool hasZeroRate = settings is not null && HasZeroRate(settings.Value);
-        string? lockout = responses.Select(static response => response.Restriction?.Message).OfType<string>().FirstOrDefault();
+        string? lockout = responses
+            .Select(static response => response.Restriction?.Message)
+            .OfType<string>()
+            .FirstOrDefault();
         if (settings is not null && !hasZeroRate && lockout is null)
         {
             writes.AddRange(UntriedEndpoints.Select(endpoint => ResultBySettings(endpoint, settings.Value)));
@@ -55,17 +67,28 @@ internal sealed partial class ConsulClient
     }
 
     // A denial is expected here, so it must not raise doubts about the token as it does in other requests.
-    private async Task<TrialResponse> SendTrialAsync(HttpMethod method, string path, byte[]? body, CancellationToken cancellationToken)
+    private async Task<TrialResponse> SendTrialAsync(
+        HttpMethod method,
+        string path,
+        byte[]? body,
+        CancellationToken cancellationToken
+    )
     {
         using var request = new HttpRequestMessage(method, path);
         request.Content = body is null ? null : new ByteArrayContent(body);
         try
         {
             const HttpCompletionOption WholeBody = HttpCompletionOption.ResponseContentRead;
-            using HttpResponseMessage response = await agent.SendAsync(request, WholeBody, TrialTimeout, cancellationToken);
+            using HttpResponseMessage response = await agent.SendAsync(
+                request,
+                WholeBody,
+                TrialTimeout,
+                cancellationToken
+            );
             return new((int)response.StatusCode, await response.Content.ReadAsStringAsync(cancellationToken));
         }
-        catch (ConsulPetsException exception) when (!exception.EndsCommand || exception.ErrorId == ErrorId.KubernetesForbidden)
+        catch (ConsulPetsException exception)
+            when (!exception.EndsCommand || exception.ErrorId == ErrorId.KubernetesForbidden)
         {
             return new(0, exception.Message.TrimEnd('.'), exception);
         }
@@ -78,7 +101,8 @@ internal sealed partial class ConsulClient
             return null;
         }
 
-        return Json(new ConsulResponse(self.Status, Encoding.UTF8.GetBytes(self.Text), IsFiltered: false)).Find("DebugConfig");
+        return Json(new ConsulResponse(self.Status, Encoding.UTF8.GetBytes(self.Text), IsFiltered: false))
+            .Find("DebugConfig");
     }
 
     private static TriedWrite ResultOf(string endpoint, TrialResponse response, JsonElement? settings)
@@ -105,14 +129,22 @@ internal sealed partial class ConsulClient
         if (response.Text.Contains("rate limit exceeded", StringComparison.Ordinal) && settings is not null)
         {
             return HasZeroRate(settings.Value)
-                ? new(endpoint, WriteResult.Refused, $"'limits.request_limits.write_rate' is below 1, and Consul returns {message}")
+                ? new(
+                    endpoint,
+                    WriteResult.Refused,
+                    $"'limits.request_limits.write_rate' is below 1, and Consul returns {message}"
+                )
                 : new(endpoint, WriteResult.Works);
         }
 
         return response.Status switch
         {
             200 or 403 or 409 => new(endpoint, WriteResult.Works),
-            413 => new(endpoint, WriteResult.Refused, $"'limits.kv_max_value_size' is too low, and Consul returns {message}"),
+            413 => new(
+                endpoint,
+                WriteResult.Refused,
+                $"'limits.kv_max_value_size' is too low, and Consul returns {message}"
+            ),
             _ when ReportsNoLeader(response.Text) => new(endpoint, WriteResult.Silent, message),
             429 or >= 500 => new(endpoint, WriteResult.Failed, message),
             _ => new(endpoint, WriteResult.Unknown, message),

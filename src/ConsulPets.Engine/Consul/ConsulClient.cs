@@ -4,8 +4,8 @@ using System.Text.Json;
 namespace ConsulPets.Engine.Consul;
 
 /// <summary>
-/// The part of Consul's HTTP API that the module uses, in versions 1.8 and later. A flag counts if it is present, whatever its value. Without a leader, most
-/// requests fail with status 500 and "No cluster leader".
+/// The part of Consul's HTTP API that the module uses, in versions 1.8 and later. A flag counts if it is present,
+/// whatever its value. Without a leader, most requests fail with status 500 and "No cluster leader".
 /// </summary>
 internal sealed partial class ConsulClient(AgentConnection agent)
 {
@@ -17,29 +17,52 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     /// <summary>The bytes of JSON that this client has read.</summary>
     public long Received => received;
 
-    public async Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)> MembersAsync(bool wan, CancellationToken cancellationToken)
+    public async Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)> MembersAsync(
+        bool wan,
+        CancellationToken cancellationToken
+    )
     {
-        ConsulResponse response = await SendAsync(HttpMethod.Get, wan ? "v1/agent/members?wan=1" : "v1/agent/members", "node:read", cancellationToken);
+        ConsulResponse response = await SendAsync(
+            HttpMethod.Get,
+            wan ? "v1/agent/members?wan=1" : "v1/agent/members",
+            "node:read",
+            cancellationToken
+        );
         ObservedMember[] members = [.. ConsulJson.Members(Json(response))];
 
         // Consul does not always report that ACLs hide members. But an agent is always a member of its own LAN pool.
         return (members, response.IsFiltered || (!wan && members.Length == 0));
     }
 
-    /// <summary>Returns the leader's Raft address; null if there is no leader. Needs no permission and never waits for an election.</summary>
+    /// <summary>
+    /// Returns the leader's Raft address; null if there is no leader. Needs no permission and never waits for an
+    /// election.
+    /// </summary>
     public async Task<string?> LeaderAddressAsync(CancellationToken cancellationToken, string query = "")
     {
         JsonElement leader = await GetAsync($"v1/status/leader{query}", "none", cancellationToken);
-        return leader.ValueKind == JsonValueKind.String && leader.GetString() is { Length: > 0 } address ? address : null;
+        return leader.ValueKind == JsonValueKind.String && leader.GetString() is { Length: > 0 } address
+            ? address
+            : null;
     }
 
-    /// <summary>Returns the Raft addresses; none if the server was never bootstrapped. Needs no permission and never waits for an election.</summary>
+    /// <summary>
+    /// Returns the Raft addresses; none if the server was never bootstrapped. Needs no permission and never waits for
+    /// an election.
+    /// </summary>
     public async Task<IReadOnlyList<string>> RaftAddressesAsync(CancellationToken cancellationToken) =>
         [.. (await GetAsync("v1/status/peers", "none", cancellationToken)).Texts()];
 
     /// <param name="stale">True to read this server's own copy, which also works without a leader.</param>
-    public async Task<IReadOnlyList<ObservedPeer>> RaftConfigurationAsync(bool stale, CancellationToken cancellationToken) =>
-        [.. ConsulJson.Peers(await GetAsync(Stale("v1/operator/raft/configuration", stale), "operator:read", cancellationToken))];
+    public async Task<IReadOnlyList<ObservedPeer>> RaftConfigurationAsync(
+        bool stale,
+        CancellationToken cancellationToken
+    ) =>
+        [
+            .. ConsulJson.Peers(
+                await GetAsync(Stale("v1/operator/raft/configuration", stale), "operator:read", cancellationToken)
+            ),
+        ];
 
     /// <summary>Returns the servers' health, with times of this machine's clock.</summary>
     public async Task<IReadOnlyList<ObservedServerHealth>> HealthAsync(CancellationToken cancellationToken)
@@ -51,13 +74,21 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         [
             .. ConsulJson
                 .Health(Json(response))
-                .Select(server => server.StableSince is { Year: > 1 } since ? server with { StableSince = since - response.ClockOffset } : server),
+                .Select(server =>
+                    server.StableSince is { Year: > 1 } since
+                        ? server with
+                        {
+                            StableSince = since - response.ClockOffset,
+                        }
+                        : server
+                ),
         ];
     }
 
     /// <summary>Returns the IDs of the servers in each redundancy zone (Consul Enterprise 1.9 and later).</summary>
     public async Task<IReadOnlyList<IReadOnlyList<string>>> ZonesAsync(CancellationToken cancellationToken) =>
-        (await GetAsync("v1/operator/autopilot/state", "operator:read", cancellationToken)).Find("RedundancyZones") is { ValueKind: JsonValueKind.Object } zones
+        (await GetAsync("v1/operator/autopilot/state", "operator:read", cancellationToken)).Find("RedundancyZones")
+            is { ValueKind: JsonValueKind.Object } zones
             ? [.. zones.EnumerateObject().Select(static zone => zone.Value.Texts("Servers").ToArray())]
             : [];
 
@@ -65,15 +96,29 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         ConsulJson.Verdict(Json(await AutopilotHealthAsync(cancellationToken)));
 
     /// <param name="stale">True to read this server's own copy, which also works without a leader.</param>
-    public async Task<AutopilotConfiguration> AutopilotConfigurationAsync(bool stale, CancellationToken cancellationToken) =>
-        ConsulJson.Settings(await GetAsync(Stale("v1/operator/autopilot/configuration", stale), "operator:read", cancellationToken));
+    public async Task<AutopilotConfiguration> AutopilotConfigurationAsync(
+        bool stale,
+        CancellationToken cancellationToken
+    ) =>
+        ConsulJson.Settings(
+            await GetAsync(Stale("v1/operator/autopilot/configuration", stale), "operator:read", cancellationToken)
+        );
 
     /// <param name="settings">The new settings, with the index and the document that were read.</param>
     /// <returns>False if the configuration has changed since it was read. Then nothing was written.</returns>
-    public async Task<bool> SetAutopilotConfigurationAsync(AutopilotConfiguration settings, CancellationToken cancellationToken)
+    public async Task<bool> SetAutopilotConfigurationAsync(
+        AutopilotConfiguration settings,
+        CancellationToken cancellationToken
+    )
     {
         string path = FormattableString.Invariant($"v1/operator/autopilot/configuration?cas={settings.ModifyIndex}");
-        ConsulResponse response = await SendAsync(HttpMethod.Put, path, "operator:write", cancellationToken, ConsulJson.Body(settings));
+        ConsulResponse response = await SendAsync(
+            HttpMethod.Put,
+            path,
+            "operator:write",
+            cancellationToken,
+            ConsulJson.Body(settings)
+        );
         return Json(response).ValueKind == JsonValueKind.True;
     }
 
@@ -98,30 +143,49 @@ internal sealed partial class ConsulClient(AgentConnection agent)
 
         if (!Json(Checked(response, "operator:write")).Is("Success"))
         {
-            throw new ConsulPetsException(ErrorId.ConsulRequestFailed, $"Consul on '{Name}' did not transfer leadership.", "Check the leader's log.", Name);
+            throw new ConsulPetsException(
+                ErrorId.ConsulRequestFailed,
+                $"Consul on '{Name}' did not transfer leadership.",
+                "Check the leader's log.",
+                Name
+            );
         }
     }
 
     /// <summary>Returns what the agent reports for <c>leave_on_terminate</c> and <c>auto_reload_config</c>.</summary>
     public async Task<(bool? Leaves, bool Reloads)> LeavingAndReloadingAsync(CancellationToken cancellationToken)
     {
-        JsonElement settings = (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Find("DebugConfig") ?? default;
-        return (settings.Find("LeaveOnTerm") is null ? null : settings.Is("LeaveOnTerm"), settings.Is("AutoReloadConfig"));
+        JsonElement settings = (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Find("DebugConfig")
+            ?? default;
+        return (
+            settings.Find("LeaveOnTerm") is null ? null : settings.Is("LeaveOnTerm"),
+            settings.Is("AutoReloadConfig")
+        );
     }
 
-    /// <summary>Returns the agent's version, and whether it stays in the cluster when SIGINT stops it (<c>skip_leave_on_interrupt</c>).</summary>
+    /// <summary>
+    /// Returns the agent's version, and whether it stays in the cluster when SIGINT stops it
+    /// (<c>skip_leave_on_interrupt</c>).
+    /// </summary>
     public async Task<(Version? Version, bool? Stays)> VersionAndStayingAsync(CancellationToken cancellationToken)
     {
         JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);
-        return (ConsulBuild.Parse(self.TextOrNull("Config", "Version"))?.Number, self.Is("DebugConfig", "SkipLeaveOnInt"));
+        return (
+            ConsulBuild.Parse(self.TextOrNull("Config", "Version"))?.Number,
+            self.Is("DebugConfig", "SkipLeaveOnInt")
+        );
     }
 
     /// <summary>Returns whether ACLs are on, and deny requests without a token by default.</summary>
     public async Task<bool> DeniesByDefaultAsync(CancellationToken cancellationToken) =>
-        DeniesByDefault((await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Find("DebugConfig") ?? default);
+        DeniesByDefault(
+            (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Find("DebugConfig") ?? default
+        );
 
     public static bool DeniesByDefault(JsonElement settings) =>
-        settings.Is("ACLsEnabled") && (settings.TextOrNull("ACLResolverSettings", "ACLDefaultPolicy") ?? settings.Text("ACLDefaultPolicy")) != "allow";
+        settings.Is("ACLsEnabled")
+        && (settings.TextOrNull("ACLResolverSettings", "ACLDefaultPolicy") ?? settings.Text("ACLDefaultPolicy"))
+            != "allow";
 
     /// <summary>Returns the agent's node ID and the address that it advertises.</summary>
     public async Task<(string? NodeId, string? Address)> SelfAsync(CancellationToken cancellationToken)
@@ -130,12 +194,16 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         return (self.TextOrNull("Config", "NodeID"), self.TextOrNull("Member", "Addr"));
     }
 
-    /// <summary>Joins the agent to the gossip pool through another member. A member that joins again announces itself to all others.</summary>
+    /// <summary>
+    /// Joins the agent to the gossip pool through another member. A member that joins again announces itself to all
+    /// others.
+    /// </summary>
     public Task JoinAsync(string address, CancellationToken cancellationToken) =>
         SendAsync(HttpMethod.Put, $"v1/agent/join/{Uri.EscapeDataString(address)}", "agent:write", cancellationToken);
 
     /// <summary>Reloads the agent's configuration and certificates.</summary>
-    public Task ReloadAsync(CancellationToken cancellationToken) => SendAsync(HttpMethod.Put, "v1/agent/reload", "agent:write", cancellationToken);
+    public Task ReloadAsync(CancellationToken cancellationToken) =>
+        SendAsync(HttpMethod.Put, "v1/agent/reload", "agent:write", cancellationToken);
 
     /// <param name="prune">Whether to remove the member from the list now, instead of after 72 hours.</param>
     /// <returns>False if the agent does not know the member.</returns>
@@ -143,7 +211,10 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     {
         string path = $"v1/agent/force-leave/{Uri.EscapeDataString(member)}{(prune ? "?prune" : string.Empty)}";
         ConsulResponse response = await agent.SendAsync(HttpMethod.Put, path, null, cancellationToken);
-        if (response.Status is 500 or 404 && Text(response).Contains("No node found", StringComparison.OrdinalIgnoreCase))
+        if (
+            response.Status is 500 or 404
+            && Text(response).Contains("No node found", StringComparison.OrdinalIgnoreCase)
+        )
         {
             return false;
         }
@@ -155,8 +226,16 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     /// <returns>False if the Raft configuration does not contain the peer.</returns>
     public async Task<bool> RemoveRaftPeerAsync(string id, CancellationToken cancellationToken)
     {
-        ConsulResponse response = await agent.SendAsync(HttpMethod.Delete, $"v1/operator/raft/peer?id={Uri.EscapeDataString(id)}", null, cancellationToken);
-        if (response.Status == 500 && Text(response).Contains("was not found in the Raft configuration", StringComparison.Ordinal))
+        ConsulResponse response = await agent.SendAsync(
+            HttpMethod.Delete,
+            $"v1/operator/raft/peer?id={Uri.EscapeDataString(id)}",
+            null,
+            cancellationToken
+        );
+        if (
+            response.Status == 500
+            && Text(response).Contains("was not found in the Raft configuration", StringComparison.Ordinal)
+        )
         {
             return false;
         }
@@ -165,21 +244,33 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         return true;
     }
 
-    // Status 429 has two meanings: an unhealthy cluster, with the whole report in the body, or too many requests, without a report.
+    // Status 429 has two meanings: an unhealthy cluster, with the whole report in the body, or too many requests,
+    // without a report.
     private async Task<ConsulResponse> AutopilotHealthAsync(CancellationToken cancellationToken, string query = "")
     {
-        ConsulResponse response = await agent.SendAsync(HttpMethod.Get, $"v1/operator/autopilot/health{query}", null, cancellationToken);
+        ConsulResponse response = await agent.SendAsync(
+            HttpMethod.Get,
+            $"v1/operator/autopilot/health{query}",
+            null,
+            cancellationToken
+        );
         bool isReport = response.Status == 429 && response.Body.Length > 0 && response.Body[0] == (byte)'{';
         return isReport ? response : Checked(response, "operator:read");
     }
 
-    private static string Stale(string path, bool stale) => stale ? $"{path}{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}stale" : path;
+    private static string Stale(string path, bool stale) =>
+        stale ? $"{path}{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}stale" : path;
 
     private async Task<JsonElement> GetAsync(string path, string permission, CancellationToken cancellationToken) =>
         Json(await SendAsync(HttpMethod.Get, path, permission, cancellationToken));
 
-    private async Task<ConsulResponse> SendAsync(HttpMethod method, string path, string permission, CancellationToken cancellationToken, string? body = null) =>
-        Checked(await agent.SendAsync(method, path, body, cancellationToken), permission);
+    private async Task<ConsulResponse> SendAsync(
+        HttpMethod method,
+        string path,
+        string permission,
+        CancellationToken cancellationToken,
+        string? body = null
+    ) => Checked(await agent.SendAsync(method, path, body, cancellationToken), permission);
 
     private ConsulResponse Checked(ConsulResponse response, string permission)
     {
@@ -193,7 +284,8 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         // Older versions deny a request for the keyring with status 500.
         if (response.Status == 403 || text.EndsWith("keyring denied by ACLs", StringComparison.Ordinal))
         {
-            // Newer versions report a sentence: "Permission denied: anonymous token lacks permission 'operator:read'. The anonymous token is used ..."
+            // Newer versions report a sentence: "Permission denied: anonymous token lacks permission 'operator:read'.
+            // The anonymous token is used ..."
             string reason = text.Split("Permission denied: ")[^1].Split(". ")[0];
             throw new ConsulPetsException(
                 ErrorId.ConsulPermissionDenied,
@@ -215,12 +307,20 @@ internal sealed partial class ConsulClient(AgentConnection agent)
             );
         }
 
-        // If only the leader can answer and it has reached its limit, the status is 503 (hashicorp/consul, agent/consul/rate/handler.go, ErrRetryLater).
+        // If only the leader can answer and it has reached its limit, the status is 503 (hashicorp/consul,
+        // agent/consul/rate/handler.go, ErrRetryLater).
         throw response.Status == 429 || text.Contains("rate limit exceeded", StringComparison.Ordinal)
-            ? new ConsulPetsException(ErrorId.ConsulBusy, $"Consul on '{Name}' is throttling requests.", "Retry in a minute.", Name)
+            ? new ConsulPetsException(
+                ErrorId.ConsulBusy,
+                $"Consul on '{Name}' is throttling requests.",
+                "Retry in a minute.",
+                Name
+            )
             : new ConsulPetsException(
                 ErrorId.ConsulRequestFailed,
-                FormattableString.Invariant($"Consul on '{Name}' returned status {response.Status}: {(text.Length > 300 ? text[..300] : text)}."),
+                FormattableString.Invariant(
+                    $"Consul on '{Name}' returned status {response.Status}: {(text.Length > 300 ? text[..300] : text)}."
+                ),
                 "Check the server's log.",
                 Name
             );
@@ -247,7 +347,8 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     }
 
     private static bool ReportsNoLeader(string text) =>
-        text.Contains("No cluster leader", StringComparison.OrdinalIgnoreCase) || text.Contains("leader not found", StringComparison.OrdinalIgnoreCase);
+        text.Contains("No cluster leader", StringComparison.OrdinalIgnoreCase)
+        || text.Contains("leader not found", StringComparison.OrdinalIgnoreCase);
 
     private static string Text(ConsulResponse response) => Encoding.UTF8.GetString(response.Body);
 }

@@ -3,13 +3,19 @@ using System.Text;
 
 namespace ConsulPets.Engine.Consul;
 
-/// <summary>The environment variables of the <c>consul</c> command (developer.hashicorp.com/consul/commands, "Environment Variables").</summary>
+/// <summary>
+/// The environment variables of the <c>consul</c> command (developer.hashicorp.com/consul/commands, "Environment
+/// Variables").
+/// </summary>
 internal static class ConsulEnvironment
 {
     /// <summary>Returns the value of a variable; null if it is not set, or empty.</summary>
-    public static string? Text(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+    public static string? Text(string name) =>
+        Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 
-    /// <summary>Returns the value of a variable by the rules of Go's strconv.ParseBool; null if it is not set, or not a Boolean.</summary>
+    /// <summary>
+    /// Returns the value of a variable by the rules of Go's strconv.ParseBool; null if it is not set, or not a Boolean.
+    /// </summary>
     public static bool? Flag(string name) =>
         Text(name) switch
         {
@@ -18,7 +24,9 @@ internal static class ConsulEnvironment
             _ => null,
         };
 
-    /// <summary>Returns the user name and password of CONSUL_HTTP_AUTH, for a Consul behind a proxy that requires them.</summary>
+    /// <summary>
+    /// Returns the user name and password of CONSUL_HTTP_AUTH, for a Consul behind a proxy that requires them.
+    /// </summary>
     public static AuthenticationHeaderValue? Authorization()
     {
         if (Text("CONSUL_HTTP_AUTH") is not { } text)

@@ -55,7 +55,9 @@ internal static class ConsulJson
                         NodeId = server.Text("ID"),
                         Address = server.Text("Address"),
                         MemberStatus = (
-                            Enum.TryParse(server.Text("SerfStatus"), ignoreCase: true, out ConsulMemberStatus status) ? status : default
+                            Enum.TryParse(server.Text("SerfStatus"), ignoreCase: true, out ConsulMemberStatus status)
+                                ? status
+                                : default
                         ).ToString(),
                         Version = server.Text("Version"),
                         IsLeader = server.Is("Leader"),
@@ -82,7 +84,9 @@ internal static class ConsulJson
             Document = response.GetRawText(),
         };
 
-    /// <summary>Returns the document that was read, with the new settings. Settings that this module does not know stay.</summary>
+    /// <summary>
+    /// Returns the document that was read, with the new settings. Settings that this module does not know stay.
+    /// </summary>
     public static string Body(AutopilotConfiguration settings)
     {
         JsonObject body = JsonNode.Parse(settings.Document)!.AsObject();
@@ -97,5 +101,7 @@ internal static class ConsulJson
 
     // Go writes a duration as text ("200ms") or as a number of nanoseconds.
     private static TimeSpan? Time(JsonElement element, string name) =>
-        element.Number(name) is { } nanoseconds ? TimeSpan.FromTicks(nanoseconds / 100) : ConsulDuration.Parse(element.Text(name));
+        element.Number(name) is { } nanoseconds
+            ? TimeSpan.FromTicks(nanoseconds / 100)
+            : ConsulDuration.Parse(element.Text(name));
 }

@@ -5,10 +5,14 @@ namespace ConsulPets.Engine.Consul;
 /// <param name="IsFiltered">Whether ACLs hide a part of the response.</param>
 internal sealed record ConsulResponse(int Status, byte[] Body, bool IsFiltered)
 {
-    /// <summary>How far the agent's clock is ahead of this machine's, if that is more than a response can take.</summary>
+    /// <summary>
+    /// How far the agent's clock is ahead of this machine's, if that is more than a response can take.
+    /// </summary>
     public TimeSpan ClockOffset { get; init; }
 
-    /// <summary>The Raft index of the last write that can have changed the result. Null if Consul does not report one.</summary>
+    /// <summary>
+    /// The Raft index of the last write that can have changed the result. Null if Consul does not report one.
+    /// </summary>
     public long? Index { get; init; }
 
     public static long? IndexOf(HttpResponseMessage response) =>

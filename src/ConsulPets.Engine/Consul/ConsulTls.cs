@@ -53,16 +53,20 @@ internal sealed record ConsulTls
             if (CertificateFile is not null)
             {
                 file = CertificateFile;
-                new ClientCertificate(PemText.Read(CertificateFile), PemText.Read(KeyFile ?? CertificateFile)).AddTo(options);
+                new ClientCertificate(PemText.Read(CertificateFile), PemText.Read(KeyFile ?? CertificateFile)).AddTo(
+                    options
+                );
             }
         }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or CryptographicException)
+        catch (Exception exception)
+            when (exception is IOException or UnauthorizedAccessException or CryptographicException)
         {
             throw new ConsulPetsException(
                 ErrorId.TlsFileUnreadable,
                 $"Cannot use the certificates in '{file}': {exception.Message.TrimEnd('.')}.",
-                "Specify readable PEM or DER files with -CACertificate and -ClientCertificate. The variables CONSUL_CACERT, CONSUL_CAPATH, "
-                    + "CONSUL_CLIENT_CERT, and CONSUL_CLIENT_KEY work too.",
+                "Specify readable PEM or DER files with -CACertificate and -ClientCertificate. "
+                    + "The variables CONSUL_CACERT, CONSUL_CAPATH, CONSUL_CLIENT_CERT, "
+                    + "and CONSUL_CLIENT_KEY work too.",
                 file,
                 exception
             )
@@ -78,7 +82,8 @@ internal sealed record ConsulTls
         new(
             ErrorId.ConsulCertificateNotTrusted,
             $"The certificate of Consul on '{name}' is not trusted: {cause.Message}.",
-            "Specify the CA certificate with Connect-ConsulPetSet -CACertificate or CONSUL_CACERT. If the name differs, set CONSUL_TLS_SERVER_NAME.",
+            "Specify the CA certificate with Connect-ConsulPetSet -CACertificate or CONSUL_CACERT. "
+                + "If the name differs, set CONSUL_TLS_SERVER_NAME.",
             name,
             cause
         );
@@ -103,6 +108,8 @@ internal sealed record ConsulTls
         }
 
         // An empty collection would mean the system's CAs, which the user did not choose.
-        return certificates.Count > 0 || !HasCA ? certificates : throw new CryptographicException("the file contains no certificate in PEM or DER format");
+        return certificates.Count > 0 || !HasCA
+            ? certificates
+            : throw new CryptographicException("the file contains no certificate in PEM or DER format");
     }
 }

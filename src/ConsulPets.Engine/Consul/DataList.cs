@@ -5,12 +5,19 @@ namespace ConsulPets.Engine.Consul;
 /// <summary>A list that each server can return from its own copy of the data.</summary>
 /// <param name="Content">What the list contains, for messages.</param>
 /// <param name="Items">Returns the items in one JSON element of the list.</param>
-internal sealed record DataList(string Path, string Content, string Permission, Func<ReadOnlyMemory<byte>, (DataItem Item, DataVersion Version)[]> Items)
+internal sealed record DataList(
+    string Path,
+    string Content,
+    string Permission,
+    Func<ReadOnlyMemory<byte>, (DataItem Item, DataVersion Version)[]> Items
+)
 {
     /// <summary>Whether a comparison continues without the list if the token cannot read it.</summary>
     public bool IsOptional { get; init; }
 
-    /// <summary>Whether the path has the name of a key. Each version of Consul has other rules for such names.</summary>
+    /// <summary>
+    /// Whether the path has the name of a key. Each version of Consul has other rules for such names.
+    /// </summary>
     public bool NamesKey { get; init; }
 
     /// <summary>The namespace of Consul Enterprise to which the list is limited.</summary>
@@ -19,7 +26,10 @@ internal sealed record DataList(string Path, string Content, string Permission, 
     /// <summary>Returns the estimated size of the response.</summary>
     public Func<DataSizes, long> Bytes { get; init; } = static sizes => sizes.Uncounted;
 
-    /// <summary>Returns a list that parses equal elements only once. Most nodes are the same on all servers, and parsing takes longer than reading.</summary>
+    /// <summary>
+    /// Returns a list that parses equal elements only once. Most nodes are the same on all servers, and parsing takes
+    /// longer than reading.
+    /// </summary>
     public DataList Cached()
     {
         var known = new Dictionary<string, (DataItem, DataVersion)[]>();
@@ -34,5 +44,10 @@ internal sealed record DataList(string Path, string Content, string Permission, 
 
     /// <summary>Returns the list of the items that match all filters.</summary>
     public DataList Where(params string[] filters) =>
-        filters.Length == 0 ? this : this with { Path = $"{Path}?filter={Uri.EscapeDataString(string.Join(" and ", filters))}" };
+        filters.Length == 0
+            ? this
+            : this with
+            {
+                Path = $"{Path}?filter={Uri.EscapeDataString(string.Join(" and ", filters))}",
+            };
 }

@@ -5,7 +5,9 @@ internal interface IAgentRoute
 {
     AgentConnection To(ObservedWorkload workload, ObservedPod pod);
 
-    /// <summary>Returns what is wrong with the set's own token. Null if the command does not use it, or if it is valid.</summary>
+    /// <summary>
+    /// Returns what is wrong with the set's own token. Null if the command does not use it, or if it is valid.
+    /// </summary>
     string? TokenProblemOf(ObservedWorkload workload);
 
     /// <summary>Returns whether the environment has a token that the set does not receive.</summary>

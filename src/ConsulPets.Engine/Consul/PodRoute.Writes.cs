@@ -7,7 +7,8 @@ namespace ConsulPets.Engine.Consul;
 internal sealed partial class PodRoute
 {
     private const int SmallBodyBytes = 16 * 1024;
-    private const string AllowLoopback = "Add 127.0.0.0/8 to that setting, for example with Update-ConsulPetSet -ServerConfig.";
+    private const string AllowLoopback =
+        "Add 127.0.0.0/8 to that setting, for example with Update-ConsulPetSet -ServerConfig.";
 
     // Null until Consul has refused a write on the route of the reads.
     private bool? forwardsWrites;
@@ -54,7 +55,10 @@ internal sealed partial class PodRoute
             return repeated;
         }
 
-        var cause = new RestrictedWriteException("the API server or a port-forward (127.0.0.1)") { RefusesBothRoutes = true };
+        var cause = new RestrictedWriteException("the API server or a port-forward (127.0.0.1)")
+        {
+            RefusesBothRoutes = true,
+        };
         throw cause.ToError(podName, AllowLoopback);
     }
 
@@ -67,7 +71,11 @@ internal sealed partial class PodRoute
     }
 
     /// <returns>Null if Consul refuses the address of this route.</returns>
-    private async Task<HttpResponseMessage?> TryWriteAsync(bool forward, HttpRequestMessage request, CancellationToken cancellationToken)
+    private async Task<HttpResponseMessage?> TryWriteAsync(
+        bool forward,
+        HttpRequestMessage request,
+        CancellationToken cancellationToken
+    )
     {
         acceptedWrite = null;
         HttpResponseMessage response;
@@ -100,7 +108,9 @@ internal sealed partial class PodRoute
             return new RestrictedWriteException(source).ToError(podName, AllowLoopback);
         }
 
-        const string Action = "Ask an administrator to allow port-forwards (pods/portforward), or add the API server's address to that setting.";
+        const string Action =
+            "Ask an administrator to allow port-forwards (pods/portforward), "
+            + "or add the API server's address to that setting.";
         var cause = new RestrictedWriteException($"the API server, and a port-forward does not work ({problem})");
         return cause.ToError(podName, Action);
     }

@@ -6,8 +6,9 @@ using System.Runtime.CompilerServices;
 namespace ConsulPets.Engine.Consul;
 
 /// <summary>
-/// Reaches Consul in a Pod through the API server: by its proxy, or by a port-forward. The proxy connects to the Pod's address, which firewalls and
-/// NetworkPolicies often block. A port-forward needs only the kubelet, and also reaches a server that listens only on localhost.
+/// Reaches Consul in a Pod through the API server: by its proxy, or by a port-forward. The proxy connects to the Pod's
+/// address, which firewalls and NetworkPolicies often block. A port-forward needs only the kubelet, and also reaches a
+/// server that listens only on localhost.
 /// </summary>
 internal sealed partial class PodRoute : HttpMessageHandler
 {
@@ -16,7 +17,10 @@ internal sealed partial class PodRoute : HttpMessageHandler
 
     private static readonly TimeSpan RequestPatience = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ProbePatience = TimeSpan.FromSeconds(1);
-    private static readonly ConditionalWeakTable<KubernetesConnection, ConcurrentDictionary<string, NamespaceRoutes>> Known = [];
+    private static readonly ConditionalWeakTable<
+        KubernetesConnection,
+        ConcurrentDictionary<string, NamespaceRoutes>
+    > Known = [];
 
     private readonly NamespaceRoutes neighbors;
     private readonly string podName;
@@ -35,9 +39,12 @@ internal sealed partial class PodRoute : HttpMessageHandler
         identity = (pod.Uid, pod.ConsulPort);
         proxy = AgentHttpClient.ThroughApiServer(connection, namespaceName, pod.Name, pod.ConsulPort);
 
-        // The API server and the kubelet prove which Pod this is. The proxy does not verify Consul's certificate either.
+        // The API server and the kubelet prove which Pod this is. The proxy does not verify Consul's certificate
+        // either.
         var port = new PodPort(_ => Task.FromResult(connection), namespaceName, pod.Name, pod.ConsulPort.Number);
-        portForward = new(() => AgentHttpClient.ThroughPortForward(port, identity.Port, new ConsulTls { SkipVerification = true }));
+        portForward = new(() =>
+            AgentHttpClient.ThroughPortForward(port, identity.Port, new ConsulTls { SkipVerification = true })
+        );
         Client = new HttpClient(this) { BaseAddress = new Uri("http://pod/"), Timeout = Timeout.InfiniteTimeSpan };
     }
 
@@ -50,16 +57,26 @@ internal sealed partial class PodRoute : HttpMessageHandler
 
     private bool IsProven => answered is { } time && Stopwatch.GetElapsedTime(time) < Proof;
 
-    /// <summary>Returns the route to a Pod. It lasts as long as the connection and the Pod, and starts with what worked last in the namespace.</summary>
+    /// <summary>
+    /// Returns the route to a Pod. It lasts as long as the connection and the Pod, and starts with what worked last in
+    /// the namespace.
+    /// </summary>
     public static PodRoute To(KubernetesConnection connection, string namespaceName, ObservedPod pod)
     {
         NamespaceRoutes routes = Known.GetOrCreateValue(connection).GetOrAdd(namespaceName, static _ => new());
-        return routes.Pods.AddOrUpdate(pod.Name, _ => Create(), (_, known) => known.identity == (pod.Uid, pod.ConsulPort) ? known : Create());
+        return routes.Pods.AddOrUpdate(
+            pod.Name,
+            _ => Create(),
+            (_, known) => known.identity == (pod.Uid, pod.ConsulPort) ? known : Create()
+        );
 
         PodRoute Create() => new(connection, namespaceName, pod, routes);
     }
 
-    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    protected override async Task<HttpResponseMessage> SendAsync(
+        HttpRequestMessage request,
+        CancellationToken cancellationToken
+    )
     {
         HttpResponseMessage response = await SendByChoiceAsync(request, cancellationToken);
         if (LimitOfIngress(request, response) is not { } limit)
@@ -83,7 +100,8 @@ internal sealed partial class PodRoute : HttpMessageHandler
         return await SendAsync(forward: true, request, cancellationToken);
     }
 
-    // Consul and the API server do not report errors in HTML. After a timeout, a write can have had an effect, so it is not repeated.
+    // Consul and the API server do not report errors in HTML. After a timeout, a write can have had an effect, so it is
+    // not repeated.
     private static string? LimitOfIngress(HttpRequestMessage request, HttpResponseMessage response) =>
         response.StatusCode switch
         {
@@ -91,12 +109,16 @@ internal sealed partial class PodRoute : HttpMessageHandler
 
             // The content of a pipe cannot be read again.
             _ when request.Content is { Headers.ContentLength: null } => null,
-            HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.RequestUriTooLong => "rejects the request as too large",
+            HttpStatusCode.RequestEntityTooLarge or HttpStatusCode.RequestUriTooLong =>
+                "rejects the request as too large",
             HttpStatusCode.GatewayTimeout when request.Method == HttpMethod.Get => "does not wait for the response",
             _ => null,
         };
 
-    private async Task<HttpResponseMessage> SendByChoiceAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    private async Task<HttpResponseMessage> SendByChoiceAsync(
+        HttpRequestMessage request,
+        CancellationToken cancellationToken
+    )
     {
         if (request.Method != HttpMethod.Get)
         {
@@ -106,7 +128,9 @@ internal sealed partial class PodRoute : HttpMessageHandler
         bool used = Forwards;
         using var first = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task<HttpResponseMessage> sending = SendAsync(used, request, first.Token);
-        await ((Task)sending).WaitAsync(RequestPatience, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)sending)
+            .WaitAsync(RequestPatience, cancellationToken)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // A server that answered a moment ago and refuses now is restarting.
         if (!cancellationToken.IsCancellationRequested && (!sending.IsCompleted || (IsBlocked(sending) && !IsProven)))
@@ -129,7 +153,11 @@ internal sealed partial class PodRoute : HttpMessageHandler
 
     private HttpClient ClientFor(bool forward) => forward ? portForward.Value : proxy;
 
-    private async Task<HttpResponseMessage> SendAsync(bool forward, HttpRequestMessage request, CancellationToken cancellationToken)
+    private async Task<HttpResponseMessage> SendAsync(
+        bool forward,
+        HttpRequestMessage request,
+        CancellationToken cancellationToken
+    )
     {
         string path = request.RequestUri!.PathAndQuery[1..];
         HttpRequestMessage copy = request.CopyFor(new Uri(path, UriKind.Relative));
@@ -137,7 +165,8 @@ internal sealed partial class PodRoute : HttpMessageHandler
         // A large transfer is faster with a connection of its own.
         bool isLarge = request.Content is StreamContent || path.StartsWith("v1/snapshot", StringComparison.Ordinal);
         copy.Version = forward || isLarge ? HttpVersion.Version11 : HttpVersion.Version20;
-        HttpResponseMessage response = await ClientFor(forward).SendAsync(copy, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
+        HttpResponseMessage response = await ClientFor(forward)
+            .SendAsync(copy, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
         answered = Stopwatch.GetTimestamp();
         return response;
     }
@@ -172,7 +201,8 @@ internal sealed partial class PodRoute : HttpMessageHandler
         }
     }
 
-    private async Task<bool> RespondsAsync(bool forward, TimeSpan timeout) => await ProblemAsync(forward, timeout) is null;
+    private async Task<bool> RespondsAsync(bool forward, TimeSpan timeout) =>
+        await ProblemAsync(forward, timeout) is null;
 
     private async Task<string?> ProblemAsync(bool forward, TimeSpan timeout)
     {
@@ -183,7 +213,8 @@ internal sealed partial class PodRoute : HttpMessageHandler
             (await SendAsync(forward, request, limit.Token)).Dispose();
             return null;
         }
-        catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException or ConsulPetsException)
+        catch (Exception exception)
+            when (exception is HttpRequestException or OperationCanceledException or ConsulPetsException)
         {
             return exception is OperationCanceledException ? "no response" : exception.GetBaseException().Message;
         }

@@ -7,7 +7,8 @@ namespace ConsulPets.Engine.Consul;
 /// setting before the token and the body, so the request has had no effect.
 /// </summary>
 /// <param name="source">Where the request came from.</param>
-internal sealed class RestrictedWriteException(string source) : Exception($"the setting 'http_config.allow_write_http_from' does not allow {source}")
+internal sealed class RestrictedWriteException(string source)
+    : Exception($"the setting 'http_config.allow_write_http_from' does not allow {source}")
 {
     /// <summary>Whether both the Pod proxy and a port-forward have reached Consul, and were refused.</summary>
     public bool RefusesBothRoutes { get; init; }
@@ -27,12 +28,19 @@ internal sealed class RestrictedWriteException(string source) : Exception($"the 
     /// <param name="route">Null for an address that the user specified.</param>
     public static ConsulPetsException ErrorOfFixedRoute(string agent, ConsulRoute? route)
     {
-        string source = route == ConsulRoute.PortForward ? "a port-forward (127.0.0.1)" : "the address of this computer";
+        string source =
+            route == ConsulRoute.PortForward ? "a port-forward (127.0.0.1)" : "the address of this computer";
         string parameter = route is null ? "-Address" : "-Via";
         string action = $"Add that address to the setting, or connect without {parameter}.";
         return new RestrictedWriteException(source).ToError(agent, action);
     }
 
     public ConsulPetsException ToError(string agent, string action) =>
-        new(ErrorId.ConsulPermissionDenied, $"Consul on '{agent}' refused a write, because {Message}.", action, agent, this);
+        new(
+            ErrorId.ConsulPermissionDenied,
+            $"Consul on '{agent}' refused a write, because {Message}.",
+            action,
+            agent,
+            this
+        );
 }

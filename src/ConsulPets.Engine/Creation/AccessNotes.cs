@@ -12,10 +12,12 @@ internal static class AccessNotes
     {
         PetSetSecurity security = specification.Security;
         string host = $"{PetSetManifest.ClientServiceName(set.Name)}.{set.Namespace}.svc";
-        yield return $"Created {set.FullName}. Applications reach it at {(security.Tls ? $"https://{host}:8501" : $"http://{host}:8500")}.";
+        yield return $"Created {set.FullName}. "
+            + $"Applications reach it at {(security.Tls ? $"https://{host}:8501" : $"http://{host}:8500")}.";
         if (set.CAConfigMap is { } configMap)
         {
-            yield return $"The CA certificate is the entry '{SecretNames.CACertificateEntry}' of the ConfigMap '{configMap}'.";
+            yield return $"The CA certificate is the entry '{SecretNames.CACertificateEntry}' of the "
+                + $"ConfigMap '{configMap}'.";
         }
 
         if (set.TokenSecret is { } secret)
@@ -25,7 +27,8 @@ internal static class AccessNotes
 
         if (security.Acl)
         {
-            yield return "DNS queries have no token, so they find no service until you let the anonymous token read nodes and services.";
+            yield return "DNS queries have no token, so they find no service until you let the anonymous token "
+                + "read nodes and services.";
         }
 
         if (Missing(specification) is [_, ..] missing)
@@ -38,7 +41,8 @@ internal static class AccessNotes
             yield return $"The set lacks {ProtectionStages.Describe(missing)}. {how}";
         }
 
-        yield return "Applications that hold locks or register services need a client agent. See docs/runbooks/connect-applications.md in the module folder.";
+        yield return "Applications that hold locks or register services need a client agent. "
+            + "See docs/runbooks/connect-applications.md in the module folder.";
     }
 
     // If -ServerConfig has settings for security, the module cannot tell what is on.

@@ -7,17 +7,37 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Creation;
 
-/// <summary>Asks the API server in dry runs whether it accepts the Pods of a set. It accepts a StatefulSet or DaemonSet whatever its Pods violate.</summary>
+/// <summary>
+/// Asks the API server in dry runs whether it accepts the Pods of a set. It accepts a StatefulSet or DaemonSet whatever
+/// its Pods violate.
+/// </summary>
 /// <param name="existing">The set, if it exists. Its Pods free their part of a quota.</param>
-internal sealed class AdmissionTrial(ClusterConnection cluster, PetSetSpecification specification, ObservedWorkload? existing, bool isFromManifest)
+internal sealed class AdmissionTrial(
+    ClusterConnection cluster,
+    PetSetSpecification specification,
+    ObservedWorkload? existing,
+    bool isFromManifest
+)
 {
-    /// <summary>Returns the note about a rejection; null if the Pods are accepted, or if the API server does not say.</summary>
+    /// <summary>
+    /// Returns the note about a rejection; null if the Pods are accepted, or if the API server does not say.
+    /// </summary>
     /// <param name="workload">The StatefulSet or DaemonSet as it will be.</param>
     /// <param name="planned">The objects that the command creates.</param>
-    public Task<string?> NoteAsync(JsonObject workload, IReadOnlyList<ManifestObject> planned, CancellationToken cancellationToken) =>
-        cluster.TryAsync("cannot check whether Kubernetes accepts the Pods", () => AskAsync(workload.DeepClone(), planned, cancellationToken));
+    public Task<string?> NoteAsync(
+        JsonObject workload,
+        IReadOnlyList<ManifestObject> planned,
+        CancellationToken cancellationToken
+    ) =>
+        cluster.TryAsync("cannot check whether Kubernetes accepts the Pods", () =>
+            AskAsync(workload.DeepClone(), planned, cancellationToken)
+        );
 
-    private async Task<string?> AskAsync(JsonNode workload, IReadOnlyList<ManifestObject> planned, CancellationToken cancellationToken)
+    private async Task<string?> AskAsync(
+        JsonNode workload,
+        IReadOnlyList<ManifestObject> planned,
+        CancellationToken cancellationToken
+    )
     {
         workload["metadata"]!["uid"] = existing?.Uid ?? $"{Guid.NewGuid()}";
         JsonElement json = JsonSerializer.SerializeToElement(workload);
@@ -45,14 +65,21 @@ internal sealed class AdmissionTrial(ClusterConnection cluster, PetSetSpecificat
         }
 
         int servers = set.Kind == PetSetKind.StatefulSet ? set.Replicas : specification.Replicas;
-        return servers > 1 && await RejectionAsync(set, ForAll(pod, servers), cancellationToken) is { Quota.Count: > 0 } total
+        return
+            servers > 1
+            && await RejectionAsync(set, ForAll(pod, servers), cancellationToken) is { Quota.Count: > 0 } total
             ? RejectedPods.NoteForAll(total.Reason, servers, isFromManifest)
             : null;
 
-        bool IsPlanned(string kind, string? name) => planned.Any(item => item.Resource.Kind == kind && item.Json.Name() == name);
+        bool IsPlanned(string kind, string? name) =>
+            planned.Any(item => item.Resource.Kind == kind && item.Json.Name() == name);
     }
 
-    private async Task<AdmissionRejection?> RejectionAsync(ObservedWorkload set, JsonObject pod, CancellationToken cancellationToken)
+    private async Task<AdmissionRejection?> RejectionAsync(
+        ObservedWorkload set,
+        JsonObject pod,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -61,16 +88,25 @@ internal sealed class AdmissionTrial(ClusterConnection cluster, PetSetSpecificat
         }
         catch (ConsulPetsException exception) when (AdmissionRejection.Of(exception) is { } rejection)
         {
-            IReadOnlyList<QuotaUse> quota = rejection.Quota.Count == 0 ? [] : await ReturnReader.QuotaAsync(cluster, set, rejection.Quota, cancellationToken);
+            IReadOnlyList<QuotaUse> quota =
+                rejection.Quota.Count == 0
+                    ? []
+                    : await ReturnReader.QuotaAsync(cluster, set, rejection.Quota, cancellationToken);
             return quota.Count > 0 && quota.All(static use => use.Allows(servers: 1)) ? null : rejection;
         }
     }
 
-    // Returns one Pod with the containers of all servers. This needs no permission to read quotas, and Kubernetes applies their scopes and the defaults.
+    // Returns one Pod with the containers of all servers. This needs no permission to read quotas, and Kubernetes
+    // applies their scopes and the defaults.
     private static JsonObject ForAll(JsonObject pod, int servers)
     {
         JsonArray containers = pod["spec"]!["containers"]!.AsArray();
-        JsonNode[] copies = [.. Enumerable.Range(1, servers - 1).SelectMany(_ => containers.Select(static container => container!.DeepClone()))];
+        JsonNode[] copies =
+        [
+            .. Enumerable
+                .Range(1, servers - 1)
+                .SelectMany(_ => containers.Select(static container => container!.DeepClone())),
+        ];
         foreach (JsonNode copy in copies)
         {
             copy["name"] = FormattableString.Invariant($"copy-{containers.Count}");

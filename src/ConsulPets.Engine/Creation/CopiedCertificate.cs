@@ -7,7 +7,10 @@ using ConsulPets.Engine.Manifests;
 
 namespace ConsulPets.Engine.Creation;
 
-/// <summary>The servers' certificate in an export. It names the Services of the original set, and a rotation would keep these names.</summary>
+/// <summary>
+/// The servers' certificate in an export. It names the Services of the original set, and a rotation would keep these
+/// names.
+/// </summary>
 internal sealed class CopiedCertificate(ClusterConnection cluster, PreparedManifest manifest)
 {
     private readonly string set = manifest.Specification.Name;
@@ -29,19 +32,23 @@ internal sealed class CopiedCertificate(ClusterConnection cluster, PreparedManif
         }
 
         // A second run must not differ from the first.
-        JsonElement live = await cluster.Api.FindAsync(KubernetesResource.Secrets, place, name, cancellationToken) ?? default;
+        JsonElement live = await cluster.Api.FindAsync(KubernetesResource.Secrets, place, name, cancellationToken)
+            ?? default;
         using X509Certificate2? stored = CertificateOf(live);
         if (stored?.Issuer == copied.Issuer && (isRunning || stored.MatchesHostname(Host)))
         {
-            Replace(secret!, (SecretData.Entry(live, SecretNames.CertificateEntry), SecretData.Entry(live, SecretNames.KeyEntry)));
+            Replace(
+                secret!,
+                (SecretData.Entry(live, SecretNames.CertificateEntry), SecretData.Entry(live, SecretNames.KeyEntry))
+            );
             return;
         }
 
         if ((ca ?? ExportedCA()) is not { } found)
         {
             cluster.OnWarning?.Invoke(
-                $"The certificate in the Secret '{name}' is not valid for '{Host}', so clients that use this name reject it. "
-                    + "To get a new certificate, create the set with -CACertificate and -CAKey."
+                $"The certificate in the Secret '{name}' is not valid for '{Host}', so clients that use this "
+                    + "name reject it. To get a new certificate, create the set with -CACertificate and -CAKey."
             );
             return;
         }
@@ -53,7 +60,8 @@ internal sealed class CopiedCertificate(ClusterConnection cluster, PreparedManif
             throw new ConsulPetsException(
                 ErrorId.SecretsDiffer,
                 $"The certificate in the manifest's Secret '{name}' is from another CA.",
-                "Specify the CA that issued it with -CACertificate and -CAKey. If a rotation of the CA is unfinished, finish it and export the set again.",
+                "Specify the CA that issued it with -CACertificate and -CAKey. "
+                    + "If a rotation of the CA is unfinished, finish it and export the set again.",
                 name
             );
         }
@@ -65,7 +73,10 @@ internal sealed class CopiedCertificate(ClusterConnection cluster, PreparedManif
     private static void Replace(JsonObject secret, (string? Certificate, string? Key) pair)
     {
         foreach (
-            (string entry, JsonNode? value) in SecretData.Encode([new(SecretNames.CertificateEntry, pair.Certificate), new(SecretNames.KeyEntry, pair.Key)])
+            (string entry, JsonNode? value) in SecretData.Encode([
+                new(SecretNames.CertificateEntry, pair.Certificate),
+                new(SecretNames.KeyEntry, pair.Key),
+            ])
         )
         {
             secret["data"]![entry] = value?.DeepClone();
@@ -76,7 +87,9 @@ internal sealed class CopiedCertificate(ClusterConnection cluster, PreparedManif
     {
         try
         {
-            return SecretData.Entry(secret, SecretNames.CertificateEntry) is { } pem ? X509Certificate2.CreateFromPem(pem) : null;
+            return SecretData.Entry(secret, SecretNames.CertificateEntry) is { } pem
+                ? X509Certificate2.CreateFromPem(pem)
+                : null;
         }
         catch (Exception exception) when (exception is FormatException or CryptographicException)
         {
@@ -87,12 +100,18 @@ internal sealed class CopiedCertificate(ClusterConnection cluster, PreparedManif
 
     private SuppliedCA? ExportedCA()
     {
-        JsonElement secret = PreparedManifest.Element(Find(SecretNames.CA(set)) ?? Find(SecretNames.FirstCA(set)) ?? []);
-        return SecretData.Entry(secret, SecretNames.CACertificateEntry) is { } certificate && SecretData.Entry(secret, SecretNames.CAKeyEntry) is { } key
+        JsonElement secret = PreparedManifest.Element(
+            Find(SecretNames.CA(set)) ?? Find(SecretNames.FirstCA(set)) ?? []
+        );
+        return
+            SecretData.Entry(secret, SecretNames.CACertificateEntry) is { } certificate
+            && SecretData.Entry(secret, SecretNames.CAKeyEntry) is { } key
             ? new(certificate, key)
             : null;
     }
 
     private JsonObject? Find(string name) =>
-        manifest.Objects.FirstOrDefault(item => PreparedManifest.KindOf(item) == "Secret" && PreparedManifest.NameOf(item) == name);
+        manifest.Objects.FirstOrDefault(item =>
+            PreparedManifest.KindOf(item) == "Secret" && PreparedManifest.NameOf(item) == name
+        );
 }

@@ -28,7 +28,13 @@ internal static class CreationOutline
         foreach (string secret in SecretNames.Needed(specification.Name, specification.Security))
         {
             bool isKept = secrets.Contains(secret) && !(arePurged && leftovers.Count > 0);
-            steps.Add(new(isKept ? "keep the Secret" : "create the Secret", secret, isKept ? "it exists" : "no other object contains its values"));
+            steps.Add(
+                new(
+                    isKept ? "keep the Secret" : "create the Secret",
+                    secret,
+                    isKept ? "it exists" : "no other object contains its values"
+                )
+            );
         }
 
         if (specification.Security.Tls)
@@ -51,7 +57,8 @@ internal static class CreationOutline
         string Reason(ManifestObject item) =>
             item.Resource.Kind switch
             {
-                "StatefulSet" or "DaemonSet" => $"{Phrases.Count(specification.Replicas, "server")}, {specification.Image}",
+                "StatefulSet" or "DaemonSet" =>
+                    $"{Phrases.Count(specification.Replicas, "server")}, {specification.Image}",
                 "ConfigMap" => "the servers' configuration",
                 "PodDisruptionBudget" => "limits evictions to one server at a time",
                 "ServiceAccount" => "the Pods' account, without access rights",

@@ -13,11 +13,15 @@ internal sealed record CreationChoices(bool AdoptVolumes, bool PurgeVolumes, boo
     public bool IsPreview { get; init; }
 }
 
-/// <param name="Running">The set, if it exists and has data. Then <paramref name="Objects"/> contains only what it lacks.</param>
+/// <param name="Running">
+/// The set, if it exists and has data. Then <paramref name="Objects"/> contains only what it lacks.
+/// </param>
 /// <param name="IsChanged">Whether the set exists with other values, but has no data yet.</param>
 /// <param name="TakesOver">Whether to replace the values that another command has written since then.</param>
 /// <param name="DeletingClaims">The PersistentVolumeClaims of an earlier set that are being deleted.</param>
-/// <param name="LeftoverSecrets">The Secrets of an earlier set or an interrupted run. They are kept unless the volumes are purged.</param>
+/// <param name="LeftoverSecrets">
+/// The Secrets of an earlier set or an interrupted run. They are kept unless the volumes are purged.
+/// </param>
 internal sealed record CreationPlan(
     PetSetSpecification Specification,
     ObservedWorkload? Running,

@@ -5,22 +5,39 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Creation;
 
 /// <summary>
-/// Reads which versions of Consul have written the data on volumes. The leader registers each server as the service <c>consul</c>, with its version in the
-/// metadata (hashicorp/consul, agent/consul/leader_registrator_v1.go). These entries are in the Raft log or in a snapshot.
+/// Reads which versions of Consul have written the data on volumes. The leader registers each server as the service
+/// <c>consul</c>, with its version in the metadata (hashicorp/consul, agent/consul/leader_registrator_v1.go). These
+/// entries are in the Raft log or in a snapshot.
 /// </summary>
 internal sealed class DataVersionReader(ClusterConnection cluster)
 {
-    /// <summary>Returns null if no volume shows a version, or if one cannot be read, because it can have the newest data.</summary>
+    /// <summary>
+    /// Returns null if no volume shows a version, or if one cannot be read, because it can have the newest data.
+    /// </summary>
     /// <param name="template">The Pod template of the servers, whose image and node rules apply.</param>
-    public async Task<DataVersions?> ReadAsync(string namespaceName, JsonElement template, IReadOnlyList<string> claims, CancellationToken cancellationToken)
+    public async Task<DataVersions?> ReadAsync(
+        string namespaceName,
+        JsonElement template,
+        IReadOnlyList<string> claims,
+        CancellationToken cancellationToken
+    )
     {
         var pods = new ClaimPods(cluster, namespaceName, template) { IsReadOnly = true };
-        (string Claim, ShortPodResult Result)[] results = await pods.RunAsync(claims, "version", ShellScript.Command("data-versions.sh"), cancellationToken);
+        (string Claim, ShortPodResult Result)[] results = await pods.RunAsync(
+            claims,
+            "version",
+            ShellScript.Command("data-versions.sh"),
+            cancellationToken
+        );
         foreach ((string claim, ShortPodResult result) in results.Where(static one => one.Result.ExitCode != 0))
         {
-            cluster.OnRemark?.Invoke($"The version of the data in {claim} was not checked: {result.Output.TrimEnd('.')}.");
+            cluster.OnRemark?.Invoke(
+                $"The version of the data in {claim} was not checked: {result.Output.TrimEnd('.')}."
+            );
         }
 
-        return results.All(static one => one.Result.ExitCode == 0) ? DataVersions.Parse(results.Select(static one => one.Result.Output)) : null;
+        return results.All(static one => one.Result.ExitCode == 0)
+            ? DataVersions.Parse(results.Select(static one => one.Result.Output))
+            : null;
     }
 }

@@ -7,7 +7,10 @@ using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Creation;
 
-/// <summary>The set with the name of a creation. If it has data, the creation changes neither its servers nor their configuration.</summary>
+/// <summary>
+/// The set with the name of a creation. If it has data, the creation changes neither its servers nor their
+/// configuration.
+/// </summary>
 internal sealed class ExistingSet
 {
     private readonly ClusterConnection cluster;
@@ -23,7 +26,11 @@ internal sealed class ExistingSet
 
         // A suspended set, or one that is being resized, has the size that it will have.
         ObservedWorkload workload = observation.Workload;
-        OperationState? operation = OperationAnnotation.Read(objects.Workload.Json.Annotations(), workload.Kind, workload.FullName);
+        OperationState? operation = OperationAnnotation.Read(
+            objects.Workload.Json.Annotations(),
+            workload.Kind,
+            workload.FullName
+        );
         int size = operation?.Kind switch
         {
             OperationKind.Suspend => operation.FromReplicas,
@@ -35,19 +42,32 @@ internal sealed class ExistingSet
 
     public ObservedWorkload Workload => observation.Workload;
 
-    /// <summary>Whether its servers have no data yet, so that the creation can continue with corrected values.</summary>
+    /// <summary>
+    /// Whether its servers have no data yet, so that the creation can continue with corrected values.
+    /// </summary>
     public bool IsNew => BootstrapRules.HasNothingToLose(observation);
 
     public bool HasAssignedUser => objects.Workload.Json.PodSpec().Find("securityContext", "runAsUser") is null;
 
-    public static async Task<ExistingSet> ReadAsync(ClusterConnection cluster, ObservedWorkload workload, CancellationToken cancellationToken)
+    public static async Task<ExistingSet> ReadAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
         PetSetObservation observation = await cluster.Observer.ObserveAsync(workload, default, cancellationToken);
-        return new ExistingSet(cluster, observation, await new PetSetObjectReader(cluster).ReadAsync(workload, withSecrets: false, cancellationToken));
+        return new ExistingSet(
+            cluster,
+            observation,
+            await new PetSetObjectReader(cluster).ReadAsync(workload, withSecrets: false, cancellationToken)
+        );
     }
 
     /// <summary>Returns the specified values that the set does not have.</summary>
-    public async Task<IReadOnlyList<GivenDifference>> DifferencesAsync(GivenSettings given, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<GivenDifference>> DifferencesAsync(
+        GivenSettings given,
+        CancellationToken cancellationToken
+    )
     {
         List<GivenDifference> found = [.. comparison.Of(given)];
         if (given.GossipEncryption is { } encrypts && await HasGossipKeyAsync(cancellationToken) == !encrypts)
@@ -59,7 +79,10 @@ internal sealed class ExistingSet
         return await WithoutAutopilotAsync(found, cancellationToken);
     }
 
-    /// <summary>Returns the fields of a manifest that the set does not have, and the objects that can be applied to a running set.</summary>
+    /// <summary>
+    /// Returns the fields of a manifest that the set does not have, and the objects that can be applied to a running
+    /// set.
+    /// </summary>
     public async Task<(IReadOnlyList<GivenDifference> Differences, IReadOnlyList<ManifestObject> Changes)> CompareAsync(
         IReadOnlyList<ManifestObject> manifest,
         CancellationToken cancellationToken
@@ -71,16 +94,23 @@ internal sealed class ExistingSet
         {
             // An update of the configuration has created another ConfigMap.
             JsonElement? live =
-                item.Json["data"]?[ServerConfigMaps.File] is not null && ExpectedObjects.ConfigMap(objects) is { } configuration
+                item.Json["data"]?[ServerConfigMaps.File] is not null
+                && ExpectedObjects.ConfigMap(objects) is { } configuration
                     ? configuration.Json
-                    : objects.Find(item.Resource.Kind, item.Json.Name())?.Json ?? await FindAsync(item, cancellationToken);
-            IReadOnlyList<GivenDifference> found = live is { } existing ? comparison.Of(item.Resource, item.Json, existing) : [];
+                    : objects.Find(item.Resource.Kind, item.Json.Name())?.Json
+                        ?? await FindAsync(item, cancellationToken);
+            IReadOnlyList<GivenDifference> found = live is { } existing
+                ? comparison.Of(item.Resource, item.Json, existing)
+                : [];
 
             // With two budgets, Kubernetes evicts no Pod.
             if (
                 live is null
                     ? item.Resource.Kind != "PodDisruptionBudget" || !objects.HasBudget
-                    : (found.Count > 0 && item.Resource.Kind is not ("ConfigMap" or "Secret" or "StatefulSet" or "DaemonSet"))
+                    : (
+                        found.Count > 0
+                        && item.Resource.Kind is not ("ConfigMap" or "Secret" or "StatefulSet" or "DaemonSet")
+                    )
             )
             {
                 changes.Add(item);
@@ -113,7 +143,9 @@ internal sealed class ExistingSet
         return given.Over(current with { Security = current.Security with { GossipEncryption = encrypts } });
     }
 
-    /// <summary>Returns the Services and the disruption budget of a set from parameters that somebody deleted.</summary>
+    /// <summary>
+    /// Returns the Services and the disruption budget of a set from parameters that somebody deleted.
+    /// </summary>
     public IReadOnlyList<ManifestObject> MissingCompanions(string? policyVersion)
     {
         if (!ExpectedObjects.IsFromParameters(Workload))
@@ -141,7 +173,8 @@ internal sealed class ExistingSet
             "cannot check whether gossip is encrypted",
             async () =>
                 (bool?)(
-                    await cluster.Api.FindAsync(KubernetesResource.Secrets, Workload.Namespace, name, cancellationToken) is { } found
+                    await cluster.Api.FindAsync(KubernetesResource.Secrets, Workload.Namespace, name, cancellationToken)
+                        is { } found
                     && SecretData.Configuration(found)["encrypt"] is not null
                 ),
             ErrorId.KubernetesForbidden
@@ -155,16 +188,29 @@ internal sealed class ExistingSet
         JsonObject template = JsonObject.Create(live.Template())!;
         foreach (PodSetting setting in PodSetting.All)
         {
-            if (differences.Find(difference => difference.Parameter == setting.Parameter) is not { Value: { } value } given)
+            if (
+                differences.Find(difference => difference.Parameter == setting.Parameter)
+                is not { Value: { } value } given
+            )
             {
                 continue;
             }
 
-            var change = new TemplateChange { Values = ImmutableDictionary<PodSetting, JsonNode>.Empty.Add(setting, value) };
+            var change = new TemplateChange
+            {
+                Values = ImmutableDictionary<PodSetting, JsonNode>.Empty.Add(setting, value),
+            };
             JsonObject changes = MergePatch.Between(template, PodTemplateEditor.Apply(template, change));
             var patch = new JsonObject { ["spec"] = new JsonObject { ["template"] = changes } };
             JsonElement? result = await cluster.TryAsync($"cannot try -{setting.Parameter}", () =>
-                cluster.Api.MergeAsync(objects.Workload.Resource, Workload.Namespace, Workload.Name, patch, dryRun: true, cancellationToken)
+                cluster.Api.MergeAsync(
+                    objects.Workload.Resource,
+                    Workload.Namespace,
+                    Workload.Name,
+                    patch,
+                    dryRun: true,
+                    cancellationToken
+                )
             );
             if (changes.Count > 0 && result is not null && Mutations.InTemplate(live, result.Value) is null)
             {
@@ -174,14 +220,23 @@ internal sealed class ExistingSet
     }
 
     // Set-ConsulAutopilot changes these settings in Raft, not in the configuration.
-    private async Task<IReadOnlyList<GivenDifference>> WithoutAutopilotAsync(List<GivenDifference> found, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<GivenDifference>> WithoutAutopilotAsync(
+        List<GivenDifference> found,
+        CancellationToken cancellationToken
+    )
     {
         GivenDifference? autopilot = found.Find(static one => one.Parameter == ExistingSetRules.Autopilot);
         if (
             autopilot is not null
             && observation.Consul is { HasLeader: true }
-            && ServerConfiguration.Autopilot([new JsonObject { ["autopilot"] = autopilot.Value!.DeepClone() }.ToJsonString()]) is { } given
-            && ExistingSetRules.HasAutopilot(await cluster.Agent(observation).AutopilotConfigurationAsync(stale: false, cancellationToken), given)
+            && ServerConfiguration.Autopilot([
+                new JsonObject { ["autopilot"] = autopilot.Value!.DeepClone() }.ToJsonString(),
+            ])
+                is { } given
+            && ExistingSetRules.HasAutopilot(
+                await cluster.Agent(observation).AutopilotConfigurationAsync(stale: false, cancellationToken),
+                given
+            )
         )
         {
             found.Remove(autopilot);
@@ -195,7 +250,12 @@ internal sealed class ExistingSet
     {
         string name = item.Json.Name();
         return item.Resource == KubernetesResource.Secrets || !item.Resource.IsNamespaced
-            ? await cluster.Api.FindAsync(item.Resource, item.Resource.IsNamespaced ? Workload.Namespace : null, name, cancellationToken)
+            ? await cluster.Api.FindAsync(
+                item.Resource,
+                item.Resource.IsNamespaced ? Workload.Namespace : null,
+                name,
+                cancellationToken
+            )
             : await cluster.Api.FindInListAsync(item.Resource, Workload.Namespace, name, cancellationToken);
     }
 }

@@ -6,7 +6,9 @@ using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Creation;
 
-/// <summary>Finds the values that a user specified for a new set, and that the existing set with this name does not have.</summary>
+/// <summary>
+/// Finds the values that a user specified for a new set, and that the existing set with this name does not have.
+/// </summary>
 /// <param name="workload">The existing set. For a suspended set or during a resize, with its final size.</param>
 /// <param name="set">The set's objects.</param>
 internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects set)
@@ -17,15 +19,32 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
     public IReadOnlyList<GivenDifference> Of(GivenSettings given)
     {
         var found = new List<GivenDifference>();
-        Add("Replicas", workload.Kind == PetSetKind.StatefulSet && given.Replicas is { } size && size != workload.Replicas, given.Replicas);
+        Add(
+            "Replicas",
+            workload.Kind == PetSetKind.StatefulSet && given.Replicas is { } size && size != workload.Replicas,
+            given.Replicas
+        );
         AddVolumes(given, found);
         JsonObject configuration = Configuration();
-        Add("Datacenter", given.Datacenter is { } datacenter && datacenter != ServerConfiguration.Datacenter(configuration.ToJsonString()), given.Datacenter);
+        Add(
+            "Datacenter",
+            given.Datacenter is { } datacenter
+                && datacenter != ServerConfiguration.Datacenter(configuration.ToJsonString()),
+            given.Datacenter
+        );
         Add("Tls", given.Tls is { } tls && tls == (ApiPorts.Of(Container).Tls is null), given.Tls);
-        Add("Acl", given.Acl is { } acls && acls != (workload.TokenSecret is not null || (bool?)configuration["acl"]?["enabled"] == true), given.Acl);
+        Add(
+            "Acl",
+            given.Acl is { } acls
+                && acls != (workload.TokenSecret is not null || (bool?)configuration["acl"]?["enabled"] == true),
+            given.Acl
+        );
         Add("LicenseSecret", given.License is { } license && license != ServerLicense.Of(Container));
         found.AddRange(given.Template.ServerConfigJson is { } settings ? Settings(configuration, settings) : []);
-        string[] earlier = [.. PodSettings(given.EarlierTemplate ?? given.Template).Select(static difference => difference.Parameter)];
+        string[] earlier =
+        [
+            .. PodSettings(given.EarlierTemplate ?? given.Template).Select(static difference => difference.Parameter),
+        ];
         found.AddRange(PodSettings(given.Template).Where(difference => earlier.Contains(difference.Parameter)));
         return found;
 
@@ -52,7 +71,10 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
         string[] fields =
         [
             .. FieldDifference
-                .Between(ObjectNormalizer.Normalize(resource, StartGuard.AsIn(desired, existing), forComparing: true), normalized)
+                .Between(
+                    ObjectNormalizer.Normalize(resource, StartGuard.AsIn(desired, existing), forComparing: true),
+                    normalized
+                )
                 .Where(field =>
                     field.Desired is not null
                     && !field.Path.StartsWith("metadata.", StringComparison.Ordinal)
@@ -61,12 +83,18 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
                 .Select(static field => field.Path),
         ];
         const string File = $"data['{ServerConfigMaps.File}']";
-        if (resource.Kind == "ConfigMap" && fields.Length > 0 && fields.All(static field => field.StartsWith(File, StringComparison.Ordinal)))
+        if (
+            resource.Kind == "ConfigMap"
+            && fields.Length > 0
+            && fields.All(static field => field.StartsWith(File, StringComparison.Ordinal))
+        )
         {
             return [.. Settings(Configuration(), (string)desired["data"]![ServerConfigMaps.File]!)];
         }
 
-        (string Parameter, string Path, JsonNode? Value)[] parameters = resource.Kind is "StatefulSet" or "DaemonSet" ? [.. Parameters(normalized)] : [];
+        (string Parameter, string Path, JsonNode? Value)[] parameters = resource.Kind is "StatefulSet" or "DaemonSet"
+            ? [.. Parameters(normalized)]
+            : [];
         return
         [
             .. fields
@@ -90,11 +118,19 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
         yield return ("Replicas", "spec.replicas", desired["spec"]!["replicas"]);
         foreach (PodSetting setting in PodSetting.All)
         {
-            yield return (setting.Parameter, $"spec.template.{setting.PathIn(Container.Text("name"))}", template.Values.GetValueOrDefault(setting));
+            yield return (
+                setting.Parameter,
+                $"spec.template.{setting.PathIn(Container.Text("name"))}",
+                template.Values.GetValueOrDefault(setting)
+            );
         }
 
         yield return ("StorageClass", "spec.volumeClaimTemplates[0].spec.storageClassName", claim?["storageClassName"]);
-        yield return ("StorageSize", "spec.volumeClaimTemplates[0].spec.resources", claim?["resources"]?["requests"]?["storage"]);
+        yield return (
+            "StorageSize",
+            "spec.volumeClaimTemplates[0].spec.resources",
+            claim?["resources"]?["requests"]?["storage"]
+        );
     }
 
     private JsonElement Container => ConsulContainer.Find(set.Workload.Json.PodSpec());
@@ -108,13 +144,19 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
             return;
         }
 
-        if ((given.Ephemeral ?? isEphemeral) != isEphemeral || (isEphemeral && (given.StorageSize ?? given.StorageClass) is not null))
+        if (
+            (given.Ephemeral ?? isEphemeral) != isEphemeral
+            || (isEphemeral && (given.StorageSize ?? given.StorageClass) is not null)
+        )
         {
             found.Add(new GivenDifference("Ephemeral"));
             return;
         }
 
-        if (given.StorageSize is { } size && Quantity.Parse(size) != Quantity.Parse(template.Text("spec", "resources", "requests", "storage")))
+        if (
+            given.StorageSize is { } size
+            && Quantity.Parse(size) != Quantity.Parse(template.Text("spec", "resources", "requests", "storage"))
+        )
         {
             found.Add(new GivenDifference("StorageSize", size));
         }
@@ -129,7 +171,11 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
     private JsonObject Configuration()
     {
         var configuration = new JsonObject();
-        foreach (string text in set.Objects.Where(static item => item.Resource.Kind == "ConfigMap").SelectMany(static item => item.Json.Map("data").Values))
+        foreach (
+            string text in set
+                .Objects.Where(static item => item.Resource.Kind == "ConfigMap")
+                .SelectMany(static item => item.Json.Map("data").Values)
+        )
         {
             ServerConfiguration.Merge(configuration, ServerConfiguration.TryParse(text) ?? []);
         }
@@ -170,7 +216,9 @@ internal sealed class GivenDifferences(ObservedWorkload workload, PetSetObjects 
     private IEnumerable<GivenDifference> PodSettings(TemplateChange given)
     {
         // A new set has its own labels, whatever the user specifies.
-        var own = new JsonObject(PetSetLabels.All(workload.Name).Keys.Select(static name => KeyValuePair.Create(name, (JsonNode?)null)));
+        var own = new JsonObject(
+            PetSetLabels.All(workload.Name).Keys.Select(static name => KeyValuePair.Create(name, (JsonNode?)null))
+        );
         return from part in given.Ordered
             let value = part.Setting == PodSetting.Label ? TemplateChange.Merged(part.Value, own) : part.Value
             where Changes(new TemplateChange { Values = given.Values.Clear().Add(part.Setting, value) })

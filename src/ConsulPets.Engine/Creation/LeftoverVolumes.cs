@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Operations;
@@ -11,7 +12,9 @@ namespace ConsulPets.Engine.Creation;
 internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecification specification)
 {
     /// <summary>Returns the names of the volumes, and of those that Kubernetes is deleting.</summary>
-    /// <exception cref="ConsulPetsException">LeftoverVolumes if the user did not decide what happens to them, VolumesInUse, and others.</exception>
+    /// <exception cref="ConsulPetsException">
+    /// LeftoverVolumes if the user did not decide what happens to them, VolumesInUse, and others.
+    /// </exception>
     public async Task<(IReadOnlyList<string> Leftovers, IReadOnlyList<string> Deleting)> FindAsync(
         IReadOnlyList<string> claimTemplates,
         CreationChoices choices,
@@ -35,7 +38,10 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
             }
             catch (ConsulPetsException inUse) when (inUse.ErrorId == ErrorId.VolumesInUse)
             {
-                throw await new StatefulSetCopy(cluster, specification.Namespace, specification.Name).MissingAsync(inUse, cancellationToken);
+                throw await new StatefulSetCopy(cluster, specification.Namespace, specification.Name).MissingAsync(
+                    inUse,
+                    cancellationToken
+                );
             }
         }
         else if (leftovers.Length > 0 && !choices.Force)
@@ -47,13 +53,16 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
             ? (leftovers, deleting)
             : throw new ConsulPetsException(
                 ErrorId.LeftoverVolumes,
-                $"Volumes of an earlier set '{specification.Name}' exist: {string.Join(", ", leftovers)}. The new servers would start with their data.",
+                $"Volumes of an earlier set '{specification.Name}' exist: {string.Join(", ", leftovers)}. "
+                    + "The new servers would start with their data.",
                 "Use -AdoptVolumes to keep the data, or -PurgeVolumes to delete it.",
                 $"{specification.Namespace}/{specification.Name}"
             );
     }
 
-    /// <summary>Returns the image that starts on adopted volumes, and the risks if it is another one than before.</summary>
+    /// <summary>
+    /// Returns the image that starts on adopted volumes, and the risks if it is another one than before.
+    /// </summary>
     /// <param name="specified">Null if the user specified no image.</param>
     /// <param name="objects">Returns the objects of the new set with an image.</param>
     /// <exception cref="ConsulPetsException">LeftoverVolumes, ConsulDowngrade, UpgradeNotSupported.</exception>
@@ -72,21 +81,37 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
         DataVersions? data = null;
         if (!isRunning && choices.IsPreview)
         {
-            cluster.OnRemark?.Invoke("Without -WhatIf, a Pod first reads the version of Consul from the data. The image can then differ, or be refused.");
+            cluster.OnRemark?.Invoke(
+                "Without -WhatIf, a Pod first reads the version of Consul from the data. "
+                    + "The image can then differ, or be refused."
+            );
             recorded ??= known;
         }
         else if (!isRunning)
         {
-            data = await new DataVersionReader(cluster).ReadAsync(specification.Namespace, ReaderTemplate(objects(known)), claims, cancellationToken);
+            data = await new DataVersionReader(cluster).ReadAsync(
+                specification.Namespace,
+                ReaderTemplate(objects(known)),
+                claims,
+                cancellationToken
+            );
         }
 
-        (string? image, RolloutFinding finding) = StoppedData.Adoption(specification.Name, recorded, data, specified, choices.Force);
+        (string? image, RolloutFinding finding) = StoppedData.Adoption(
+            specification.Name,
+            recorded,
+            data,
+            specified,
+            choices.Force
+        );
         foreach (string note in finding.Notes)
         {
             cluster.OnRemark?.Invoke(note);
         }
 
-        return finding.Refusal is { } refusal ? throw refusal.ToException($"{specification.Namespace}/{specification.Name}") : (image!, finding.Risks);
+        return finding.Refusal is { } refusal
+            ? throw refusal.ToException($"{specification.Namespace}/{specification.Name}")
+            : (image!, finding.Risks);
     }
 
     // A service account that the command creates does not exist yet.
@@ -101,22 +126,33 @@ internal sealed class LeftoverVolumes(ClusterConnection cluster, PetSetSpecifica
         return JsonSerializer.SerializeToElement(template);
     }
 
-    // Servers that stopped together can have different Raft configurations. With some of them missing, the others might not elect a leader.
+    // Servers that stopped together can have different Raft configurations. With some of them missing, the others might
+    // not elect a leader.
     private void CheckSize(IReadOnlyList<string> leftovers, IReadOnlyList<string> claimTemplates)
     {
         int[] ordinals =
         [
-            .. leftovers.SelectMany(claim => claimTemplates.Select(template => PetName.ClaimOrdinal(claim, template, specification.Name))).OfType<int>(),
+            .. leftovers
+                .SelectMany(claim =>
+                    claimTemplates.Select(template => PetName.ClaimOrdinal(claim, template, specification.Name))
+                )
+                .OfType<int>(),
         ];
         int servers = ordinals.Max() - ordinals.Min() + 1;
         if (servers > specification.Replicas)
         {
             throw new ConsulPetsException(
                 ErrorId.LeftoverVolumes,
-                FormattableString.Invariant(
-                    $"The earlier set '{specification.Name}' has volumes of {servers} servers. With only {specification.Replicas}, elections might fail."
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"The earlier set '{specification.Name}' has volumes of {servers} servers. "
+                        + $"With only {specification.Replicas}, elections might fail."
                 ),
-                FormattableString.Invariant($"Specify -Replicas {servers}. If the other volumes are left over from an earlier resize, use -Force."),
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"Specify -Replicas {servers}. "
+                        + $"If the other volumes are left over from an earlier resize, use -Force."
+                ),
                 $"{specification.Namespace}/{specification.Name}"
             );
         }

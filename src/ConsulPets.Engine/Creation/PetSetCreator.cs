@@ -9,7 +9,9 @@ using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Creation;
 
-/// <summary>Creates a pet set by server-side apply. An interrupted creation continues when it is run again with the same values.</summary>
+/// <summary>
+/// Creates a pet set by server-side apply. An interrupted creation continues when it is run again with the same values.
+/// </summary>
 internal sealed class PetSetCreator(ClusterConnection cluster)
 {
     private static readonly TimeSpan DeletionTimeout = TimeSpan.FromMinutes(2);
@@ -17,17 +19,27 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
     private readonly KubernetesApi api = cluster.Api;
     private readonly ManifestApplier applier = new(cluster);
 
-    /// <summary>Reads the cluster and applies all objects as a dry run, so that errors are found before anything is written.</summary>
+    /// <summary>
+    /// Reads the cluster and applies all objects as a dry run, so that errors are found before anything is written.
+    /// </summary>
     /// <param name="given">The values that the user specified. Only these are compared with a set that exists.</param>
-    public Task<CreationPlan> PlanAsync(PetSetSpecification specification, GivenSettings given, CreationChoices choices, CancellationToken cancellationToken)
+    public Task<CreationPlan> PlanAsync(
+        PetSetSpecification specification,
+        GivenSettings given,
+        CreationChoices choices,
+        CancellationToken cancellationToken
+    )
     {
         PetSetManifest.Check(specification);
         return PlanAsync(specification, given, null, choices, cancellationToken);
     }
 
     /// <summary>Plans the creation of a set from a user's manifest.</summary>
-    public Task<CreationPlan> PlanAsync(PreparedManifest manifest, CreationChoices choices, CancellationToken cancellationToken) =>
-        PlanAsync(manifest.Specification, new GivenSettings(), manifest, choices, cancellationToken);
+    public Task<CreationPlan> PlanAsync(
+        PreparedManifest manifest,
+        CreationChoices choices,
+        CancellationToken cancellationToken
+    ) => PlanAsync(manifest.Specification, new GivenSettings(), manifest, choices, cancellationToken);
 
     private async Task<CreationPlan> PlanAsync(
         PetSetSpecification specification,
@@ -47,13 +59,23 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
             && own["spec"]?["template"]?["spec"]?["securityContext"] is JsonObject user
         )
         {
-            UserRange.Adapt(user, existing?.HasAssignedUser ?? await UserRange.IsAssignedAsync(cluster, specification.Namespace, cancellationToken));
+            UserRange.Adapt(
+                user,
+                existing?.HasAssignedUser
+                    ?? await UserRange.IsAssignedAsync(cluster, specification.Namespace, cancellationToken)
+            );
         }
 
-        IReadOnlyList<ManifestObject> objects = manifest is null ? [] : await ObjectsAsync(manifest, policyVersion, cancellationToken);
+        IReadOnlyList<ManifestObject> objects = manifest is null
+            ? []
+            : await ObjectsAsync(manifest, policyVersion, cancellationToken);
         if (manifest is not null)
         {
-            await new CopiedCertificate(cluster, manifest).AdjustAsync(choices.Authority, existing is { IsNew: false }, cancellationToken);
+            await new CopiedCertificate(cluster, manifest).AdjustAsync(
+                choices.Authority,
+                existing is { IsNew: false },
+                cancellationToken
+            );
         }
 
         PlanRefusal? refusal = null;
@@ -63,7 +85,11 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
             IReadOnlyList<GivenDifference> differences;
             (differences, objects) =
                 kind != existing.Workload.Kind ? ([new GivenDifference("Kind")], [])
-                : manifest is null ? (await existing.DifferencesAsync(given, cancellationToken), existing.MissingCompanions(policyVersion))
+                : manifest is null
+                    ? (
+                        await existing.DifferencesAsync(given, cancellationToken),
+                        existing.MissingCompanions(policyVersion)
+                    )
                 : await existing.CompareAsync(objects, cancellationToken);
             IReadOnlyList<string> others = await choices.Shared.DifferencesAsync(api, specification, cancellationToken);
             differences = [.. differences, .. others.Select(static parameter => new GivenDifference(parameter))];
@@ -76,25 +102,40 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
                     throw refusal.ToException(existing.Workload.FullName);
                 }
 
-                CreationPlan rest = await CompleteAsync(specification, existing.Workload, objects, choices, cancellationToken);
-                return correction is null ? rest : await correction.AddToAsync(rest, manifest is not null, cancellationToken);
+                CreationPlan rest = await CompleteAsync(
+                    specification,
+                    existing.Workload,
+                    objects,
+                    choices,
+                    cancellationToken
+                );
+                return correction is null
+                    ? rest
+                    : await correction.AddToAsync(rest, manifest is not null, cancellationToken);
             }
 
             specification = manifest is null ? await existing.ContinueAsync(given, cancellationToken) : specification;
         }
-        else if (specification is { StorageClass: { Length: > 0 } storageClass, Ephemeral: false, Kind: PetSetKind.StatefulSet })
+        else if (
+            specification is
+            { StorageClass: { Length: > 0 } storageClass, Ephemeral: false, Kind: PetSetKind.StatefulSet }
+        )
         {
             await StorageClassCheck.RunAsync(cluster, storageClass, specification.Name, cancellationToken);
         }
 
         specification = specification with
         {
-            HasAssignedUser = manifest is null && await UserRange.IsAssignedAsync(cluster, specification.Namespace, cancellationToken),
+            HasAssignedUser =
+                manifest is null
+                && await UserRange.IsAssignedAsync(cluster, specification.Namespace, cancellationToken),
         };
         IReadOnlyList<string> claimTemplates = manifest?.ClaimTemplates ?? [PetSetVolumes.DataVolume];
         var volumes = new LeftoverVolumes(cluster, specification);
         (IReadOnlyList<string> leftovers, IReadOnlyList<string> deleting) =
-            existing is null || choices.AdoptVolumes ? await volumes.FindAsync(claimTemplates, choices, cancellationToken) : ([], []);
+            existing is null || choices.AdoptVolumes
+                ? await volumes.FindAsync(claimTemplates, choices, cancellationToken)
+                : ([], []);
         IReadOnlyList<string> risks = [];
         if (choices.AdoptVolumes && leftovers.Count > 0)
         {
@@ -102,11 +143,20 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
             string? specified = manifest is null && existing is null ? given.Template.Image : specification.Image;
             Func<string, IReadOnlyList<ManifestObject>> build = image =>
                 manifest is null ? PetSetManifest.Build(specification with { Image = image }, policyVersion) : objects;
-            (string chosen, risks) = await volumes.ChooseImageAsync(claimTemplates, leftovers, specified, build, choices, cancellationToken);
+            (string chosen, risks) = await volumes.ChooseImageAsync(
+                claimTemplates,
+                leftovers,
+                specified,
+                build,
+                choices,
+                cancellationToken
+            );
             specification = specification with { Image = chosen };
         }
 
-        objects = manifest is null ? PetSetManifest.Build(specification, policyVersion) : await ObjectsAsync(manifest, policyVersion, cancellationToken);
+        objects = manifest is null
+            ? PetSetManifest.Build(specification, policyVersion)
+            : await ObjectsAsync(manifest, policyVersion, cancellationToken);
         bool startsAnew = choices.PurgeVolumes && leftovers.Count > 0;
         IReadOnlyList<string> secrets = await new PetSetSecrets(api).FindAsync(
             specification,
@@ -114,7 +164,13 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
             startsAnew,
             cancellationToken
         );
-        await choices.Shared.CheckAsync(api, specification, startsAnew ? [] : secrets, choices.Authority is not null, cancellationToken);
+        await choices.Shared.CheckAsync(
+            api,
+            specification,
+            startsAnew ? [] : secrets,
+            choices.Authority is not null,
+            cancellationToken
+        );
         bool takesOver = false;
         try
         {
@@ -124,12 +180,14 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.OwnFieldConflict)
             {
-                // Another command changed the set since its creation, and it has not started yet. The latest values apply.
+                // Another command changed the set since its creation, and it has not started yet. The latest values
+                // apply.
                 takesOver = true;
                 await TryOutAsync(objects, specification.Namespace, choices with { Force = true }, cancellationToken);
             }
         }
-        catch (ConsulPetsException exception) when (refusal is not null && exception.ErrorId == ErrorId.KubernetesInvalid)
+        catch (ConsulPetsException exception)
+            when (refusal is not null && exception.ErrorId == ErrorId.KubernetesInvalid)
         {
             // Kubernetes cannot change the volumes.
             throw refusal.ToException($"{specification.Namespace}/{specification.Name}");
@@ -149,16 +207,22 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
         {
             Risks = risks,
             Notes = NewServerConfiguration.JoinNote(specification) is { } note ? [note] : [],
-            Rejection = await new AdmissionTrial(cluster, specification, existing?.Workload, manifest is not null).NoteAsync(
-                objects[^1].Json,
-                objects,
-                cancellationToken
-            ),
+            Rejection = await new AdmissionTrial(
+                cluster,
+                specification,
+                existing?.Workload,
+                manifest is not null
+            ).NoteAsync(objects[^1].Json, objects, cancellationToken),
         };
     }
 
-    // Returns the version of a new disruption budget. Null if another one selects the Pods already, because Kubernetes evicts no Pod with two budgets.
-    private async Task<string?> BudgetVersionAsync(PetSetSpecification specification, PreparedManifest? manifest, CancellationToken cancellationToken)
+    // Returns the version of a new disruption budget. Null if another one selects the Pods already, because Kubernetes
+    // evicts no Pod with two budgets.
+    private async Task<string?> BudgetVersionAsync(
+        PetSetSpecification specification,
+        PreparedManifest? manifest,
+        CancellationToken cancellationToken
+    )
     {
         if (await api.DisruptionBudgetsAsync(cancellationToken) is not { } budgets)
         {
@@ -182,7 +246,9 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
     private async Task<ExistingSet?> FindAsync(PetSetSpecification specification, CancellationToken cancellationToken)
     {
         (string place, string name) = (specification.Namespace, specification.Name);
-        if ((await cluster.Observer.FindWorkloadsAsync(place, name, cancellationToken)).FirstOrDefault() is { } workload)
+        if (
+            (await cluster.Observer.FindWorkloadsAsync(place, name, cancellationToken)).FirstOrDefault() is { } workload
+        )
         {
             return await ExistingSet.ReadAsync(cluster, workload, cancellationToken);
         }
@@ -208,32 +274,63 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
     )
     {
         await TryOutAsync(missing, specification.Namespace, choices, cancellationToken);
-        IReadOnlyList<ConsulPetStep> steps = CreationOutline.Of(specification with { Security = default }, missing, [], arePurged: false, [], []);
+        IReadOnlyList<ConsulPetStep> steps = CreationOutline.Of(
+            specification with
+            {
+                Security = default,
+            },
+            missing,
+            [],
+            arePurged: false,
+            [],
+            []
+        );
         return new CreationPlan(specification, running, missing, IsChanged: false, TakesOver: false, [], [], [], steps);
     }
 
-    private async Task TryOutAsync(IReadOnlyList<ManifestObject> objects, string place, CreationChoices choices, CancellationToken cancellationToken)
+    private async Task TryOutAsync(
+        IReadOnlyList<ManifestObject> objects,
+        string place,
+        CreationChoices choices,
+        CancellationToken cancellationToken
+    )
     {
-        bool bringsNamespace = objects.Any(item => item.Resource.Kind == "Namespace" && (string?)item.Json["metadata"]!["name"] == place);
+        bool bringsNamespace = objects.Any(item =>
+            item.Resource.Kind == "Namespace" && (string?)item.Json["metadata"]!["name"] == place
+        );
         foreach (ManifestObject item in objects)
         {
             try
             {
                 await applier.ApplyAsync(item, choices.Force, dryRun: true, cancellationToken);
             }
-            catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesNotFound && bringsNamespace)
+            catch (ConsulPetsException exception)
+                when (exception.ErrorId == ErrorId.KubernetesNotFound && bringsNamespace)
             {
-                cluster.OnDetail?.Invoke($"no dry run for {item.Resource.Kind} '{item.Json["metadata"]!["name"]}', because the manifest creates its namespace");
+                cluster.OnDetail?.Invoke(
+                    $"no dry run for {item.Resource.Kind} '{item.Json["metadata"]!["name"]}', "
+                        + "because the manifest creates its namespace"
+                );
             }
         }
     }
 
-    private async Task<IReadOnlyList<ManifestObject>> ObjectsAsync(PreparedManifest manifest, string? policyVersion, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<ManifestObject>> ObjectsAsync(
+        PreparedManifest manifest,
+        string? policyVersion,
+        CancellationToken cancellationToken
+    )
     {
         var objects = new List<ManifestObject>();
-        foreach (JsonObject item in manifest.Objects.OrderByDescending(static item => (string?)item["kind"] == "Namespace"))
+        foreach (
+            JsonObject item in manifest.Objects.OrderByDescending(static item => (string?)item["kind"] == "Namespace")
+        )
         {
-            KubernetesResource resource = await api.ResourceAsync((string)item["apiVersion"]!, (string)item["kind"]!, cancellationToken);
+            KubernetesResource resource = await api.ResourceAsync(
+                (string)item["apiVersion"]!,
+                (string)item["kind"]!,
+                cancellationToken
+            );
             item["apiVersion"] = resource.ApiVersion;
             if (resource.IsNamespaced)
             {
@@ -245,13 +342,20 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
 
         if (policyVersion is not null && manifest.MissingBudget(policyVersion) is { } budget)
         {
-            objects.Insert(objects.Count - 1, new ManifestObject(KubernetesResource.DisruptionBudgets(policyVersion), budget, []));
+            objects.Insert(
+                objects.Count - 1,
+                new ManifestObject(KubernetesResource.DisruptionBudgets(policyVersion), budget, [])
+            );
         }
 
         return objects;
     }
 
-    public async Task<ObservedWorkload> CreateAsync(CreationPlan plan, CreationChoices choices, CancellationToken cancellationToken)
+    public async Task<ObservedWorkload> CreateAsync(
+        CreationPlan plan,
+        CreationChoices choices,
+        CancellationToken cancellationToken
+    )
     {
         PetSetSpecification specification = plan.Specification;
         if (plan.Running is { } running)
@@ -272,12 +376,11 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
         await claims.WaitUntilDeletedAsync([.. plan.DeletingClaims, .. purged], DeletionTimeout, cancellationToken);
 
         // The Pods mount these objects. The token must be stored before a server uses it.
-        string? authority = await new PetSetSecrets(api) { OnWritten = cluster.OnWritten, Shared = choices.Shared }.EnsureAsync(
-            specification,
-            choices.Authority,
-            cluster.Clock.GetUtcNow(),
-            cancellationToken
-        );
+        string? authority = await new PetSetSecrets(api)
+        {
+            OnWritten = cluster.OnWritten,
+            Shared = choices.Shared,
+        }.EnsureAsync(specification, choices.Authority, cluster.Clock.GetUtcNow(), cancellationToken);
         JsonElement workload = await ApplyAsync(
             authority is null ? plan.Objects : [PetSetManifest.CAConfigMap(specification, authority), .. plan.Objects],
             choices.AdoptVolumes ? plan.LeftoverClaims : [],
@@ -288,11 +391,19 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
             cancellationToken
         );
 
-        PetSetKind kind = plan.Objects[^1].Resource.Kind == "StatefulSet" ? PetSetKind.StatefulSet : PetSetKind.DaemonSet;
-        ObservedWorkload created = WorkloadReader.Workload(workload, kind) with { Scope = api.Connection.ScopeOf(specification.Namespace) };
+        PetSetKind kind =
+            plan.Objects[^1].Resource.Kind == "StatefulSet" ? PetSetKind.StatefulSet : PetSetKind.DaemonSet;
+        ObservedWorkload created = WorkloadReader.Workload(workload, kind) with
+        {
+            Scope = api.Connection.ScopeOf(specification.Namespace),
+        };
         if (choices.AdoptVolumes)
         {
-            await new VolumeImages(cluster, created.Namespace, created.Name).RecordAsync(created.ClaimTemplates, created.Image, cancellationToken);
+            await new VolumeImages(cluster, created.Namespace, created.Name).RecordAsync(
+                created.ClaimTemplates,
+                created.Image,
+                cancellationToken
+            );
         }
 
         if (plan.IsChanged)
@@ -318,7 +429,12 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
             {
                 // The Pods for this need the set's service account.
                 JsonElement template = JsonSerializer.SerializeToElement(item.Json["spec"]!["template"]);
-                await new VolumeAccepter(cluster).AcceptAsync((string)item.Json["metadata"]!["namespace"]!, template, adopted, cancellationToken);
+                await new VolumeAccepter(cluster).AcceptAsync(
+                    (string)item.Json["metadata"]!["namespace"]!,
+                    template,
+                    adopted,
+                    cancellationToken
+                );
             }
 
             written = await applier.ApplyAsync(item, choices.Force, dryRun: false, cancellationToken);
@@ -328,23 +444,40 @@ internal sealed class PetSetCreator(ClusterConnection cluster)
         return written;
     }
 
-    // After a correction of the image, the controller still waits for the Pods with the wrong one (kubernetes/kubernetes#67250). Deleting Pods that do not run
-    // is safe. But before the controller has seen the new template, it would create them from the old one. Pods that run without data can hold the quota
-    // that the missing ones need.
+    // After a correction of the image, the controller still waits for the Pods with the wrong one
+    // (kubernetes/kubernetes#67250). Deleting Pods that do not run is safe. But before the controller has seen the new
+    // template, it would create them from the old one. Pods that run without data can hold the quota that the missing
+    // ones need.
     private async Task DeleteStuckPodsAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
-        PetSetObservation observation = await new PetSetWaiter(cluster).WaitForControllerAsync(workload, cancellationToken);
-        bool blocksOthers = WaitRules.LacksPods(observation) && observation.Consul is not null && BootstrapRules.HasNothingToLose(observation);
+        PetSetObservation observation = await new PetSetWaiter(cluster).WaitForControllerAsync(
+            workload,
+            cancellationToken
+        );
+        bool blocksOthers =
+            WaitRules.LacksPods(observation)
+            && observation.Consul is not null
+            && BootstrapRules.HasNothingToLose(observation);
         foreach (
             ObservedPod pod in observation.Pods.Where(pod =>
-                !pod.Deleting && (!pod.Running || blocksOthers) && (pod.Image != workload.Image || PetSetHealth.IsUpToDate(observation.Workload, pod) == false)
+                !pod.Deleting
+                && (!pod.Running || blocksOthers)
+                && (pod.Image != workload.Image || PetSetHealth.IsUpToDate(observation.Workload, pod) == false)
             )
         )
         {
-            cluster.OnDetail?.Invoke($"deleting {pod.Name}, which is outdated, so that Kubernetes creates it from the new template");
+            cluster.OnDetail?.Invoke(
+                $"deleting {pod.Name}, which is outdated, so that Kubernetes creates it from the new template"
+            );
             try
             {
-                await api.DeleteAsync(KubernetesResource.Pods, workload.Namespace, pod.Name, pod.Uid, cancellationToken);
+                await api.DeleteAsync(
+                    KubernetesResource.Pods,
+                    workload.Namespace,
+                    pod.Name,
+                    pod.Uid,
+                    cancellationToken
+                );
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesConflict)
             {

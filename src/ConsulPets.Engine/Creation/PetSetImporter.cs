@@ -4,16 +4,26 @@ using ConsulPets.Engine.Manifests;
 
 namespace ConsulPets.Engine.Creation;
 
-/// <summary>Takes over a set that Helm or a person created, without restarting a Pod. An interrupted import continues when it is run again.</summary>
+/// <summary>
+/// Takes over a set that Helm or a person created, without restarting a Pod. An interrupted import continues when it is
+/// run again.
+/// </summary>
 internal sealed class PetSetImporter(ClusterConnection cluster)
 {
     private readonly KubernetesApi api = cluster.Api;
 
     public async Task<ImportChanges> PlanAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
-        PetSetObjects set = await new PetSetObjectReader(cluster).ReadAsync(workload, withSecrets: false, cancellationToken);
+        PetSetObjects set = await new PetSetObjectReader(cluster).ReadAsync(
+            workload,
+            withSecrets: false,
+            cancellationToken
+        );
         ImportChanges changes = ImportChanges.Of(set, await TokenSecretAsync(workload, cancellationToken));
-        if (changes.Budget is { } budget && await ClusterSelectorAsync(workload, cancellationToken) is { Requirements: [var distinct] } selector)
+        if (
+            changes.Budget is { } budget
+            && await ClusterSelectorAsync(workload, cancellationToken) is { Requirements: [var distinct] } selector
+        )
         {
             budget["spec"]!["selector"] = new JsonObject
             {
@@ -86,16 +96,24 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
         }
     }
 
-    // One budget protects all sets of a Consul cluster. Kubernetes evicts no Pod with two budgets, so it omits the sets that have one.
-    private async Task<LabelSelector?> ClusterSelectorAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    // One budget protects all sets of a Consul cluster. Kubernetes evicts no Pod with two budgets, so it omits the sets
+    // that have one.
+    private async Task<LabelSelector?> ClusterSelectorAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
         List<IReadOnlyDictionary<string, string>> pods = [workload.SelectedLabels];
-        foreach ((ObservedWorkload other, _) in await new NeighborFinder(cluster).FindAsync(workload, cancellationToken))
+        foreach (
+            (ObservedWorkload other, _) in await new NeighborFinder(cluster).FindAsync(workload, cancellationToken)
+        )
         {
             if (
                 other.Kind == PetSetKind.StatefulSet
                 && other.Namespace == workload.Namespace
-                && !(await new PetSetObjectReader(cluster).ReadAsync(other, withSecrets: false, cancellationToken)).HasBudget
+                && !(
+                    await new PetSetObjectReader(cluster).ReadAsync(other, withSecrets: false, cancellationToken)
+                ).HasBudget
             )
             {
                 pods.Add(other.SelectedLabels);
@@ -127,17 +145,29 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
 
         if (dryRun)
         {
-            return await api.TryOutMergeAsync(item.Live.Resource, place, item.Live.Name, item.Patch!, cancellationToken);
+            return await api.TryOutMergeAsync(
+                item.Live.Resource,
+                place,
+                item.Live.Name,
+                item.Patch!,
+                cancellationToken
+            );
         }
 
         var patch = (JsonObject)item.Patch!.DeepClone();
         patch["metadata"]!["resourceVersion"] = version;
-        return await api.MergeAsync(item.Live.Resource, place, item.Live.Name, patch, dryRun: false, cancellationToken) ?? throw Changed(item.Live);
+        return await api.MergeAsync(item.Live.Resource, place, item.Live.Name, patch, dryRun: false, cancellationToken)
+            ?? throw Changed(item.Live);
     }
 
-    // Kubernetes removes a field only if every manager omits it, so the previous tool's record would keep each field. kubectl removes the record too when it
-    // changes to server-side apply (k8s.io/client-go, util/csaupgrade). The annotation last-applied-configuration stays for users who continue with kubectl.
-    private async Task RemovePreviousManagersAsync(LiveObject live, JsonElement written, CancellationToken cancellationToken)
+    // Kubernetes removes a field only if every manager omits it, so the previous tool's record would keep each field.
+    // kubectl removes the record too when it changes to server-side apply (k8s.io/client-go, util/csaupgrade). The
+    // annotation last-applied-configuration stays for users who continue with kubectl.
+    private async Task RemovePreviousManagersAsync(
+        LiveObject live,
+        JsonElement written,
+        CancellationToken cancellationToken
+    )
     {
         string[] previous = [.. ImportChanges.OtherManagers(written).Select(static entry => entry.GetRawText())];
         if (previous.Length == 0)
@@ -146,7 +176,11 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
         }
 
         JsonObject patch = new FieldOwners(written).Patch(
-            written.Items("metadata", "managedFields").Select(static entry => entry.GetRawText()).Except(previous).Select(static entry => JsonNode.Parse(entry))
+            written
+                .Items("metadata", "managedFields")
+                .Select(static entry => entry.GetRawText())
+                .Except(previous)
+                .Select(static entry => JsonNode.Parse(entry))
         );
         if (!await api.TryMergeAsync(live.Resource, live.Json.Namespace(), live.Name, patch, cancellationToken))
         {
@@ -159,13 +193,20 @@ internal sealed class PetSetImporter(ClusterConnection cluster)
     {
         if (
             live.Json.Find("spec", "template") is { } template
-            && !JsonNode.DeepEquals(JsonNode.Parse(template.GetRawText()), JsonNode.Parse(result.Find("spec", "template")?.GetRawText() ?? "null"))
+            && !JsonNode.DeepEquals(
+                JsonNode.Parse(template.GetRawText()),
+                JsonNode.Parse(result.Find("spec", "template")?.GetRawText() ?? "null")
+            )
         )
         {
             throw new ConsulPetsException(
                 ErrorId.ImportWouldRestart,
-                $"Importing the {live.Resource.Kind} '{live.Name}' would change its Pod template, and Kubernetes would replace every Pod.",
-                Advice.Run("Find out what changes the template, for example an admission webhook. To compare", $"Compare-ConsulPetSet"),
+                $"Importing the {live.Resource.Kind} '{live.Name}' would change its Pod template, "
+                    + "and Kubernetes would replace every Pod.",
+                Advice.Run(
+                    "Find out what changes the template, for example an admission webhook. To compare",
+                    $"Compare-ConsulPetSet"
+                ),
                 live.Name
             );
         }

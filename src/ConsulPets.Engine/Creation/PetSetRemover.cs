@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using ConsulPets.Creation;
 using ConsulPets.Engine.Backups;
@@ -9,7 +10,9 @@ namespace ConsulPets.Engine.Creation;
 
 /// <param name="Claims">The set's PersistentVolumeClaims, whether they are deleted or kept.</param>
 /// <param name="Backups">The CronJob to pause. Null if no backups are scheduled.</param>
-/// <param name="Consequence">What the removal does to other sets in the same Consul cluster. Null if there is nothing to say.</param>
+/// <param name="Consequence">
+/// What the removal does to other sets in the same Consul cluster. Null if there is nothing to say.
+/// </param>
 internal sealed record RemovalPlan(
     (string Namespace, string Name) Set,
     bool KeepsPets,
@@ -27,7 +30,9 @@ internal sealed record RemovalPlan(
     /// <summary>Sentences about the copies of the data that stay although the volumes are deleted.</summary>
     public IReadOnlyList<string> Copies { get; init; } = [];
 
-    /// <summary>The claims that Kubernetes deletes together with their Pods, although the removal keeps the volumes.</summary>
+    /// <summary>
+    /// The claims that Kubernetes deletes together with their Pods, although the removal keeps the volumes.
+    /// </summary>
     public IReadOnlyList<string> LostClaims { get; init; } = [];
 
     /// <summary>What other sets and datacenters lose.</summary>
@@ -40,12 +45,23 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
     private readonly KubernetesApi api = cluster.Api;
 
     /// <param name="keepPets">Whether the Pods stay, with all objects that they need.</param>
-    public async Task<RemovalPlan> PlanAsync(string namespaceName, string name, bool keepPets, bool purgeVolumes, CancellationToken cancellationToken)
+    public async Task<RemovalPlan> PlanAsync(
+        string namespaceName,
+        string name,
+        bool keepPets,
+        bool purgeVolumes,
+        CancellationToken cancellationToken
+    )
     {
-        ObservedWorkload? workload = (await cluster.Observer.FindWorkloadsAsync(namespaceName, name, cancellationToken)).FirstOrDefault();
+        ObservedWorkload? workload = (
+            await cluster.Observer.FindWorkloadsAsync(namespaceName, name, cancellationToken)
+        ).FirstOrDefault();
 
         // With an old copy, a later command could create an outdated StatefulSet.
-        List<RemovalTarget> targets = [.. await SecretsAsync(namespaceName, [StatefulSetCopy.NameOf(name)], cancellationToken)];
+        List<RemovalTarget> targets =
+        [
+            .. await SecretsAsync(namespaceName, [StatefulSetCopy.NameOf(name)], cancellationToken),
+        ];
         if (workload is not null)
         {
             targets.Add(new RemovalTarget(KubernetesResource.Of(workload.Kind), name, workload.Uid));
@@ -55,7 +71,11 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
             keepPets || workload is null
                 ? null
                 : await new NeighborFinder(cluster).AddAsync(
-                    await cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), cancellationToken),
+                    await cluster.Observer.ObserveAsync(
+                        workload,
+                        new ConsulQuestions(ToleratesRefusal: true),
+                        cancellationToken
+                    ),
                     cancellationToken
                 );
 
@@ -65,7 +85,12 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
                 .Where(other => other.Name != name)
                 .Select(async other => new TemplateReferences(await cluster.GetAsync(other, cancellationToken)))
         );
-        RemovalScope scope = RemovalRules.Scope(keepPets, purgeVolumes, set, others.Any(other => other.Secrets.Intersect(SecretNames.Secrets(name)).Any()));
+        RemovalScope scope = RemovalRules.Scope(
+            keepPets,
+            purgeVolumes,
+            set,
+            others.Any(other => other.Secrets.Intersect(SecretNames.Secrets(name)).Any())
+        );
         if (scope.Objects)
         {
             targets.AddRange(
@@ -76,21 +101,30 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         }
 
         var volumes = new PetSetClaims(cluster, namespaceName, name);
-        JsonElement[] existing = [.. await volumes.ListAsync(workload?.ClaimTemplates ?? [PetSetVolumes.DataVolume], cancellationToken)];
+        JsonElement[] existing =
+        [
+            .. await volumes.ListAsync(workload?.ClaimTemplates ?? [PetSetVolumes.DataVolume], cancellationToken),
+        ];
         string[] claims = [.. existing.Select(KubernetesJson.Name)];
         if (scope.Volumes && workload is not null)
         {
             // The StatefulSet of a new set may still be creating its claims.
             claims =
             [
-                .. claims.Union(workload.ClaimTemplates.SelectMany(template => workload.WantedOrdinals.Select(ordinal => $"{template}-{name}-{ordinal}"))),
+                .. claims.Union(
+                    workload.ClaimTemplates.SelectMany(template =>
+                        workload.WantedOrdinals.Select(ordinal => $"{template}-{name}-{ordinal}")
+                    )
+                ),
             ];
         }
 
         if (scope.OrphanedPods)
         {
             IReadOnlyList<JsonElement> pods = await volumes.OrphansAsync(claims, cancellationToken);
-            targets.AddRange(pods.Select(static pod => new RemovalTarget(KubernetesResource.Pods, pod.Name(), pod.Uid())));
+            targets.AddRange(
+                pods.Select(static pod => new RemovalTarget(KubernetesResource.Pods, pod.Name(), pod.Uid()))
+            );
         }
 
         if (scope.Secrets)
@@ -107,7 +141,10 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
 
         // Without servers, each run would fail. The stored backups can restore a new set.
         var backups = new BackupStopper(cluster, namespaceName, name);
-        RemovalTarget? scheduled = scope.Objects && await backups.FindAsync(cancellationToken) is { IsDisabled: false } found ? found.CronJob : null;
+        RemovalTarget? scheduled =
+            scope.Objects && await backups.FindAsync(cancellationToken) is { IsDisabled: false } found
+                ? found.CronJob
+                : null;
         var plan = new RemovalPlan(
             (namespaceName, name),
             keepPets,
@@ -126,7 +163,10 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         return plan with { LostClaims = await CheckDataAsync(plan, cancellationToken) };
     }
 
-    /// <param name="waits">Whether to wait until Kubernetes has deleted everything. Before it deletes volumes, the command always waits for the Pods.</param>
+    /// <param name="waits">
+    /// Whether to wait until Kubernetes has deleted everything. Before it deletes volumes, the command always waits for
+    /// the Pods.
+    /// </param>
     public async Task RemoveAsync(RemovalPlan plan, bool waits, TimeSpan timeout, CancellationToken cancellationToken)
     {
         (string namespaceName, string name) = plan.Set;
@@ -135,7 +175,9 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         await CheckDataAsync(plan, cancellationToken);
         if (plan.Backups is { } backups)
         {
-            bool deletesAccount = plan.Targets.Any(static target => target.Resource == KubernetesResource.ServiceAccounts);
+            bool deletesAccount = plan.Targets.Any(static target =>
+                target.Resource == KubernetesResource.ServiceAccounts
+            );
             await BackupStopper.PauseAsync(api, namespaceName, backups, deletesAccount, cancellationToken);
         }
 
@@ -144,14 +186,23 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
             await new VolumeImages(cluster, namespaceName, name).RecordAsync(workload, cancellationToken);
         }
 
-        if (!plan.PurgesVolumes && plan.Targets.Any(static target => target.Resource == KubernetesResource.StatefulSets))
+        if (
+            !plan.PurgesVolumes && plan.Targets.Any(static target => target.Resource == KubernetesResource.StatefulSets)
+        )
         {
             await ClaimRetention.ReleaseAsync(cluster, namespaceName, name, cancellationToken);
         }
 
         foreach (RemovalTarget target in plan.Targets)
         {
-            await api.DeleteAsync(target.Resource, namespaceName, target.Name, target.Uid, cancellationToken, plan.KeepsPets);
+            await api.DeleteAsync(
+                target.Resource,
+                namespaceName,
+                target.Name,
+                target.Uid,
+                cancellationToken,
+                plan.KeepsPets
+            );
         }
 
         if (waits || plan.PurgesVolumes)
@@ -159,11 +210,19 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
             await using ClusterEvents events = new ClusterEvents(cluster, namespaceName)
                 .Watch(KubernetesResource.StatefulSets, null, $"metadata.name={name}")
                 .Watch(KubernetesResource.Pods, null, null);
-            await new ClusterWaiter(cluster.Clock, timeout) { Events = events, OnWaiting = cluster.OnWaiting }.WaitAsync(
+            await new ClusterWaiter(cluster.Clock, timeout)
+            {
+                Events = events,
+                OnWaiting = cluster.OnWaiting,
+            }.WaitAsync(
                 () => RemainingAsync(plan, cancellationToken),
                 remaining => new ConsulPetsException(
                     ErrorId.WaitTimedOut,
-                    FormattableString.Invariant($"Kubernetes has not deleted {remaining} of '{namespaceName}/{name}' within {timeout.TotalSeconds:0} seconds."),
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"Kubernetes has not deleted {remaining} of '{namespaceName}/{name}' within "
+                            + $"{timeout.TotalSeconds:0} seconds."
+                    ),
                     Advice.Run("Kubernetes continues the deletion. To check it", $"Get-ConsulPetSet"),
                     $"{namespaceName}/{name}"
                 ),
@@ -188,9 +247,24 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
             return [];
         }
 
-        IReadOnlyList<JsonElement> pods = await api.ListAsync(KubernetesResource.Pods, namespaceName, plan.Workload?.Selector, null, cancellationToken);
-        ObservedPod[] stopped = [.. pods.Where(pod => IsDeleted(plan, pod) && !pod.IsDeleting()).Select(WorkloadReader.Pod)];
-        IReadOnlyList<JsonElement> listed = await api.ListAsync(KubernetesResource.Claims, namespaceName, null, null, cancellationToken);
+        IReadOnlyList<JsonElement> pods = await api.ListAsync(
+            KubernetesResource.Pods,
+            namespaceName,
+            plan.Workload?.Selector,
+            null,
+            cancellationToken
+        );
+        ObservedPod[] stopped =
+        [
+            .. pods.Where(pod => IsDeleted(plan, pod) && !pod.IsDeleting()).Select(WorkloadReader.Pod),
+        ];
+        IReadOnlyList<JsonElement> listed = await api.ListAsync(
+            KubernetesResource.Claims,
+            namespaceName,
+            null,
+            null,
+            cancellationToken
+        );
         IEnumerable<ObservedClaim> claims = listed.Select(claim =>
             WorkloadReader.Claim(claim, name, plan.Workload?.ClaimTemplates ?? [PetSetVolumes.DataVolume])
         );
@@ -198,7 +272,11 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         // ClaimRetention releases the claims of a StatefulSet from their Pods.
         var bound = new PodBoundData(
             stopped,
-            [.. claims.Select(claim => plan.Workload is not null && claim.Ordinal is not null ? claim with { IsOwnedByPod = false } : claim)]
+            [
+                .. claims.Select(claim =>
+                    plan.Workload is not null && claim.Ordinal is not null ? claim with { IsOwnedByPod = false } : claim
+                ),
+            ]
         );
         bool hasOtherSets = plan.Consequence is not null;
         return !hasOtherSets && RemovalRules.DataRefusal(name, plan.Workload, bound, stopped.Length) is { } refusal
@@ -209,10 +287,18 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
     private static bool IsDeleted(RemovalPlan plan, JsonElement pod) =>
         plan.Targets.Any(target => target.Uid == pod.Uid() || target.Uid == WorkloadReader.OwnerUid(pod));
 
-    private async Task<IReadOnlyList<string>> CopiesAsync(BackupStopper backups, string set, JsonElement[] claims, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<string>> CopiesAsync(
+        BackupStopper backups,
+        string set,
+        JsonElement[] claims,
+        CancellationToken cancellationToken
+    )
     {
         var copies = new List<string>();
-        if (await cluster.TryAsync("cannot read the backups", () => backups.PlacesAsync(cancellationToken)) is [_, ..] places)
+        if (
+            await cluster.TryAsync("cannot read the backups", () => backups.PlacesAsync(cancellationToken))
+            is [_, ..] places
+        )
         {
             copies.Add(
                 $"Backups with all keys and tokens remain in {string.Join(" and ", places)}. "
@@ -235,7 +321,9 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
             if (storageClass?.Text("reclaimPolicy") == "Retain")
             {
                 string volumes = Phrases.List([.. same.Select(static claim => claim.Text("spec", "volumeName"))]);
-                copies.Add($"The StorageClass '{same.Key}' retains PersistentVolumes, so the data remains in {volumes}.");
+                copies.Add(
+                    $"The StorageClass '{same.Key}' retains PersistentVolumes, so the data remains in {volumes}."
+                );
             }
         }
 
@@ -248,7 +336,13 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         string namespaceName = plan.Set.Namespace;
         if (!plan.KeepsPets)
         {
-            IReadOnlyList<JsonElement> pods = await api.ListAsync(KubernetesResource.Pods, namespaceName, null, null, cancellationToken);
+            IReadOnlyList<JsonElement> pods = await api.ListAsync(
+                KubernetesResource.Pods,
+                namespaceName,
+                null,
+                null,
+                cancellationToken
+            );
             string[] left = [.. pods.Where(pod => IsDeleted(plan, pod)).Select(KubernetesJson.Name)];
             if (left.Length > 0)
             {
@@ -271,7 +365,8 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
     private static bool IsWorkload(RemovalTarget target) =>
         target.Resource == KubernetesResource.StatefulSets || target.Resource == KubernetesResource.DaemonSets;
 
-    // Returns the objects that the module created, by their labels. So a workload is found even if its template is damaged.
+    // Returns the objects that the module created, by their labels. So a workload is found even if its template is
+    // damaged.
     private async Task<IReadOnlyList<RemovalTarget>> OwnObjectsAsync(
         string namespaceName,
         string name,
@@ -293,7 +388,9 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         }
 
         IReadOnlyList<JsonElement>[] lists = await Task.WhenAll(
-            resources.Select(resource => api.ListAsync(resource, namespaceName, PetSetLabels.OfAllSets, null, cancellationToken))
+            resources.Select(resource =>
+                api.ListAsync(resource, namespaceName, PetSetLabels.OfAllSets, null, cancellationToken)
+            )
         );
 
         return
@@ -306,14 +403,22 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
     }
 
     // Returns only Secrets that the module created.
-    private async Task<IReadOnlyList<RemovalTarget>> SecretsAsync(string namespaceName, IEnumerable<string> names, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<RemovalTarget>> SecretsAsync(
+        string namespaceName,
+        IEnumerable<string> names,
+        CancellationToken cancellationToken
+    )
     {
         var targets = new List<RemovalTarget>();
         try
         {
             foreach (string secret in names)
             {
-                if (await api.FindAsync(KubernetesResource.Secrets, namespaceName, secret, cancellationToken) is { } found && PetSetLabels.IsOurs(found))
+                if (
+                    await api.FindAsync(KubernetesResource.Secrets, namespaceName, secret, cancellationToken)
+                        is { } found
+                    && PetSetLabels.IsOurs(found)
+                )
                 {
                     targets.Add(new RemovalTarget(KubernetesResource.Secrets, secret, found.Uid()));
                 }
@@ -327,7 +432,12 @@ internal sealed class PetSetRemover(ClusterConnection cluster)
         return targets;
     }
 
-    private static List<ConsulPetStep> Steps(List<RemovalTarget> targets, ObservedWorkload? workload, bool keepPets, IReadOnlyList<string> claims)
+    private static List<ConsulPetStep> Steps(
+        List<RemovalTarget> targets,
+        ObservedWorkload? workload,
+        bool keepPets,
+        IReadOnlyList<string> claims
+    )
     {
         var steps = new List<ConsulPetStep>();
         foreach (RemovalTarget target in targets)

@@ -9,7 +9,9 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <param name="Previous">Whether to read the last run that has ended.</param>
 internal sealed record LogQuery(string? Container, ConsulLogLevel? Level, TimeSpan? Since, int? Tail, bool Previous);
 
-/// <summary>The log of one container of a server, across restarts and replaced Pods. It returns each line once.</summary>
+/// <summary>
+/// The log of one container of a server, across restarts and replaced Pods. It returns each line once.
+/// </summary>
 internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload set, LogQuery query)
 {
     private static readonly (string, string?) PreviousRun = ("previous", "true");
@@ -26,7 +28,9 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
         var entries = new List<ConsulPetLogEntry>();
 
         // The node cannot count the lines of one level. At least one line is needed to know where the log ends.
-        string? tail = query is { Tail: { } count, Level: null } ? Math.Max(1, count).ToString(CultureInfo.InvariantCulture) : null;
+        string? tail = query is { Tail: { } count, Level: null }
+            ? Math.Max(1, count).ToString(CultureInfo.InvariantCulture)
+            : null;
         try
         {
             await CopyAsync(
@@ -51,7 +55,11 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
     }
 
     /// <summary>Writes new lines until the container or the connection ends.</summary>
-    public async Task FollowAsync(LogSource source, Func<ConsulPetLogEntry, ValueTask> write, CancellationToken cancellationToken)
+    public async Task FollowAsync(
+        LogSource source,
+        Func<ConsulPetLogEntry, ValueTask> write,
+        CancellationToken cancellationToken
+    )
     {
         if (completeRun == source.Run)
         {
@@ -77,13 +85,19 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
     }
 
     /// <summary>Writes the lines below the server's own log level, which only its agent can send.</summary>
-    public async Task MonitorAsync(LogSource source, Func<ConsulPetLogEntry, ValueTask> write, CancellationToken cancellationToken)
+    public async Task MonitorAsync(
+        LogSource source,
+        Func<ConsulPetLogEntry, ValueTask> write,
+        CancellationToken cancellationToken
+    )
     {
         ConsulClient agent = cluster.Agent(set, source.Pod);
         ConsulLogLevel logged = LogParser.LevelOf(await agent.LogLevelAsync(cancellationToken));
         string level = query.Level == ConsulLogLevel.Trace ? "trace" : "debug";
         ConsulPetLogEntry entry = Start(source);
-        await foreach (string line in LogStreams.UntilSilentAsync(token => agent.MonitorAsync(level, token), cancellationToken))
+        await foreach (
+            string line in LogStreams.UntilSilentAsync(token => agent.MonitorAsync(level, token), cancellationToken)
+        )
         {
             entry = LogParser.Parse(entry, line, null);
             if (entry.Severity < logged && line.Length > 0)
@@ -93,19 +107,38 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
         }
     }
 
-    private async Task CopyAsync(LogSource source, (string, string?)[] options, Func<ConsulPetLogEntry, ValueTask> write, CancellationToken cancellationToken)
+    private async Task CopyAsync(
+        LogSource source,
+        (string, string?)[] options,
+        Func<ConsulPetLogEntry, ValueTask> write,
+        CancellationToken cancellationToken
+    )
     {
         // Neither parameter depends on the clock of this machine.
         (string, string?) since =
             position.Count > 0
-                ? ("sinceTime", position.Time.UtcDateTime.AddSeconds(-1).ToString("s", CultureInfo.InvariantCulture) + "Z")
+                ? (
+                    "sinceTime",
+                    position.Time.UtcDateTime.AddSeconds(-1).ToString("s", CultureInfo.InvariantCulture) + "Z"
+                )
                 : (
                     "sinceSeconds",
-                    (query.Since?.TotalSeconds + cluster.Clock.GetElapsedTime(started).TotalSeconds)?.ToString("0", CultureInfo.InvariantCulture)
+                    (query.Since?.TotalSeconds + cluster.Clock.GetElapsedTime(started).TotalSeconds)?.ToString(
+                        "0",
+                        CultureInfo.InvariantCulture
+                    )
                 );
         LogPosition read = default;
         ConsulPetLogEntry entry = Start(source);
-        await foreach ((DateTimeOffset time, string text) in LogStreams.ReadAsync(cluster.Api, set.Namespace, source, [since, .. options], cancellationToken))
+        await foreach (
+            (DateTimeOffset time, string text) in LogStreams.ReadAsync(
+                cluster.Api,
+                set.Namespace,
+                source,
+                [since, .. options],
+                cancellationToken
+            )
+        )
         {
             entry = LogParser.Parse(entry, text, time);
             read = read.After(time);

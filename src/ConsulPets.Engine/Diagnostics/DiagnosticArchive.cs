@@ -7,7 +7,10 @@ using ConsulPets.Engine.Manifests;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <summary>The content of a diagnostic file. It stays in memory until all secrets are known, and reaches the disk only through the filter.</summary>
+/// <summary>
+/// The content of a diagnostic file. It stays in memory until all secrets are known, and reaches the disk only through
+/// the filter.
+/// </summary>
 internal sealed class DiagnosticArchive
 {
     private static readonly JsonSerializerOptions Indented = new(JsonObjects.Readable) { WriteIndented = true };
@@ -20,7 +23,8 @@ internal sealed class DiagnosticArchive
     /// <param name="file">A name that ends with .yaml or .json.</param>
     public void Add(string file, JsonElement content) => objects[file] = JsonNode.Parse(content.GetRawText());
 
-    public void Add(string file, IEnumerable<string> lines) => texts[file] = string.Concat(lines.Select(static line => line + "\n"));
+    public void Add(string file, IEnumerable<string> lines) =>
+        texts[file] = string.Concat(lines.Select(static line => line + "\n"));
 
     /// <summary>Adds a value that no file may contain.</summary>
     public void Hide(string secret) => secrets.Add(secret);
@@ -34,15 +38,30 @@ internal sealed class DiagnosticArchive
         secrets.ToList().ForEach(filter.AddSecret);
         objects.Values.ToList().ForEach(filter.Learn);
         string[] gaps = [.. missing.Order(StringComparer.Ordinal).Select(filter.Clean)];
-        const string Legend = $"Secrets are replaced by {SecretPatterns.Hidden}. UUIDs that could be ACL tokens are numbered, for example [uuid-1].";
-        Add("summary.txt", [headline, Legend, string.Empty, gaps.Length == 0 ? "Nothing is missing." : "These parts are missing:", .. gaps]);
+        const string Legend =
+            $"Secrets are replaced by {SecretPatterns.Hidden}. UUIDs that could be ACL tokens are numbered, "
+            + "for example [uuid-1].";
+        Add(
+            "summary.txt",
+            [
+                headline,
+                Legend,
+                string.Empty,
+                gaps.Length == 0 ? "Nothing is missing." : "These parts are missing:",
+                .. gaps,
+            ]
+        );
 
         using var zip = new ZipArchive(target, ZipArchiveMode.Create, leaveOpen: true);
         foreach (string file in texts.Keys.Concat(objects.Keys).Order(StringComparer.Ordinal))
         {
             cancellationToken.ThrowIfCancellationRequested();
             using var writer = new StreamWriter(zip.CreateEntry(file).Open());
-            writer.Write(texts.TryGetValue(file, out string? text) ? filter.Clean(text) : Format(file, filter.Clean(objects[file])));
+            writer.Write(
+                texts.TryGetValue(file, out string? text)
+                    ? filter.Clean(text)
+                    : Format(file, filter.Clean(objects[file]))
+            );
         }
 
         return gaps;

@@ -2,8 +2,14 @@ using System.Text.Json;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <summary>Saves the state and the logs of a set. Each part is read on its own, and a part that fails is listed as missing.</summary>
-internal sealed class DiagnosticSaver(ClusterConnection cluster, ObservedWorkload set, CancellationToken cancellationToken)
+/// <summary>
+/// Saves the state and the logs of a set. Each part is read on its own, and a part that fails is listed as missing.
+/// </summary>
+internal sealed class DiagnosticSaver(
+    ClusterConnection cluster,
+    ObservedWorkload set,
+    CancellationToken cancellationToken
+)
 {
     private readonly DiagnosticArchive archive = new();
     private readonly KubernetesApi api = cluster.Api;
@@ -23,7 +29,9 @@ internal sealed class DiagnosticSaver(ClusterConnection cluster, ObservedWorkloa
 
         archive.Hide(token ?? string.Empty);
         string version = typeof(DiagnosticSaver).Assembly.GetName().Version!.ToString(3);
-        string headline = FormattableString.Invariant($"{set.Kind} {set.FullName}, saved at {cluster.Clock.GetUtcNow():u} by ConsulPets {version}.");
+        string headline = FormattableString.Invariant(
+            $"{set.Kind} {set.FullName}, saved at {cluster.Clock.GetUtcNow():u} by ConsulPets {version}."
+        );
         string[] missing = await UserFile.WriteAsync(
             path,
             overwrites,
@@ -55,12 +63,19 @@ internal sealed class DiagnosticSaver(ClusterConnection cluster, ObservedWorkloa
         JsonElement workload = default;
         JsonElement[] pods = [];
         await Task.WhenAll(
-            ObjectsAsync(KubernetesResource.Of(set.Kind), async () => [workload = await cluster.GetAsync(set, cancellationToken)]),
-            ObjectsAsync(KubernetesResource.Pods, async () => pods = [.. await LogSource.PodsAsync(api, set, cancellationToken)])
+            ObjectsAsync(KubernetesResource.Of(set.Kind), async () =>
+                [workload = await cluster.GetAsync(set, cancellationToken)]
+            ),
+            ObjectsAsync(KubernetesResource.Pods, async () =>
+                pods = [.. await LogSource.PodsAsync(api, set, cancellationToken)]
+            )
         );
         if (pods.Length < set.Replicas)
         {
-            archive.AddMissing("servers", FormattableString.Invariant($"Only {pods.Length} of {set.Replicas} Pods were found."));
+            archive.AddMissing(
+                "servers",
+                FormattableString.Invariant($"Only {pods.Length} of {set.Replicas} Pods were found.")
+            );
         }
 
         // During an update, Pods refer to other objects than the template.
@@ -68,16 +83,23 @@ internal sealed class DiagnosticSaver(ClusterConnection cluster, ObservedWorkloa
         TemplateReferences[] references =
         [
             template,
-            .. pods.Select(static pod => new TemplateReferences(JsonSerializer.SerializeToElement(new { spec = new { template = pod } }))),
+            .. pods.Select(static pod => new TemplateReferences(
+                JsonSerializer.SerializeToElement(new { spec = new { template = pod } })
+            )),
         ];
-        IEnumerable<string> secrets = references.SelectMany(static item => item.Secrets).Append(set.Credentials.Token?.Name).OfType<string>();
+        IEnumerable<string> secrets = references
+            .SelectMany(static item => item.Secrets)
+            .Append(set.Credentials.Token?.Name)
+            .OfType<string>();
         LogSource[] sources = [.. pods.SelectMany(LogSource.Of)];
         bool belongs(JsonElement item, string field) =>
             item.Text(field, "name") is var name
             && (
                 name == set.Name
                 || sources.Any(source => source.Pod.Name == name || source.Pod.Claims.Contains(name))
-                || set.ClaimTemplates.Select(claim => $"{claim}-{set.Name}").Append(set.Name).Any(prefix => PetName.Ordinal(name, prefix) is not null)
+                || set.ClaimTemplates.Select(claim => $"{claim}-{set.Name}")
+                    .Append(set.Name)
+                    .Any(prefix => PetName.Ordinal(name, prefix) is not null)
             );
         await Task.WhenAll([
             TryAsync("checks.txt", ChecksAsync),
@@ -88,8 +110,12 @@ internal sealed class DiagnosticSaver(ClusterConnection cluster, ObservedWorkloa
             .. references.SelectMany(static item => item.ConfigMaps).Distinct().Select(ConfigMapAsync),
             .. secrets.Distinct().Select(HideAsync),
             .. sources.Where(static source => source.HasLog).Select(source => LogAsync(source, isPrevious: false)),
-            .. sources.Where(static source => source is { IsRunning: true, HasEndedRun: true }).Select(source => LogAsync(source, isPrevious: true)),
-            .. sources.Where(static source => source.IsConsul).Select(source => TryAsync($"servers/{source.Name}", () => ServerAsync(source.Pod))),
+            .. sources
+                .Where(static source => source is { IsRunning: true, HasEndedRun: true })
+                .Select(source => LogAsync(source, isPrevious: true)),
+            .. sources
+                .Where(static source => source.IsConsul)
+                .Select(source => TryAsync($"servers/{source.Name}", () => ServerAsync(source.Pod))),
         ]);
     }
 
@@ -104,11 +130,15 @@ internal sealed class DiagnosticSaver(ClusterConnection cluster, ObservedWorkloa
     private async Task EventsAsync(Func<JsonElement, bool> belongs) =>
         archive.Add(
             "events.txt",
-            from item in (await api.ListAsync(KubernetesResource.Events, set.Namespace, null, null, cancellationToken)).Where(belongs)
+            from item in (
+                await api.ListAsync(KubernetesResource.Events, set.Namespace, null, null, cancellationToken)
+            ).Where(belongs)
             let time = item.Time("lastTimestamp") ?? item.Time("eventTime") ?? item.Created()
             let subject = $"{item.Text("type")} {item.Text("involvedObject", "name")} {item.Text("reason")}"
             orderby time
-            select FormattableString.Invariant($"{time:u} {subject} (x{item.Number("count") ?? 1}): {item.Text("message")}")
+            select FormattableString.Invariant(
+                $"{time:u} {subject} (x{item.Number("count") ?? 1}): {item.Text("message")}"
+            )
         );
 
     private async Task BudgetsAsync(TemplateReferences template)
@@ -121,15 +151,20 @@ internal sealed class DiagnosticSaver(ClusterConnection cluster, ObservedWorkloa
 
     private Task ConfigMapAsync(string name) =>
         ObjectsAsync(KubernetesResource.ConfigMaps, async () =>
-            [await api.FindAsync(KubernetesResource.ConfigMaps, set.Namespace, name, cancellationToken) ?? throw new IOException($"'{name}' does not exist.")]
+            [
+                await api.FindAsync(KubernetesResource.ConfigMaps, set.Namespace, name, cancellationToken)
+                    ?? throw new IOException($"'{name}' does not exist."),
+            ]
         );
 
-    // Secrets are read only to recognize their values in other places. The Secret of a ServiceAccount also contains the name of the namespace.
+    // Secrets are read only to recognize their values in other places. The Secret of a ServiceAccount also contains the
+    // name of the namespace.
     private async Task HideAsync(string name)
     {
         try
         {
-            JsonElement secret = await api.FindAsync(KubernetesResource.Secrets, set.Namespace, name, cancellationToken) ?? default;
+            JsonElement secret = await api.FindAsync(KubernetesResource.Secrets, set.Namespace, name, cancellationToken)
+                ?? default;
             foreach (string entry in secret.Map("data").Keys.Where(static entry => entry != "namespace"))
             {
                 archive.Hide(SecretData.Entry(secret, entry) ?? string.Empty);
@@ -138,8 +173,8 @@ internal sealed class DiagnosticSaver(ClusterConnection cluster, ObservedWorkloa
         catch (ConsulPetsException exception)
         {
             cluster.OnDetail?.Invoke(
-                $"Cannot read the Secret '{name}', so the file hides its values only where their names or formats show that they are secret. "
-                    + $"{exception.Message}"
+                $"Cannot read the Secret '{name}', so the file hides its values only where their names or "
+                    + $"formats show that they are secret. {exception.Message}"
             );
         }
     }
@@ -151,7 +186,15 @@ internal sealed class DiagnosticSaver(ClusterConnection cluster, ObservedWorkloa
         await TryAsync(file, async () =>
         {
             (string, string?)[] options = isPrevious ? [("previous", "true")] : [];
-            await foreach ((DateTimeOffset time, string text) in LogStreams.ReadAsync(api, set.Namespace, source, options, cancellationToken))
+            await foreach (
+                (DateTimeOffset time, string text) in LogStreams.ReadAsync(
+                    api,
+                    set.Namespace,
+                    source,
+                    options,
+                    cancellationToken
+                )
+            )
             {
                 lines.Add(FormattableString.Invariant($"{time.UtcDateTime:o} {text}"));
             }
@@ -191,7 +234,9 @@ internal sealed class DiagnosticSaver(ClusterConnection cluster, ObservedWorkloa
     }
 
     private Task ListAsync(KubernetesResource resource, Func<JsonElement, bool> belongs) =>
-        ObjectsAsync(resource, async () => [.. (await api.ListAsync(resource, set.Namespace, null, null, cancellationToken)).Where(belongs)]);
+        ObjectsAsync(resource, async () =>
+            [.. (await api.ListAsync(resource, set.Namespace, null, null, cancellationToken)).Where(belongs)]
+        );
 
     private Task ObjectsAsync(KubernetesResource resource, Func<Task<JsonElement[]>> read) =>
         TryAsync($"kubernetes/{resource.Plural}", async () =>

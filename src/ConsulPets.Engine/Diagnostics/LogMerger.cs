@@ -9,14 +9,27 @@ internal static class LogMerger
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(500);
 
     // Local time repeats an hour each year. The sort is stable, so lines with the same time keep their order.
-    public static ConsulPetLogEntry[] Sort(IEnumerable<ConsulPetLogEntry> entries) => [.. entries.OrderBy(static entry => entry.Time.ToUniversalTime())];
+    public static ConsulPetLogEntry[] Sort(IEnumerable<ConsulPetLogEntry> entries) =>
+        [.. entries.OrderBy(static entry => entry.Time.ToUniversalTime())];
 
-    /// <summary>Writes new lines until it is canceled. Each line waits for one round, so that earlier lines of other servers can precede it.</summary>
-    public static async Task FollowAsync(IEnumerable<PetSetLog> logs, Func<IEnumerable<ConsulPetLogEntry>, Task> write, CancellationToken cancellationToken)
+    /// <summary>
+    /// Writes new lines until it is canceled. Each line waits for one round, so that earlier lines of other servers can
+    /// precede it.
+    /// </summary>
+    public static async Task FollowAsync(
+        IEnumerable<PetSetLog> logs,
+        Func<IEnumerable<ConsulPetLogEntry>, Task> write,
+        CancellationToken cancellationToken
+    )
     {
         var arrived = Channel.CreateBounded<ConsulPetLogEntry>(MostWaitingLines);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task[] readers = [.. logs.Select(log => log.FollowAsync(entry => arrived.Writer.WriteAsync(entry, ending.Token), ending.Token))];
+        Task[] readers =
+        [
+            .. logs.Select(log =>
+                log.FollowAsync(entry => arrived.Writer.WriteAsync(entry, ending.Token), ending.Token)
+            ),
+        ];
         try
         {
             ConsulPetLogEntry[] held = [];
@@ -24,7 +37,10 @@ internal static class LogMerger
             {
                 await await Task.WhenAny([.. readers, Task.Delay(Delay, ending.Token)]);
                 List<ConsulPetLogEntry> entries = [.. held];
-                while (entries.Count < held.Length + MostWaitingLines && arrived.Reader.TryRead(out ConsulPetLogEntry? entry))
+                while (
+                    entries.Count < held.Length + MostWaitingLines
+                    && arrived.Reader.TryRead(out ConsulPetLogEntry? entry)
+                )
                 {
                     entries.Add(entry);
                 }

@@ -12,7 +12,8 @@ internal sealed record LogSource(ObservedPod Pod, string Container, bool IsInit,
 
     public bool IsRunning => Status.Find("state", "running") is not null;
 
-    public bool HasEndedRun => (Status.Find("state", "terminated") ?? Status.Find("lastState", "terminated")) is not null;
+    public bool HasEndedRun =>
+        (Status.Find("state", "terminated") ?? Status.Find("lastState", "terminated")) is not null;
 
     public bool HasLog => IsRunning || HasEndedRun;
 
@@ -20,7 +21,12 @@ internal sealed record LogSource(ObservedPod Pod, string Container, bool IsInit,
     public (string Pod, int Restarts) Run => (Pod.Uid, Status.Count("restartCount"));
 
     /// <summary>Whether this is an init container that Consul waits for.</summary>
-    public bool BlocksStart => IsInit && HasLog && !Pod.Running && !Status.Is("ready") && Status.Number("state", "terminated", "exitCode") != 0;
+    public bool BlocksStart =>
+        IsInit
+        && HasLog
+        && !Pod.Running
+        && !Status.Is("ready")
+        && Status.Number("state", "terminated", "exitCode") != 0;
 
     public static IEnumerable<LogSource> Of(JsonElement pod)
     {
@@ -31,10 +37,18 @@ internal sealed record LogSource(ObservedPod Pod, string Container, bool IsInit,
             select new LogSource(observed, name, kind != "container", status);
     }
 
-    /// <summary>Returns the Pods of a set. The name of their owner decides, because a change of storage replaces the StatefulSet.</summary>
-    public static async Task<IEnumerable<JsonElement>> PodsAsync(KubernetesApi api, ObservedWorkload set, CancellationToken cancellationToken) =>
-        (await api.ListAsync(KubernetesResource.Pods, set.Namespace, set.Selector, null, cancellationToken)).Where(pod =>
-            pod.Owners().Any(owner => owner.Text("name") == set.Name && owner.Text("kind") == $"{set.Kind}")
-            || (set.Kind == PetSetKind.StatefulSet && PetName.Ordinal(pod.Name(), set.Name) is not null)
+    /// <summary>
+    /// Returns the Pods of a set. The name of their owner decides, because a change of storage replaces the
+    /// StatefulSet.
+    /// </summary>
+    public static async Task<IEnumerable<JsonElement>> PodsAsync(
+        KubernetesApi api,
+        ObservedWorkload set,
+        CancellationToken cancellationToken
+    ) =>
+        (await api.ListAsync(KubernetesResource.Pods, set.Namespace, set.Selector, null, cancellationToken)).Where(
+            pod =>
+                pod.Owners().Any(owner => owner.Text("name") == set.Name && owner.Text("kind") == $"{set.Kind}")
+                || (set.Kind == PetSetKind.StatefulSet && PetName.Ordinal(pod.Name(), set.Name) is not null)
         );
 }

@@ -9,7 +9,8 @@ internal static class LogStreams
     private static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(1);
 
     /// <summary>Returns whether an exception is a failed request, not a defect or Ctrl-C.</summary>
-    public static bool IsFailure(Exception exception) => exception is ConsulPetsException or HttpRequestException or IOException or TimeoutException;
+    public static bool IsFailure(Exception exception) =>
+        exception is ConsulPetsException or HttpRequestException or IOException or TimeoutException;
 
     /// <summary>Returns the lines of a container with the times that its node recorded.</summary>
     public static async IAsyncEnumerable<(DateTimeOffset Time, string Text)> ReadAsync(
@@ -22,9 +23,15 @@ internal static class LogStreams
     {
         DateTimeOffset? last = null;
         options = [("container", source.Container), ("timestamps", "true"), .. options];
-        await foreach (string line in UntilSilentAsync(token => api.LogAsync(namespaceName, source.Pod.Name, options, token), cancellationToken))
+        await foreach (
+            string line in UntilSilentAsync(
+                token => api.LogAsync(namespaceName, source.Pod.Name, options, token),
+                cancellationToken
+            )
+        )
         {
-            // Text after a carriage return has no time. Neither has the kubelet's message about a missing log, which arrives with status 200.
+            // Text after a carriage return has no time. Neither has the kubelet's message about a missing log, which
+            // arrives with status 200.
             string[] parts = line.Split(' ', 2);
             DateTimeOffset? time = LogParser.TimeOf(parts[0]);
             last = time ?? last ?? throw new IOException(line);
@@ -49,7 +56,15 @@ internal static class LogStreams
             ("tailLines", FormattableString.Invariant($"{mostLines}")),
         ];
         var lines = new List<(DateTimeOffset, string)>();
-        await foreach ((DateTimeOffset time, string text) in ReadAsync(api, namespaceName, new(pod, pod.Container, false, default), options, cancellationToken))
+        await foreach (
+            (DateTimeOffset time, string text) in ReadAsync(
+                api,
+                namespaceName,
+                new(pod, pod.Container, false, default),
+                options,
+                cancellationToken
+            )
+        )
         {
             if (matters(text))
             {
@@ -60,7 +75,10 @@ internal static class LogStreams
         return new(pod.Name, pod.Container, LogEnd.Parse(lines));
     }
 
-    /// <summary>Returns the lines of a stream. A lost node does not end its streams, and some kubelets stop sending after they rotate a log.</summary>
+    /// <summary>
+    /// Returns the lines of a stream. A lost node does not end its streams, and some kubelets stop sending after they
+    /// rotate a log.
+    /// </summary>
     /// <exception cref="TimeoutException">No line arrived for a minute.</exception>
     public static async IAsyncEnumerable<string> UntilSilentAsync(
         Func<CancellationToken, IAsyncEnumerable<string>> open,

@@ -12,11 +12,16 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
     /// <summary>Whether to add the checks of -Deep.</summary>
     public bool Deep { get; init; }
 
-    public async Task<IReadOnlyList<ConsulPetSetCheck>> RunAsync(ObservedWorkload set, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<ConsulPetSetCheck>> RunAsync(
+        ObservedWorkload set,
+        CancellationToken cancellationToken
+    )
     {
         (PetSetObservation observation, PetSetSurroundings surroundings) = await ObserveAsync(set, cancellationToken);
         IReadOnlyList<(string Name, CheckVerdict Verdict)> checks = PetSetChecks.Judge(observation, surroundings);
-        foreach ((string name, CheckVerdict verdict) in checks.Where(static check => check.Verdict.Withheld is not null))
+        foreach (
+            (string name, CheckVerdict verdict) in checks.Where(static check => check.Verdict.Withheld is not null)
+        )
         {
             cluster.OnDetail?.Invoke($"{name}: {verdict.Withheld}");
         }
@@ -24,14 +29,25 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
         return [.. checks.Select(check => PetSetChecks.Result(check.Name, check.Verdict, observation))];
     }
 
-    public async Task<(PetSetObservation Observation, PetSetSurroundings Surroundings)> ObserveAsync(ObservedWorkload set, CancellationToken cancellationToken)
+    public async Task<(PetSetObservation Observation, PetSetSurroundings Surroundings)> ObserveAsync(
+        ObservedWorkload set,
+        CancellationToken cancellationToken
+    )
     {
         PetSetObservation observation = await cluster.Observer.RepeatAsync(
-            () => cluster.Observer.ObserveAsync(set, new ConsulQuestions(Leader: true, EveryServer: true, ToleratesRefusal: true), cancellationToken),
+            () =>
+                cluster.Observer.ObserveAsync(
+                    set,
+                    new ConsulQuestions(Leader: true, EveryServer: true, ToleratesRefusal: true),
+                    cancellationToken
+                ),
             WaitRules.CanRecoverSoon,
             cancellationToken
         );
-        var reader = new DiagnosisReader(cluster, await new NeighborFinder(cluster).AddAsync(observation, cancellationToken));
+        var reader = new DiagnosisReader(
+            cluster,
+            await new NeighborFinder(cluster).AddAsync(observation, cancellationToken)
+        );
         PetSetSurroundings surroundings = await reader.SurroundingsAsync(cancellationToken);
         (observation, Evidence evidence) = await reader.DiagnoseAsync(cancellationToken);
         surroundings = surroundings with { Evidence = evidence };
@@ -48,7 +64,10 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
                 Applications = await new ApplicationTrial(cluster, observation).RunAsync(cancellationToken),
                 Discovery = await new DiscoveryReader(cluster, observation).ReadAsync(cancellationToken),
                 Mesh = await new MeshReader(cluster, observation).FindFaultsAsync(cancellationToken),
-                LastWritten = await new LastWriteReader(cluster, observation).ReadAsync(surroundings.Loads.Value ?? [], cancellationToken),
+                LastWritten = await new LastWriteReader(cluster, observation).ReadAsync(
+                    surroundings.Loads.Value ?? [],
+                    cancellationToken
+                ),
             };
             surroundings = surroundings with { Deep = deep };
         }
@@ -79,6 +98,16 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             limit => cluster.Observer.ObserveAgainAsync(workload, new(ToleratesRefusal: true), limit),
             cancellationToken
         );
-        return set is null ? error : CauseErrors.Explain(error, set with { Cause = await FindCauseAsync(set, cancellationToken) }, command, parameters);
+        return set is null
+            ? error
+            : CauseErrors.Explain(
+                error,
+                set with
+                {
+                    Cause = await FindCauseAsync(set, cancellationToken),
+                },
+                command,
+                parameters
+            );
     }
 }

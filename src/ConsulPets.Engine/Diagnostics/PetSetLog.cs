@@ -4,7 +4,12 @@ namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>The logs of the servers of one set. A server that fails does not stop the others.</summary>
 /// <param name="includes">Selects servers by name.</param>
-internal sealed class PetSetLog(ClusterConnection cluster, ObservedWorkload set, LogQuery query, Func<string, bool> includes)
+internal sealed class PetSetLog(
+    ClusterConnection cluster,
+    ObservedWorkload set,
+    LogQuery query,
+    Func<string, bool> includes
+)
 {
     // Requests fail for a moment during each restart.
     private static readonly TimeSpan QuietFailure = TimeSpan.FromSeconds(15);
@@ -20,7 +25,9 @@ internal sealed class PetSetLog(ClusterConnection cluster, ObservedWorkload set,
         string show = set.Scope.Locate($"Test-ConsulPetSet {set.Name}");
         if (all.Length == 0)
         {
-            cluster.OnWarning?.Invoke($"'{set.Name}' has no matching Pods, so there are no logs. To check the set, run: {show}");
+            cluster.OnWarning?.Invoke(
+                $"'{set.Name}' has no matching Pods, so there are no logs. To check the set, run: {show}"
+            );
         }
         else if (sources.Length == 0)
         {
@@ -32,21 +39,35 @@ internal sealed class PetSetLog(ClusterConnection cluster, ObservedWorkload set,
             );
         }
 
-        foreach (LogSource source in sources.Where(source => !sources.Any(other => other.Pod.Name == source.Pod.Name && other.HasLog)))
+        foreach (
+            LogSource source in sources.Where(source =>
+                !sources.Any(other => other.Pod.Name == source.Pod.Name && other.HasLog)
+            )
+        )
         {
-            cluster.OnWarning?.Invoke($"'{source.Name}' has no log, because it has not started ({source.Pod.Phase}). To find the cause, run: {show}");
+            cluster.OnWarning?.Invoke(
+                $"'{source.Name}' has no log, because it has not started ({source.Pod.Phase}). "
+                    + $"To find the cause, run: {show}"
+            );
         }
 
         LogSource[] readable = [.. sources.Where(source => query.Previous ? source.HasEndedRun : source.HasLog)];
         if (readable.Length == 0 && sources.Any(static source => source.HasLog))
         {
-            cluster.OnWarning?.Invoke("There is no previous log, because no selected container has restarted in its Pod. For the current log, omit -Previous.");
+            cluster.OnWarning?.Invoke(
+                "There is no previous log, because no selected container has restarted in its Pod. "
+                    + "For the current log, omit -Previous."
+            );
         }
 
-        return (await Task.WhenAll(readable.Select(source => ReadAsync(source, cancellationToken)))).SelectMany(static entries => entries);
+        return (await Task.WhenAll(readable.Select(source => ReadAsync(source, cancellationToken)))).SelectMany(
+            static entries => entries
+        );
     }
 
-    /// <summary>Writes new lines until it is canceled. Each second, it looks for new containers, and opens ended streams again.</summary>
+    /// <summary>
+    /// Writes new lines until it is canceled. Each second, it looks for new containers, and opens ended streams again.
+    /// </summary>
     public async Task FollowAsync(Func<ConsulPetLogEntry, ValueTask> write, CancellationToken cancellationToken)
     {
         var streams = new Dictionary<string, Task>();
@@ -57,12 +78,20 @@ internal sealed class PetSetLog(ClusterConnection cluster, ObservedWorkload set,
             {
                 LogSource[] sources = [];
                 await TryAsync($"the Pods of '{set.Name}'", async () => sources = await SourcesAsync(ending.Token));
-                foreach (LogSource source in sources.Where(source => source.HasLog && (IsSelected(source) || logs.ContainsKey(source.Name))))
+                foreach (
+                    LogSource source in sources.Where(source =>
+                        source.HasLog && (IsSelected(source) || logs.ContainsKey(source.Name))
+                    )
+                )
                 {
-                    await KeepOpenAsync($"the log of '{source.Name}'", () => LogOf(source).FollowAsync(source, write, ending.Token));
+                    await KeepOpenAsync($"the log of '{source.Name}'", () =>
+                        LogOf(source).FollowAsync(source, write, ending.Token)
+                    );
                     if (query.Level < ConsulLogLevel.Info && source is { IsConsul: true, IsRunning: true })
                     {
-                        await KeepOpenAsync($"the debug log of '{source.Name}'", () => LogOf(source).MonitorAsync(source, write, ending.Token));
+                        await KeepOpenAsync($"the debug log of '{source.Name}'", () =>
+                            LogOf(source).MonitorAsync(source, write, ending.Token)
+                        );
                     }
                 }
 
@@ -86,12 +115,18 @@ internal sealed class PetSetLog(ClusterConnection cluster, ObservedWorkload set,
         }
     }
 
-    private bool IsSelected(LogSource source) => query.Container is null ? source.IsConsul || source.BlocksStart : source.Container == query.Container;
+    private bool IsSelected(LogSource source) =>
+        query.Container is null ? source.IsConsul || source.BlocksStart : source.Container == query.Container;
 
-    private ContainerLog LogOf(LogSource source) => logs.GetOrAdd(source.Name, _ => new ContainerLog(cluster, set, query));
+    private ContainerLog LogOf(LogSource source) =>
+        logs.GetOrAdd(source.Name, _ => new ContainerLog(cluster, set, query));
 
     private async Task<LogSource[]> SourcesAsync(CancellationToken cancellationToken) =>
-        [.. (await LogSource.PodsAsync(cluster.Api, set, cancellationToken)).SelectMany(LogSource.Of).Where(source => includes(source.Pod.Name))];
+        [
+            .. (await LogSource.PodsAsync(cluster.Api, set, cancellationToken))
+                .SelectMany(LogSource.Of)
+                .Where(source => includes(source.Pod.Name)),
+        ];
 
     private async Task<IEnumerable<ConsulPetLogEntry>> ReadAsync(LogSource source, CancellationToken cancellationToken)
     {
@@ -99,9 +134,14 @@ internal sealed class PetSetLog(ClusterConnection cluster, ObservedWorkload set,
         {
             return await LogOf(source).ReadAsync(source, cancellationToken);
         }
-        catch (Exception exception) when (LogStreams.IsFailure(exception) && exception is not ConsulPetsException { ErrorId: ErrorId.KubernetesForbidden })
+        catch (Exception exception)
+            when (LogStreams.IsFailure(exception)
+                && exception is not ConsulPetsException { ErrorId: ErrorId.KubernetesForbidden }
+            )
         {
-            cluster.OnWarning?.Invoke($"Cannot read the log of '{source.Name}' from node '{source.Pod.Node}'. {exception.Message}");
+            cluster.OnWarning?.Invoke(
+                $"Cannot read the log of '{source.Name}' from node '{source.Pod.Node}'. {exception.Message}"
+            );
             return [];
         }
     }
@@ -119,14 +159,21 @@ internal sealed class PetSetLog(ClusterConnection cluster, ObservedWorkload set,
             cluster.OnDetail?.Invoke($"{what}: {exception.Message}");
             failures.TryRemove(what, out _);
         }
-        catch (Exception exception) when (LogStreams.IsFailure(exception) && exception is not ConsulPetsException { ErrorId: ErrorId.KubernetesUnauthorized })
+        catch (Exception exception)
+            when (LogStreams.IsFailure(exception)
+                && exception is not ConsulPetsException { ErrorId: ErrorId.KubernetesUnauthorized }
+            )
         {
             (long since, bool isReported) = failures.GetOrAdd(what, (cluster.Clock.GetTimestamp(), false));
-            string? action = exception is ConsulPetsException { Kind: ErrorKind.PermissionDenied } denied ? denied.RecommendedAction : null;
+            string? action = exception is ConsulPetsException { Kind: ErrorKind.PermissionDenied } denied
+                ? denied.RecommendedAction
+                : null;
             if (!isReported && (action is not null || cluster.Clock.GetElapsedTime(since) > QuietFailure))
             {
                 failures[what] = (since, true);
-                cluster.OnWarning?.Invoke($"Cannot read {what}. {exception.Message} {action ?? "The command keeps trying."}");
+                cluster.OnWarning?.Invoke(
+                    $"Cannot read {what}. {exception.Message} {action ?? "The command keeps trying."}"
+                );
             }
         }
     }

@@ -5,7 +5,10 @@ using ConsulPets.Engine.Backups;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <summary>Reads the state of a set repeatedly. Events, backups, and certificates are read less often, so a round costs less than Get-ConsulPet.</summary>
+/// <summary>
+/// Reads the state of a set repeatedly. Events, backups, and certificates are read less often, so a round costs less
+/// than Get-ConsulPet.
+/// </summary>
 internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload workload)
 {
     private const int EventRounds = 2;
@@ -33,7 +36,11 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
         {
             try
             {
-                PetSetObservation observation = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
+                PetSetObservation observation = await cluster.Observer.ObserveAgainAsync(
+                    workload,
+                    default,
+                    cancellationToken
+                );
                 failures = 0;
                 if (await OnState(await CompleteAsync(observation, cancellationToken), observation))
                 {
@@ -41,7 +48,8 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
                 }
             }
             // A change of the volumes deletes the StatefulSet for a moment.
-            catch (ConsulPetsException exception) when (exception.IsTemporary || (exception.ErrorId == ErrorId.PetSetNotFound && failures < RoundsIfGone))
+            catch (ConsulPetsException exception)
+                when (exception.IsTemporary || (exception.ErrorId == ErrorId.PetSetNotFound && failures < RoundsIfGone))
             {
                 failures++;
                 OnProblem(StateProjection.Printable(exception.Message));
@@ -49,10 +57,15 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
         }
     }
 
-    private async Task<ConsulPetSetState> CompleteAsync(PetSetObservation observation, CancellationToken cancellationToken)
+    private async Task<ConsulPetSetState> CompleteAsync(
+        PetSetObservation observation,
+        CancellationToken cancellationToken
+    )
     {
         Task<IReadOnlyList<ConsulPetSetEvent>?>? events =
-            round % EventRounds == 0 ? cluster.ReadOptionalAsync(limit => NewEventsAsync(observation.Workload, limit), cancellationToken) : null;
+            round % EventRounds == 0
+                ? cluster.ReadOptionalAsync(limit => NewEventsAsync(observation.Workload, limit), cancellationToken)
+                : null;
         if (round++ % BackupRounds == 0)
         {
             var reader = new DiagnosisReader(cluster, observation);
@@ -60,8 +73,14 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
                 limit => new BackupReader(cluster.Api).ReadAsync(workload.Namespace, workload.Name, limit),
                 cancellationToken
             );
-            IReadOnlyList<ObservedCertificate>? cas = await cluster.ReadOptionalAsync(reader.CACertificatesAsync, cancellationToken);
-            IReadOnlyList<ObservedCertificate>? servers = await cluster.ReadOptionalAsync(reader.CertificatesAsync, cancellationToken);
+            IReadOnlyList<ObservedCertificate>? cas = await cluster.ReadOptionalAsync(
+                reader.CACertificatesAsync,
+                cancellationToken
+            );
+            IReadOnlyList<ObservedCertificate>? servers = await cluster.ReadOptionalAsync(
+                reader.CertificatesAsync,
+                cancellationToken
+            );
 
             // A CA alone would promise years, although the certificate of the servers can have expired.
             certificates = servers is { Count: > 0 } ? [.. servers, .. cas ?? []] : servers;
@@ -75,7 +94,10 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
         return state = (observation with { Cause = cause }).ToState(backups, certificates).After(state, recorded ?? []);
     }
 
-    private async Task<IReadOnlyList<ConsulPetSetEvent>> NewEventsAsync(ObservedWorkload set, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<ConsulPetSetEvent>> NewEventsAsync(
+        ObservedWorkload set,
+        CancellationToken cancellationToken
+    )
     {
         IReadOnlyList<JsonElement> events = await cluster.Api.ListAsync(
             KubernetesResource.Events,
@@ -92,7 +114,9 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
                 .Where(item => !seen.Contains(Version(item)))
                 .Select(static item => new ConsulPetSetEvent
                 {
-                    Time = (item.Time("lastTimestamp") ?? item.Time("eventTime") ?? item.Created() ?? default).LocalDateTime,
+                    Time = (
+                        item.Time("lastTimestamp") ?? item.Time("eventTime") ?? item.Created() ?? default
+                    ).LocalDateTime,
                     Message = item.Text("message"),
                     IsWarning = item.Text("type") == "Warning",
                 })

@@ -10,8 +10,13 @@ using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <summary>Tries an image with the configuration of a set and a copy of its data. The caller holds the set's Lease.</summary>
-/// <remarks>The copy is a snapshot. A copy of a running server's volume can be inconsistent, and contains the addresses of the other servers.</remarks>
+/// <summary>
+/// Tries an image with the configuration of a set and a copy of its data. The caller holds the set's Lease.
+/// </summary>
+/// <remarks>
+/// The copy is a snapshot. A copy of a running server's volume can be inconsistent, and contains the addresses of the
+/// other servers.
+/// </remarks>
 internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation set, string image)
 {
     // A new leader migrates the data in the background. It is done when it writes nothing for this time.
@@ -25,7 +30,10 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
         UpgradeTrial trial = await CheckImageAsync(cancellationToken);
 
         using TemporaryPath folder = TemporaryPath.CreateFolder();
-        (string before, string after) = (Path.Combine(folder.FullName, "before.snap"), Path.Combine(folder.FullName, "after.snap"));
+        (string before, string after) = (
+            Path.Combine(folder.FullName, "before.snap"),
+            Path.Combine(folder.FullName, "after.snap")
+        );
         try
         {
             if (trial.ImageFailure is not null)
@@ -33,7 +41,11 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
                 return trial;
             }
 
-            await new SnapshotSaver(cluster, workload, stale: false).SaveAsync(before, overwrites: false, cancellationToken);
+            await new SnapshotSaver(cluster, workload, stale: false).SaveAsync(
+                before,
+                overwrites: false,
+                cancellationToken
+            );
             SnapshotContent data = await SnapshotFile.ReadAsync(before, cancellationToken);
             TemporaryServer server = Server(image, data);
             SnapshotTest forward = await new SnapshotTester(cluster, workload)
@@ -48,12 +60,21 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
                         file => agent.SaveSnapshotAsync(stale: false, file, null, cancellationToken),
                         cancellationToken
                     );
-                    trial = trial with { LoadTime = time, Log = await cluster.TryAsync(server.Name, () => LogAsync(server.Name, cancellationToken)) };
+                    trial = trial with
+                    {
+                        LoadTime = time,
+                        Log = await cluster.TryAsync(server.Name, () => LogAsync(server.Name, cancellationToken)),
+                    };
                 },
             }.TestAsync(before, data, cancellationToken);
             trial = trial with { Data = data, Forward = forward };
             var back = new SnapshotTester(cluster, workload) { Server = Server(trial.Change.FromImage, data) };
-            return forward.Problem is null ? trial with { Back = await back.TestAsync(after, data, cancellationToken) } : trial;
+            return forward.Problem is null
+                ? trial with
+                {
+                    Back = await back.TestAsync(after, data, cancellationToken),
+                }
+                : trial;
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
@@ -64,7 +85,9 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
     private async Task<UpgradeTrial> CheckImageAsync(CancellationToken cancellationToken)
     {
         VersionChange change = VersionChange.Of(set, image)
-            ?? throw (ConsulPreconditions.Refusal(set) ?? ConsulPreconditions.VersionUnknown(workload.Name)).ToException(workload.FullName);
+            ?? throw (
+                ConsulPreconditions.Refusal(set) ?? ConsulPreconditions.VersionUnknown(workload.Name)
+            ).ToException(workload.FullName);
         JsonObject template = PodTemplateEditor.Apply(
             TemplatePreparer.Template(await cluster.GetAsync(workload, cancellationToken)),
             new TemplateChange { Image = image }
@@ -73,16 +96,20 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
         try
         {
             var checker = new ImageChecker(cluster with { OnWarning = warnings.Add });
-            string? reported = (await checker.CheckAsync(workload, JsonSerializer.SerializeToElement(template), cancellationToken))?.Version;
+            string? reported = (
+                await checker.CheckAsync(workload, JsonSerializer.SerializeToElement(template), cancellationToken)
+            )?.Version;
             return new(VersionChange.Of(set, image, reported)!) { Unchecked = warnings };
         }
-        catch (ConsulPetsException exception) when (exception.ErrorId is ErrorId.ImageNotUsable or ErrorId.ImageNotChecked)
+        catch (ConsulPetsException exception)
+            when (exception.ErrorId is ErrorId.ImageNotUsable or ErrorId.ImageNotChecked)
         {
             return new(change) { ImageFailure = new(exception.ErrorId, exception.Message, exception.Advice) };
         }
     }
 
-    // These settings decide which records a leader writes. With the mesh, a leader would also change a CA that is outside Consul.
+    // These settings decide which records a leader writes. With the mesh, a leader would also change a CA that is
+    // outside Consul.
     private TemporaryServer Server(string serverImage, SnapshotContent data) =>
         new(cluster, workload)
         {
@@ -90,14 +117,20 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
             Options =
             [
                 $"-datacenter={set.Consul?.Datacenter ?? "dc1"}",
-                .. data.CAProvider == SnapshotContent.BuiltInCA ? ["-hcl=connect { enabled = true }"] : Array.Empty<string>(),
+                .. data.CAProvider == SnapshotContent.BuiltInCA
+                    ? ["-hcl=connect { enabled = true }"]
+                    : Array.Empty<string>(),
             ],
         };
 
     private async Task WaitForMigrationAsync(ConsulClient agent, CancellationToken cancellationToken)
     {
         long seen = -1;
-        for (int pause = 0; pause < MostPauses && (await agent.RaftStateAsync(cancellationToken)).Index is var index && index != seen; pause++)
+        for (
+            int pause = 0;
+            pause < MostPauses && (await agent.RaftStateAsync(cancellationToken)).Index is var index && index != seen;
+            pause++
+        )
         {
             seen = index;
             await Task.Delay(Quiet, cluster.Clock, cancellationToken);
@@ -107,7 +140,14 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
     private async Task<List<string>> LogAsync(string pod, CancellationToken cancellationToken)
     {
         var lines = new List<string>();
-        await foreach (string line in cluster.Api.LogAsync(workload.Namespace, pod, [("container", TemporaryServerPod.Container)], cancellationToken))
+        await foreach (
+            string line in cluster.Api.LogAsync(
+                workload.Namespace,
+                pod,
+                [("container", TemporaryServerPod.Container)],
+                cancellationToken
+            )
+        )
         {
             cluster.OnDetail?.Invoke(line);
             lines.Add(line);

@@ -2,7 +2,10 @@ using ConsulPets.Raft;
 
 namespace ConsulPets.Engine.Keys;
 
-/// <summary>Finds servers without an ACL token for their agent. A job of HashiCorp's Helm chart creates these tokens, and only during an upgrade.</summary>
+/// <summary>
+/// Finds servers without an ACL token for their agent. A job of HashiCorp's Helm chart creates these tokens, and only
+/// during an upgrade.
+/// </summary>
 internal sealed class AgentTokenReader(ClusterConnection cluster)
 {
     /// <returns>The problem; null if all servers have a token, or if that is unknown.</returns>

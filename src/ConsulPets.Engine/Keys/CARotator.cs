@@ -9,7 +9,11 @@ namespace ConsulPets.Engine.Keys;
 /// <summary>Rotates the CA of a set without a restart.</summary>
 /// <param name="ca">The user's new CA; null to create one.</param>
 internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload workload, SuppliedCA? ca)
-    : PlannedChange<CAStep, (CAObservation Observation, StoredCAs Stored)>(cluster, workload, "The rotation of the CA of")
+    : PlannedChange<CAStep, (CAObservation Observation, StoredCAs Stored)>(
+        cluster,
+        workload,
+        "The rotation of the CA of"
+    )
 {
     private readonly CAStore store = new(cluster.Api, workload);
     private readonly CertificateReader reader = new(cluster.Api, workload);
@@ -26,8 +30,12 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
     public CAObservation? WithMesh { get; private set; }
 
     /// <summary>Returns the first step without running it.</summary>
-    /// <exception cref="ConsulPetsException">TlsNotEnabled, CANotManaged, SecretIsManaged, CAKeyRequired, SecretsDiffer, and others.</exception>
-    public async Task<(CAObservation Observation, Decision<CAStep> First)> PlanAsync(CancellationToken cancellationToken)
+    /// <exception cref="ConsulPetsException">
+    /// TlsNotEnabled, CANotManaged, SecretIsManaged, CAKeyRequired, SecretsDiffer, and others.
+    /// </exception>
+    public async Task<(CAObservation Observation, Decision<CAStep> First)> PlanAsync(
+        CancellationToken cancellationToken
+    )
     {
         IReadOnlyList<ObservedPod> pods = await Cluster.Observer.PodsAsync(Workload, cancellationToken);
         await store.CheckAsync(pods.Any(static pod => pod.TlsPort is not null), cancellationToken);
@@ -84,8 +92,10 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         {
             throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
-                $"HashiCorp's Helm chart issues the certificates of '{Workload.Name}' too, so the key of the CA must be in the cluster.",
-                "Omit -CACertificate and -CAKey. To use your own CA, set global.tls.caCert and global.tls.caKey in the values of the Helm release.",
+                $"HashiCorp's Helm chart issues the certificates of '{Workload.Name}' too, "
+                    + "so the key of the CA must be in the cluster.",
+                "Omit -CACertificate and -CAKey. To use your own CA, "
+                    + "set global.tls.caCert and global.tls.caKey in the values of the Helm release.",
                 "CACertificate"
             );
         }
@@ -95,19 +105,26 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
             ? stored.Previous is null && supplied.Certificate == stored.Current
             : throw new ConsulPetsException(
                 ErrorId.SecretsDiffer,
-                $"A rotation of the CA of '{Workload.Name}' is in progress, and its new CA differs from the CA in -CACertificate.",
+                $"A rotation of the CA of '{Workload.Name}' is in progress, "
+                    + "and its new CA differs from the CA in -CACertificate.",
                 "Complete that rotation first, with the same parameters as before.",
                 Workload.FullName
             );
     }
 
-    protected override async Task<(CAObservation Observation, StoredCAs Stored)> ObserveAsync(CancellationToken cancellationToken)
+    protected override async Task<(CAObservation Observation, StoredCAs Stored)> ObserveAsync(
+        CancellationToken cancellationToken
+    )
     {
         StoredCAs stored = await store.ReadAsync(cancellationToken);
         string nextPem = stored.Next ?? stored.Current;
         using var next = X509Certificate2.CreateFromPem(nextPem);
         using var previous = X509Certificate2.CreateFromPem(stored.Previous ?? stored.Current);
-        PetSetObservation set = await Cluster.Observer.ObserveAgainAsync(Workload, new ConsulQuestions(Wan: true), cancellationToken);
+        PetSetObservation set = await Cluster.Observer.ObserveAgainAsync(
+            Workload,
+            new ConsulQuestions(Wan: true),
+            cancellationToken
+        );
         var servers = new List<ServerTrust>();
         foreach (ObservedPod pod in set.Pods.Where(static pod => pod is { Running: true, Deleting: false }))
         {
@@ -137,7 +154,10 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         };
         if (rotation is not { IsPromoted: true })
         {
-            WithMesh = observation = observation with { Mesh = await MeshAsync(set, rotation, stored, cancellationToken) };
+            WithMesh = observation = observation with
+            {
+                Mesh = await MeshAsync(set, rotation, stored, cancellationToken),
+            };
         }
 
         if (TrustOnly || rotation is not { IsNextTrusted: true, IsPreviousTrusted: true } || set.Consul is null)
@@ -148,14 +168,21 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         // There can be many agents, so they are read once for each stage of the rotation.
         if (!agents.TryGetValue(rotation, out IReadOnlyList<AgentTrust>? trust))
         {
-            agents[rotation] = trust = await new AgentTrustReader(Cluster, set, previous, next).ReadAsync(cancellationToken);
+            agents[rotation] = trust = await new AgentTrustReader(Cluster, set, previous, next).ReadAsync(
+                cancellationToken
+            );
         }
 
         return (observation with { Agents = trust }, stored);
     }
 
     // There can be many Pods, so they are read once for each stage of the rotation.
-    private async Task<MeshView> MeshAsync(PetSetObservation set, CARotation? rotation, StoredCAs stored, CancellationToken cancellationToken)
+    private async Task<MeshView> MeshAsync(
+        PetSetObservation set,
+        CARotation? rotation,
+        StoredCAs stored,
+        CancellationToken cancellationToken
+    )
     {
         if (mesh.View is { } known && mesh.Stage == rotation)
         {
@@ -178,15 +205,34 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
     // The API server records when each writer has changed its fields.
     private async Task<DateTimeOffset?> WrittenAsync(string secret, CancellationToken cancellationToken)
     {
-        JsonElement found = await Cluster.Api.FindAsync(KubernetesResource.Secrets, Workload.Namespace, secret, cancellationToken) ?? default;
-        return found.Items("metadata", "managedFields").Where(static one => one.Find("fieldsV1", "f:data") is not null).Max(static one => one.Time("time"));
+        JsonElement found = await Cluster.Api.FindAsync(
+            KubernetesResource.Secrets,
+            Workload.Namespace,
+            secret,
+            cancellationToken
+        ) ?? default;
+        return found
+            .Items("metadata", "managedFields")
+            .Where(static one => one.Find("fieldsV1", "f:data") is not null)
+            .Max(static one => one.Time("time"));
     }
 
-    private async Task<IReadOnlyList<string>?> CatalogNodesAsync(PetSetObservation set, CancellationToken cancellationToken) =>
-        set.Consul is { HasLeader: true } ? [.. (await Cluster.Agent(set).CatalogNodesAsync(cancellationToken)).Select(static node => node.Name)] : null;
+    private async Task<IReadOnlyList<string>?> CatalogNodesAsync(
+        PetSetObservation set,
+        CancellationToken cancellationToken
+    ) =>
+        set.Consul is { HasLeader: true }
+            ? [.. (await Cluster.Agent(set).CatalogNodesAsync(cancellationToken)).Select(static node => node.Name)]
+            : null;
 
-    // Consul does not report which CAs it trusts. It trusts those in its file, if it reloaded after the kubelet had updated the file.
-    private async Task<ServerTrust> TrustOfAsync(PetSetObservation set, ObservedPod pod, X509Certificate2 next, CancellationToken cancellationToken)
+    // Consul does not report which CAs it trusts. It trusts those in its file, if it reloaded after the kubelet had
+    // updated the file.
+    private async Task<ServerTrust> TrustOfAsync(
+        PetSetObservation set,
+        ObservedPod pod,
+        X509Certificate2 next,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -206,7 +252,8 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
                 CertificateAuthority.HasIssued(next, own)
             );
         }
-        catch (ConsulPetsException exception) when (exception.Kind is ErrorKind.ConnectionError or ErrorKind.ResourceUnavailable)
+        catch (ConsulPetsException exception)
+            when (exception.Kind is ErrorKind.ConnectionError or ErrorKind.ResourceUnavailable)
         {
             Cluster.OnDetail?.Invoke($"{pod.Name}: {exception.Message}");
             return new ServerTrust(pod.Name, null, IsLoaded: false, HasNextCertificate: false);
@@ -229,20 +276,46 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
                         : CertificateAuthority.Load(ca.Certificate, ca.Key)
                 )
                 {
-                    return StepResult.Of(await store.SaveAsync(stored, next.Certificate, ca is null ? next.Key : null, cancellationToken));
+                    return StepResult.Of(
+                        await store.SaveAsync(stored, next.Certificate, ca is null ? next.Key : null, cancellationToken)
+                    );
                 }
 
             case CAStep.Reload:
-                return await reloader.ReloadAsync(found.Observation.Set, decision.Target!, decision.Others!.Count, cancellationToken);
+                return await reloader.ReloadAsync(
+                    found.Observation.Set,
+                    decision.Target!,
+                    decision.Others!.Count,
+                    cancellationToken
+                );
             case CAStep.Reissue:
-                certificate = new CertificateRotator(Cluster with { OnWritten = issued => Cluster.OnWritten?.Invoke($"Certificate{issued}") }, Workload, ca);
+                certificate = new CertificateRotator(
+                    Cluster with
+                    {
+                        OnWritten = issued => Cluster.OnWritten?.Invoke($"Certificate{issued}"),
+                    },
+                    Workload,
+                    ca
+                );
                 return StepResult.Written;
             case CAStep.Trust:
-                return await reloader.RefreshAsync(found.Observation.Set, await store.TrustNextAsync(stored, cancellationToken), cancellationToken);
+                return await reloader.RefreshAsync(
+                    found.Observation.Set,
+                    await store.TrustNextAsync(stored, cancellationToken),
+                    cancellationToken
+                );
             case CAStep.Promote:
-                return await reloader.RefreshAsync(found.Observation.Set, await store.PromoteAsync(stored, cancellationToken), cancellationToken);
+                return await reloader.RefreshAsync(
+                    found.Observation.Set,
+                    await store.PromoteAsync(stored, cancellationToken),
+                    cancellationToken
+                );
             case CAStep.Drop:
-                return await reloader.RefreshAsync(found.Observation.Set, await store.DropPreviousAsync(stored, cancellationToken), cancellationToken);
+                return await reloader.RefreshAsync(
+                    found.Observation.Set,
+                    await store.DropPreviousAsync(stored, cancellationToken),
+                    cancellationToken
+                );
             default:
                 return StepResult.Of(await store.CompleteAsync(stored, cancellationToken));
         }

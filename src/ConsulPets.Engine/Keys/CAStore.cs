@@ -7,7 +7,9 @@ namespace ConsulPets.Engine.Keys;
 /// <param name="Version">The resource version of the Secret or ConfigMap.</param>
 internal sealed record TrustedCAs(CredentialReference Reference, string Version, IReadOnlyList<string> Certificates);
 
-/// <summary>The CAs of a set, as PEM. During a rotation, there is a previous one, and until it issues certificates, a next one.</summary>
+/// <summary>
+/// The CAs of a set, as PEM. During a rotation, there is a previous one, and until it issues certificates, a next one.
+/// </summary>
 /// <param name="Key">The key of the current CA. Null if the user keeps it.</param>
 /// <param name="Version">The resource version of the Secret with the key.</param>
 internal sealed record StoredCAs(
@@ -21,8 +23,9 @@ internal sealed record StoredCAs(
 );
 
 /// <summary>
-/// Reads and changes the CA of a set. New-ConsulPetSet stores its certificate beside the key. HashiCorp's Helm chart issues certificates from the first CA that
-/// the servers trust, with the key in another Secret (hashicorp/consul-k8s, control-plane/subcommand/tls-init).
+/// Reads and changes the CA of a set. New-ConsulPetSet stores its certificate beside the key. HashiCorp's Helm chart
+/// issues certificates from the first CA that the servers trust, with the key in another Secret (hashicorp/consul-k8s,
+/// control-plane/subcommand/tls-init).
 /// </summary>
 internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
 {
@@ -32,27 +35,46 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
 
     private readonly CredentialReferences credentials = workload.Credentials;
 
-    /// <summary>Whether the chart issues certificates from this CA too, so that its key must be in the cluster.</summary>
+    /// <summary>
+    /// Whether the chart issues certificates from this CA too, so that its key must be in the cluster.
+    /// </summary>
     public bool IsOfChart => credentials.IsCAOfChart;
 
     /// <summary>The file with the CAs that a server trusts.</summary>
-    public string ServerFile => IsOfChart ? "/consul/tls/ca/tls.crt" : $"{PetSetVolumes.SecretsFolder}/{SecretNames.CACertificateEntry}";
+    public string ServerFile =>
+        IsOfChart ? "/consul/tls/ca/tls.crt" : $"{PetSetVolumes.SecretsFolder}/{SecretNames.CACertificateEntry}";
 
     private ServerSecret KeySecret => new(api, workload.Namespace, credentials.CAKey!.Name);
 
     // Clients learn about a new CA before the servers do.
     private IEnumerable<CredentialReference> Copies =>
-        IsOfChart ? [credentials.CACertificate!] : [credentials.CACertificate!, credentials.ServerCertificate! with { Key = SecretNames.CACertificateEntry }];
+        IsOfChart
+            ? [credentials.CACertificate!]
+            :
+            [
+                credentials.CACertificate!,
+                credentials.ServerCertificate! with
+                {
+                    Key = SecretNames.CACertificateEntry,
+                },
+            ];
 
     /// <summary>Returns the CA that issues the servers' certificate.</summary>
     /// <param name="supplied">The user's CA; null to use the set's own.</param>
-    /// <exception cref="ConsulPetsException">CAKeyRequired, SecretsDiffer, CACertificateInvalid, KubernetesForbidden.</exception>
+    /// <exception cref="ConsulPetsException">
+    /// CAKeyRequired, SecretsDiffer, CACertificateInvalid, KubernetesForbidden.
+    /// </exception>
     public async Task<CertificateAuthority> LoadAsync(SuppliedCA? supplied, CancellationToken cancellationToken)
     {
-        JsonElement secret = credentials.CAKey is null ? default : await KeySecret.FindAsync(cancellationToken) ?? default;
+        JsonElement secret = credentials.CAKey is null
+            ? default
+            : await KeySecret.FindAsync(cancellationToken) ?? default;
         (string? key, string? certificate) = credentials.CAKey is null
             ? (null, null)
-            : (SecretData.Entry(secret, credentials.CAKey.Key), SecretData.Entry(secret, SecretNames.CACertificateEntry));
+            : (
+                SecretData.Entry(secret, credentials.CAKey.Key),
+                SecretData.Entry(secret, SecretNames.CACertificateEntry)
+            );
         if (certificate is null && credentials.CACertificate is { } trusted)
         {
             certificate = (await ReadAsync(trusted, cancellationToken)).Certificates.FirstOrDefault();
@@ -87,7 +109,9 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
         );
 
     /// <summary>Throws an exception if the CA cannot be rotated.</summary>
-    /// <param name="usesTls">Whether the servers use TLS. Their CA can be stored where this class cannot find it.</param>
+    /// <param name="usesTls">
+    /// Whether the servers use TLS. Their CA can be stored where this class cannot find it.
+    /// </param>
     /// <exception cref="ConsulPetsException">TlsNotEnabled, CANotManaged, SecretIsManaged.</exception>
     public async Task CheckAsync(bool usesTls, CancellationToken cancellationToken)
     {
@@ -106,15 +130,22 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
         {
             throw new ConsulPetsException(
                 ErrorId.CANotManaged,
-                $"Cannot rotate the CA of '{workload.Name}', because neither ConsulPets nor HashiCorp's Helm chart created it.",
-                "Add the new CA to the CA certificates of the servers, issue a new server certificate, and then remove the previous CA.",
+                $"Cannot rotate the CA of '{workload.Name}', because neither ConsulPets nor HashiCorp's "
+                    + "Helm chart created it.",
+                "Add the new CA to the CA certificates of the servers, issue a new server certificate, "
+                    + "and then remove the previous CA.",
                 set
             );
         }
 
         foreach (CredentialReference copy in Copies.Append(credentials.CAKey))
         {
-            await ServerSecret.CheckManagerAsync(api, await FindAsync(copy, cancellationToken), copy.Kind, cancellationToken);
+            await ServerSecret.CheckManagerAsync(
+                api,
+                await FindAsync(copy, cancellationToken),
+                copy.Kind,
+                cancellationToken
+            );
         }
     }
 
@@ -159,7 +190,12 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
     /// <summary>Saves the next CA, and the current one as the previous one.</summary>
     /// <param name="key">Null if the user keeps it.</param>
     /// <returns>False if another client changed the Secret after it was read, as for all writes.</returns>
-    public Task<bool> SaveAsync(StoredCAs stored, string certificate, string? key, CancellationToken cancellationToken) =>
+    public Task<bool> SaveAsync(
+        StoredCAs stored,
+        string certificate,
+        string? key,
+        CancellationToken cancellationToken
+    ) =>
         ChangeAsync(
             stored,
             new()
@@ -184,7 +220,11 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
     {
         if (IsOfChart && stored.Current != stored.Next)
         {
-            return WriteAsync(stored.Copies[0], [stored.Next!, .. stored.Copies[0].Certificates.Where(other => other != stored.Next)], cancellationToken);
+            return WriteAsync(
+                stored.Copies[0],
+                [stored.Next!, .. stored.Copies[0].Certificates.Where(other => other != stored.Next)],
+                cancellationToken
+            );
         }
 
         var data = new Dictionary<string, string?>
@@ -212,8 +252,11 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
     public Task<bool> CompleteAsync(StoredCAs stored, CancellationToken cancellationToken) =>
         ChangeAsync(stored, new() { [PreviousEntry] = null }, cancellationToken);
 
-    private Task<bool> ChangeAsync(StoredCAs stored, Dictionary<string, string?> data, CancellationToken cancellationToken) =>
-        KeySecret.TryChangeAsync(stored.Version, data, cancellationToken);
+    private Task<bool> ChangeAsync(
+        StoredCAs stored,
+        Dictionary<string, string?> data,
+        CancellationToken cancellationToken
+    ) => KeySecret.TryChangeAsync(stored.Version, data, cancellationToken);
 
     private async Task<JsonElement> FindAsync(CredentialReference reference, CancellationToken cancellationToken)
     {
@@ -225,10 +268,18 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
     {
         JsonElement found = await FindAsync(copy, cancellationToken);
         string? text = IsSecret(copy) ? SecretData.Entry(found, copy.Key) : found.TextOrNull("data", copy.Key);
-        return new TrustedCAs(copy, found.TextOrNull("metadata", "resourceVersion") ?? string.Empty, PemText.Split(text ?? string.Empty));
+        return new TrustedCAs(
+            copy,
+            found.TextOrNull("metadata", "resourceVersion") ?? string.Empty,
+            PemText.Split(text ?? string.Empty)
+        );
     }
 
-    private Task<bool> WriteAsync(TrustedCAs copy, IEnumerable<string> certificates, CancellationToken cancellationToken)
+    private Task<bool> WriteAsync(
+        TrustedCAs copy,
+        IEnumerable<string> certificates,
+        CancellationToken cancellationToken
+    )
     {
         string text = string.Concat(certificates);
         return IsSecret(copy.Reference)

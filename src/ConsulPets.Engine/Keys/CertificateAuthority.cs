@@ -23,11 +23,14 @@ internal sealed class CertificateAuthority : IDisposable
         Pem(
             certificate.GetECDsaPrivateKey()
                 ?? (AsymmetricAlgorithm?)certificate.GetRSAPrivateKey()
-                ?? throw new CryptographicException("The key of the CA is neither an elliptic curve key nor an RSA key.")
+                ?? throw new CryptographicException(
+                    "The key of the CA is neither an elliptic curve key nor an RSA key."
+                )
         );
 
     /// <exception cref="ConsulPetsException">CertificateNotCreated.</exception>
-    public static CertificateAuthority Create(string set, DateTimeOffset now) => Creating("the CA", () => SelfSigned(set, now));
+    public static CertificateAuthority Create(string set, DateTimeOffset now) =>
+        Creating("the CA", () => SelfSigned(set, now));
 
     private static CertificateAuthority SelfSigned(string set, DateTimeOffset now)
     {
@@ -40,10 +43,18 @@ internal sealed class CertificateAuthority : IDisposable
             HashAlgorithmName.SHA256
         );
         request.CertificateExtensions.Add(
-            new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: true, pathLengthConstraint: 0, critical: true)
+            new X509BasicConstraintsExtension(
+                certificateAuthority: true,
+                hasPathLengthConstraint: true,
+                pathLengthConstraint: 0,
+                critical: true
+            )
         );
         request.CertificateExtensions.Add(
-            new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign | X509KeyUsageFlags.DigitalSignature, critical: true)
+            new X509KeyUsageExtension(
+                X509KeyUsageFlags.KeyCertSign | X509KeyUsageFlags.CrlSign | X509KeyUsageFlags.DigitalSignature,
+                critical: true
+            )
         );
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
         return new CertificateAuthority(request.CreateSelfSigned(now - ClockSkew, now + Lifetime));
@@ -63,14 +74,28 @@ internal sealed class CertificateAuthority : IDisposable
     }
 
     /// <summary>
-    /// Issues the certificate that all servers of a set share. Servers verify the name <c>server.&lt;datacenter&gt;.consul</c> (verify_server_hostname).
-    /// Clients verify the name of a Service, or localhost in the Pod and over port-forwards.
+    /// Issues the certificate that all servers of a set share. Servers verify the name
+    /// <c>server.&lt;datacenter&gt;.consul</c> (verify_server_hostname). Clients verify the name of a Service, or
+    /// localhost in the Pod and over port-forwards.
     /// </summary>
     /// <returns>The certificate and the key as PEM.</returns>
-    public (string Certificate, string Key) Issue(string set, string namespaceName, string datacenter, DateTimeOffset now) =>
-        Creating(ServerCertificate, () => Issue(new X500DistinguishedName($"CN=server.{datacenter}.consul"), [Names(set, namespaceName, datacenter)], now));
+    public (string Certificate, string Key) Issue(
+        string set,
+        string namespaceName,
+        string datacenter,
+        DateTimeOffset now
+    ) =>
+        Creating(ServerCertificate, () =>
+            Issue(
+                new X500DistinguishedName($"CN=server.{datacenter}.consul"),
+                [Names(set, namespaceName, datacenter)],
+                now
+            )
+        );
 
-    /// <summary>Issues a certificate with a new key for the same names as an existing one. Its names can come from Helm values.</summary>
+    /// <summary>
+    /// Issues a certificate with a new key for the same names as an existing one. Its names can come from Helm values.
+    /// </summary>
     /// <returns>The certificate and the key as PEM.</returns>
     public (string Certificate, string Key) Reissue(string pem, DateTimeOffset now) => Creating(ServerCertificate, () =>
         {
@@ -78,25 +103,56 @@ internal sealed class CertificateAuthority : IDisposable
             return Issue(previous.SubjectName, previous.Extensions.OfType<X509SubjectAlternativeNameExtension>(), now);
         });
 
-    /// <summary>Returns whether a CA issued a certificate. A renewed CA can have the subject of the previous one, but has another key.</summary>
+    /// <summary>
+    /// Returns whether a CA issued a certificate. A renewed CA can have the subject of the previous one, but has
+    /// another key.
+    /// </summary>
     public static bool HasIssued(X509Certificate2 ca, X509Certificate2 issued)
     {
-        ReadOnlyMemory<byte>? key = ca.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault()?.SubjectKeyIdentifierBytes;
-        ReadOnlyMemory<byte>? issuer = issued.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier;
+        ReadOnlyMemory<byte>? key = ca
+            .Extensions.OfType<X509SubjectKeyIdentifierExtension>()
+            .FirstOrDefault()
+            ?.SubjectKeyIdentifierBytes;
+        ReadOnlyMemory<byte>? issuer = issued
+            .Extensions.OfType<X509AuthorityKeyIdentifierExtension>()
+            .FirstOrDefault()
+            ?.KeyIdentifier;
         return ca.SubjectName.RawData.AsSpan().SequenceEqual(issued.IssuerName.RawData)
             && (key is null || issuer is null || key.Value.Span.SequenceEqual(issuer.Value.Span));
     }
 
-    private (string Certificate, string Key) Issue(X500DistinguishedName subject, IEnumerable<X509Extension> names, DateTimeOffset now)
+    private (string Certificate, string Key) Issue(
+        X500DistinguishedName subject,
+        IEnumerable<X509Extension> names,
+        DateTimeOffset now
+    )
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: false, hasPathLengthConstraint: false, 0, critical: true));
-        request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true));
-        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")], critical: false));
+        request.CertificateExtensions.Add(
+            new X509BasicConstraintsExtension(
+                certificateAuthority: false,
+                hasPathLengthConstraint: false,
+                0,
+                critical: true
+            )
+        );
+        request.CertificateExtensions.Add(
+            new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, critical: true)
+        );
+        request.CertificateExtensions.Add(
+            new X509EnhancedKeyUsageExtension(
+                [new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")],
+                critical: false
+            )
+        );
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
         request.CertificateExtensions.Add(
-            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(certificate, includeKeyIdentifier: true, includeIssuerAndSerial: false)
+            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(
+                certificate,
+                includeKeyIdentifier: true,
+                includeIssuerAndSerial: false
+            )
         );
         foreach (X509Extension name in names)
         {
@@ -123,16 +179,29 @@ internal sealed class CertificateAuthority : IDisposable
 
         using (rsa)
         {
-            return request.Create(certificate.SubjectName, X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1), first, end, serial);
+            return request.Create(
+                certificate.SubjectName,
+                X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1),
+                first,
+                end,
+                serial
+            );
         }
     }
 
     private static string? Problem(X509Certificate2 ca)
     {
-        (DateTime begin, DateTime end, DateTime now) = (ca.NotBefore.ToUniversalTime(), ca.NotAfter.ToUniversalTime(), DateTime.UtcNow);
-        return ca.Extensions.OfType<X509BasicConstraintsExtension>().All(static constraints => !constraints.CertificateAuthority)
+        (DateTime begin, DateTime end, DateTime now) = (
+            ca.NotBefore.ToUniversalTime(),
+            ca.NotAfter.ToUniversalTime(),
+            DateTime.UtcNow
+        );
+        return ca
+                .Extensions.OfType<X509BasicConstraintsExtension>()
+                .All(static constraints => !constraints.CertificateAuthority)
                 ? "the certificate is not a CA certificate (CA:TRUE is missing)"
-            : !ca.Extensions.OfType<X509SubjectKeyIdentifierExtension>().Any() ? "the certificate has no Subject Key Identifier"
+            : !ca.Extensions.OfType<X509SubjectKeyIdentifierExtension>().Any()
+                ? "the certificate has no Subject Key Identifier"
             : now < begin ? FormattableString.Invariant($"the certificate is not valid before {begin:u}")
             : now > end ? FormattableString.Invariant($"the certificate expired at {end:u}")
             : null;
@@ -161,7 +230,12 @@ internal sealed class CertificateAuthority : IDisposable
     }
 
     private static string[] ServiceNames(string service, string namespaceName) =>
-        [service, $"{service}.{namespaceName}", $"{service}.{namespaceName}.svc", $"{service}.{namespaceName}.svc.cluster.local"];
+        [
+            service,
+            $"{service}.{namespaceName}",
+            $"{service}.{namespaceName}.svc",
+            $"{service}.{namespaceName}.svc.cluster.local",
+        ];
 
     private static string Pem(AsymmetricAlgorithm key) => key.ExportPkcs8PrivateKeyPem() + "\n";
 
@@ -170,7 +244,8 @@ internal sealed class CertificateAuthority : IDisposable
             ErrorId.CACertificateInvalid,
             $"Cannot use the CA: {problem}.",
             Advice.Run(
-                "Specify matching PEM files with -CACertificate and -CAKey. The key must not have a password. To replace an expired CA",
+                "Specify matching PEM files with -CACertificate and -CAKey. The key must not have a password. "
+                    + "To replace an expired CA",
                 $"Update-ConsulCA"
             ),
             "CACertificate",
@@ -188,7 +263,8 @@ internal sealed class CertificateAuthority : IDisposable
         {
             throw new ConsulPetsException(
                 ErrorId.CertificateNotCreated,
-                $"Cannot create {subject}, because the cryptography of this system failed: {exception.Message.TrimEnd('.')}.",
+                $"Cannot create {subject}, because the cryptography of this system failed: "
+                    + $"{exception.Message.TrimEnd('.')}.",
                 "Run the same command on a system that can create and export ECDSA P-256 keys.",
                 subject,
                 exception

@@ -5,7 +5,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace ConsulPets.Engine.Keys;
 
 /// <summary>
-/// Reads the certificates that servers present, over port-forwards. It sends no data and accepts any certificate, so that users can see expired ones too.
+/// Reads the certificates that servers present, over port-forwards. It sends no data and accepts any certificate, so
+/// that users can see expired ones too.
 /// </summary>
 internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload workload)
 {
@@ -13,7 +14,11 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
 
     /// <param name="onAsked">Called if the server asks for a certificate of the client.</param>
     /// <exception cref="ConsulPetsException">TlsNotEnabled, PodUnreachable, KubernetesForbidden.</exception>
-    public async Task<X509Certificate2> ReadAsync(ObservedPod pod, CancellationToken cancellationToken, Action? onAsked = null)
+    public async Task<X509Certificate2> ReadAsync(
+        ObservedPod pod,
+        CancellationToken cancellationToken,
+        Action? onAsked = null
+    )
     {
         if (pod.TlsPort is not { } port)
         {
@@ -28,7 +33,10 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
         return await HandshakeAsync(pod, port, onAsked, cancellationToken);
     }
 
-    /// <summary>Returns when the certificates of the servers that respond expire. If one does so soon, they are compared with their Secret.</summary>
+    /// <summary>
+    /// Returns when the certificates of the servers that respond expire. If one does so soon, they are compared with
+    /// their Secret.
+    /// </summary>
     public static async Task<IReadOnlyList<ObservedCertificate>> InUseAsync(
         ClusterConnection cluster,
         PetSetObservation set,
@@ -39,12 +47,18 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
         ObservedCertificate[] used =
         [
             .. (
-                await Task.WhenAll(set.Pods.Where(static pod => pod is { Running: true, Deleting: false, TlsPort: not null }).Select(ReadAsync))
+                await Task.WhenAll(
+                    set.Pods.Where(static pod => pod is { Running: true, Deleting: false, TlsPort: not null })
+                        .Select(ReadAsync)
+                )
             ).OfType<ObservedCertificate>(),
         ];
         return
             used.Any(certificate => certificate.NotAfter < set.Taken + ObservedCertificate.Notice)
-            && await cluster.TryAsync(set.Workload.FullName, () => new CertificateSecret(cluster.Api, set.Workload).ReadAsync(cancellationToken)) is { } stored
+            && await cluster.TryAsync(set.Workload.FullName, () =>
+                new CertificateSecret(cluster.Api, set.Workload).ReadAsync(cancellationToken)
+            )
+                is { } stored
             ?
             [
                 .. used.Select(certificate =>
@@ -63,7 +77,11 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
             {
                 bool asks = false;
                 using X509Certificate2 certificate = await reader.ReadAsync(pod, cancellationToken, () => asks = true);
-                return new ObservedCertificate(pod.Name, certificate.NotAfter) { Issuer = certificate.Issuer, AsksForClient = asks };
+                return new ObservedCertificate(pod.Name, certificate.NotAfter)
+                {
+                    Issuer = certificate.Issuer,
+                    AsksForClient = asks,
+                };
             }
             catch (ConsulPetsException exception) when (exception.Kind == ErrorKind.ConnectionError)
             {
@@ -81,7 +99,11 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
     {
         string? current = await CurrentAsync(cluster, cancellationToken);
         var certificates = new List<ConsulServerCertificate>();
-        foreach (ObservedPod pod in (await cluster.Observer.PodsAsync(workload, cancellationToken)).Where(static pod => pod.Running))
+        foreach (
+            ObservedPod pod in (await cluster.Observer.PodsAsync(workload, cancellationToken)).Where(static pod =>
+                pod.Running
+            )
+        )
         {
             try
             {
@@ -104,20 +126,31 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
         {
             return (await new CertificateSecret(api, workload).ReadAsync(cancellationToken)).SerialNumber;
         }
-        catch (ConsulPetsException exception) when (exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.CertificateNotManaged)
+        catch (ConsulPetsException exception)
+            when (exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.CertificateNotManaged)
         {
             cluster.OnDetail?.Invoke(exception.Message);
             return null;
         }
     }
 
-    private async Task<X509Certificate2> HandshakeAsync(ObservedPod pod, int port, Action? onAsked, CancellationToken cancellationToken)
+    private async Task<X509Certificate2> HandshakeAsync(
+        ObservedPod pod,
+        int port,
+        Action? onAsked,
+        CancellationToken cancellationToken
+    )
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(Timeout);
         try
         {
-            Stream stream = await new PodPort(_ => Task.FromResult(api.Connection), workload.Namespace, pod.Name, port).ConnectAsync(limit.Token);
+            Stream stream = await new PodPort(
+                _ => Task.FromResult(api.Connection),
+                workload.Namespace,
+                pod.Name,
+                port
+            ).ConnectAsync(limit.Token);
 #pragma warning disable CA5359 // See the class.
             await using var secure = new SslStream(stream, leaveInnerStreamOpen: false, static (_, _, _, _) => true);
 #pragma warning restore CA5359
@@ -135,16 +168,26 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
-            throw PodPortStream.Unreachable(pod.Name, FormattableString.Invariant($"no response within {Timeout.TotalSeconds:0} s"), exception);
+            throw PodPortStream.Unreachable(
+                pod.Name,
+                FormattableString.Invariant($"no response within {Timeout.TotalSeconds:0} s"),
+                exception
+            );
         }
         catch (Exception exception) when (exception is IOException or AuthenticationException)
         {
-            throw exception.InnerException as ConsulPetsException ?? PodPortStream.Unreachable(pod.Name, exception.Message, exception);
+            throw exception.InnerException as ConsulPetsException
+                ?? PodPortStream.Unreachable(pod.Name, exception.Message, exception);
         }
     }
 
     /// <param name="current">The serial number of the certificate in the Secret; null if unknown.</param>
-    public ConsulServerCertificate ToObject(X509Certificate2 certificate, ObservedPod pod, string? current, DateTimeOffset now)
+    public ConsulServerCertificate ToObject(
+        X509Certificate2 certificate,
+        ObservedPod pod,
+        string? current,
+        DateTimeOffset now
+    )
     {
         return new ConsulServerCertificate
         {
@@ -159,7 +202,11 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
             [
                 .. certificate
                     .Extensions.OfType<X509SubjectAlternativeNameExtension>()
-                    .SelectMany(static names => names.EnumerateDnsNames().Concat(names.EnumerateIPAddresses().Select(static address => address.ToString()))),
+                    .SelectMany(static names =>
+                        names
+                            .EnumerateDnsNames()
+                            .Concat(names.EnumerateIPAddresses().Select(static address => address.ToString()))
+                    ),
             ],
             SerialNumber = certificate.SerialNumber,
             NotBefore = certificate.NotBefore,

@@ -3,7 +3,10 @@ using ConsulPets.Keys;
 
 namespace ConsulPets.Engine.Keys;
 
-/// <summary>Rotates the servers' certificate of a set without a restart: replaces it in the Secret, and makes each server reload its files.</summary>
+/// <summary>
+/// Rotates the servers' certificate of a set without a restart: replaces it in the Secret, and makes each server reload
+/// its files.
+/// </summary>
 /// <param name="ca">The user's CA; null to use the set's own.</param>
 internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWorkload workload, SuppliedCA? ca)
     : PlannedChange<CertificateStep, (CertificateObservation Observation, StoredCertificate Stored)>(
@@ -20,8 +23,13 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
     /// <summary>Whether the servers only load the certificate that another tool has written to the Secret.</summary>
     public bool OnlyReloads { get; private set; }
 
-    /// <summary>Returns whether a rotation is in progress, and checks that the certificate can be replaced, or else that it has been.</summary>
-    /// <exception cref="ConsulPetsException">CertificateNotManaged, SecretIsManaged, CAKeyRequired, and others.</exception>
+    /// <summary>
+    /// Returns whether a rotation is in progress, and checks that the certificate can be replaced, or else that it has
+    /// been.
+    /// </summary>
+    /// <exception cref="ConsulPetsException">
+    /// CertificateNotManaged, SecretIsManaged, CAKeyRequired, and others.
+    /// </exception>
     public async Task<bool> PlanAsync(CancellationToken cancellationToken)
     {
         if ((await secret.ReadAsync(cancellationToken)).IsRotating)
@@ -34,7 +42,8 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
             await secret.CheckManagerAsync(cancellationToken);
             (await store.LoadAsync(ca, cancellationToken)).Dispose();
         }
-        catch (ConsulPetsException exception) when (exception.ErrorId is ErrorId.SecretIsManaged or ErrorId.CAKeyRequired)
+        catch (ConsulPetsException exception)
+            when (exception.ErrorId is ErrorId.SecretIsManaged or ErrorId.CAKeyRequired)
         {
             OnlyReloads = true;
             (CertificateObservation found, StoredCertificate stored) = await ObserveAsync(cancellationToken);
@@ -51,32 +60,43 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
     public Task ReloadAsync(CancellationToken cancellationToken)
     {
         OnlyReloads = true;
-        const string advice = "Check that the Pods mount the Secret without subPath. To continue if the reload fails again, use -Force.";
-        return new StepRunner(Cluster, Workload, "The reload of the servers' certificate of") { Advice = advice }.RepeatAsync(
-            NextAsync,
-            TimeSpan.FromMinutes(3),
-            null,
-            cancellationToken
-        );
+        const string advice =
+            "Check that the Pods mount the Secret without subPath. To continue if the reload fails again, use -Force.";
+        return new StepRunner(Cluster, Workload, "The reload of the servers' certificate of")
+        {
+            Advice = advice,
+        }.RepeatAsync(NextAsync, TimeSpan.FromMinutes(3), null, cancellationToken);
     }
 
-    protected override async Task<(CertificateObservation Observation, StoredCertificate Stored)> ObserveAsync(CancellationToken cancellationToken)
+    protected override async Task<(CertificateObservation Observation, StoredCertificate Stored)> ObserveAsync(
+        CancellationToken cancellationToken
+    )
     {
         StoredCertificate stored = await secret.ReadAsync(cancellationToken);
         PetSetObservation set = await Cluster.Observer.ObserveAgainAsync(Workload, default, cancellationToken);
         var shown = new List<ServedCertificate>();
-        foreach (ObservedPod pod in stored.IsRotating || OnlyReloads ? set.Pods.Where(static pod => pod is { Running: true, Deleting: false }) : [])
+        foreach (
+            ObservedPod pod in stored.IsRotating || OnlyReloads
+                ? set.Pods.Where(static pod => pod is { Running: true, Deleting: false })
+                : []
+        )
         {
-            shown.Add(new ServedCertificate(pod.Name, await ShownAsync(pod, cancellationToken), reloader.LastReload(pod)));
+            shown.Add(
+                new ServedCertificate(pod.Name, await ShownAsync(pod, cancellationToken), reloader.LastReload(pod))
+            );
         }
 
         return (new CertificateObservation(set, stored.SerialNumber, stored.IsRotating, shown), stored);
     }
 
-    protected override Decision<CertificateStep> Decide((CertificateObservation Observation, StoredCertificate Stored) found)
+    protected override Decision<CertificateStep> Decide(
+        (CertificateObservation Observation, StoredCertificate Stored) found
+    )
     {
         IsStarted |= found.Observation.IsInProgress;
-        return OnlyReloads ? CertificatePlanner.Reload(found.Observation) : CertificatePlanner.Decide(found.Observation, IsStarted);
+        return OnlyReloads
+            ? CertificatePlanner.Reload(found.Observation)
+            : CertificatePlanner.Decide(found.Observation, IsStarted);
     }
 
     protected override async Task<StepResult> WriteAsync(
@@ -91,12 +111,22 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
                 using (CertificateAuthority issuer = await store.LoadAsync(ca, cancellationToken))
                 {
                     (string certificate, string key) = issuer.Reissue(found.Stored.Pem, Cluster.Clock.GetUtcNow());
-                    bool isWritten = await secret.ReplaceAsync(certificate, key, found.Stored.Version, cancellationToken);
+                    bool isWritten = await secret.ReplaceAsync(
+                        certificate,
+                        key,
+                        found.Stored.Version,
+                        cancellationToken
+                    );
                     return await reloader.RefreshAsync(found.Observation.Set, isWritten, cancellationToken);
                 }
 
             case CertificateStep.Reload:
-                return await reloader.ReloadAsync(found.Observation.Set, decision.Target!, decision.Others!.Count, cancellationToken);
+                return await reloader.ReloadAsync(
+                    found.Observation.Set,
+                    decision.Target!,
+                    decision.Others!.Count,
+                    cancellationToken
+                );
             default:
                 return StepResult.Of(await secret.FinishAsync(found.Stored.Version, cancellationToken));
         }

@@ -9,9 +9,18 @@ namespace ConsulPets.Engine.Keys;
 /// <param name="IsRotating">Whether a rotation is in progress.</param>
 /// <param name="Version">The resource version of the Secret.</param>
 /// <param name="Manager">The other tool that writes the Secret. Null if there is none.</param>
-internal sealed record StoredCertificate(string Pem, string SerialNumber, bool IsRotating, string Version, DateTimeOffset NotAfter, string? Manager);
+internal sealed record StoredCertificate(
+    string Pem,
+    string SerialNumber,
+    bool IsRotating,
+    string Version,
+    DateTimeOffset NotAfter,
+    string? Manager
+);
 
-/// <summary>The servers' certificate in the Secret that they mount. During a rotation, the Secret has an annotation.</summary>
+/// <summary>
+/// The servers' certificate in the Secret that they mount. During a rotation, the Secret has an annotation.
+/// </summary>
 internal sealed class CertificateSecret(KubernetesApi api, ObservedWorkload workload)
 {
     private const string RotationAnnotation = "consulpets.io/certificate-rotation";
@@ -19,7 +28,11 @@ internal sealed class CertificateSecret(KubernetesApi api, ObservedWorkload work
     private const string FirstRotationAnnotation = "consulpets.io/certificate-turning";
 
     private readonly CredentialReference? reference = workload.Credentials.ServerCertificate;
-    private readonly ServerSecret secret = new(api, workload.Namespace, workload.Credentials.ServerCertificate?.Name ?? string.Empty);
+    private readonly ServerSecret secret = new(
+        api,
+        workload.Namespace,
+        workload.Credentials.ServerCertificate?.Name ?? string.Empty
+    );
 
     /// <exception cref="ConsulPetsException">CertificateNotManaged, KubernetesForbidden.</exception>
     public async Task<StoredCertificate> ReadAsync(CancellationToken cancellationToken)
@@ -35,14 +48,24 @@ internal sealed class CertificateSecret(KubernetesApi api, ObservedWorkload work
                             ? "its servers do not read a certificate from a Secret."
                             : $"the Secret '{secret.Path}' does not contain a valid certificate."
                     ),
-                "If the certificate is stored elsewhere, replace it there. To turn on TLS, use Protect-ConsulPetSet with -Tls.",
+                "If the certificate is stored elsewhere, replace it there. "
+                    + "To turn on TLS, use Protect-ConsulPetSet with -Tls.",
                 workload.FullName
             );
         }
 
         using X509Certificate2 certificate = parsed;
-        bool isRotating = found.Annotations().Keys.Any(static name => name is RotationAnnotation or FirstRotationAnnotation);
-        return new StoredCertificate(pem, certificate.SerialNumber, isRotating, found.ResourceVersion(), certificate.NotAfter, ManagingTool.Of(found)?.Name);
+        bool isRotating = found
+            .Annotations()
+            .Keys.Any(static name => name is RotationAnnotation or FirstRotationAnnotation);
+        return new StoredCertificate(
+            pem,
+            certificate.SerialNumber,
+            isRotating,
+            found.ResourceVersion(),
+            certificate.NotAfter,
+            ManagingTool.Of(found)?.Name
+        );
     }
 
     /// <exception cref="ConsulPetsException">SecretIsManaged.</exception>
@@ -50,10 +73,19 @@ internal sealed class CertificateSecret(KubernetesApi api, ObservedWorkload work
 
     /// <summary>Replaces the certificate and starts the rotation.</summary>
     /// <returns>False if another client changed the Secret after it was read.</returns>
-    public Task<bool> ReplaceAsync(string certificate, string key, string version, CancellationToken cancellationToken) =>
+    public Task<bool> ReplaceAsync(
+        string certificate,
+        string key,
+        string version,
+        CancellationToken cancellationToken
+    ) =>
         secret.TryChangeAsync(
             version,
-            new Dictionary<string, string?> { [SecretNames.CertificateEntry] = certificate, [SecretNames.KeyEntry] = key },
+            new Dictionary<string, string?>
+            {
+                [SecretNames.CertificateEntry] = certificate,
+                [SecretNames.KeyEntry] = key,
+            },
             cancellationToken,
             new JsonObject { [RotationAnnotation] = "true" }
         );

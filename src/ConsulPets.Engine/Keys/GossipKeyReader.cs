@@ -6,22 +6,36 @@ namespace ConsulPets.Engine.Keys;
 internal sealed class GossipKeyReader(ClusterConnection cluster)
 {
     /// <param name="server">The server to ask. Null for the one that responded.</param>
-    /// <returns>Null if the servers read no key from a Secret, if they do not require it yet, or if none of them responds.</returns>
-    public async Task<Fact<GossipKeyUse>?> ReadAsync(PetSetObservation set, CancellationToken cancellationToken, string? server = null)
+    /// <returns>
+    /// Null if the servers read no key from a Secret, if they do not require it yet, or if none of them responds.
+    /// </returns>
+    public async Task<Fact<GossipKeyUse>?> ReadAsync(
+        PetSetObservation set,
+        CancellationToken cancellationToken,
+        string? server = null
+    )
     {
-        if (set.Workload.Credentials.GossipKey is null || set.Consul is null || set.Workload.Protection is { Gossip: not ProtectionStage.Required })
+        if (
+            set.Workload.Credentials.GossipKey is null
+            || set.Consul is null
+            || set.Workload.Protection is { Gossip: not ProtectionStage.Required }
+        )
         {
             return null;
         }
 
         try
         {
-            (string? stored, bool isOutdated) = await new GossipKeySecret(cluster.Api, set.Workload).CurrentAsync(cancellationToken);
+            (string? stored, bool isOutdated) = await new GossipKeySecret(cluster.Api, set.Workload).CurrentAsync(
+                cancellationToken
+            );
             return new Fact<GossipKeyUse>(
                 new GossipKeyUse(
                     stored,
                     await PoolsAsync(
-                        server is null ? cluster.Agent(set) : cluster.Agent(set.Workload, set.Pods.First(pod => pod.Name == server)),
+                        server is null
+                            ? cluster.Agent(set)
+                            : cluster.Agent(set.Workload, set.Pods.First(pod => pod.Name == server)),
                         cancellationToken
                     )
                 )
@@ -38,13 +52,17 @@ internal sealed class GossipKeyReader(ClusterConnection cluster)
     }
 
     /// <summary>Returns the pools of a server's own datacenter. None if it does not encrypt gossip.</summary>
-    public static async Task<IReadOnlyList<GossipPool>> PoolsAsync(ConsulClient agent, CancellationToken cancellationToken)
+    public static async Task<IReadOnlyList<GossipPool>> PoolsAsync(
+        ConsulClient agent,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
             return await agent.GossipPoolsAsync(cancellationToken, isLocal: true);
         }
-        catch (ConsulPetsException exception) when (exception.Message.Contains("encryption not enabled", StringComparison.Ordinal))
+        catch (ConsulPetsException exception)
+            when (exception.Message.Contains("encryption not enabled", StringComparison.Ordinal))
         {
             return [];
         }

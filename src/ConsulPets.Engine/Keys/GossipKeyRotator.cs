@@ -4,25 +4,38 @@ namespace ConsulPets.Engine.Keys;
 
 /// <summary>Rotates the gossip key of a set.</summary>
 internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorkload workload)
-    : PlannedChange<GossipKeyStep, (GossipKeyObservation Observation, string Version)>(cluster, workload, "The rotation of the gossip key of")
+    : PlannedChange<GossipKeyStep, (GossipKeyObservation Observation, string Version)>(
+        cluster,
+        workload,
+        "The rotation of the gossip key of"
+    )
 {
     private readonly GossipKeySecret secret = new(cluster.Api, workload);
     private readonly NeighborFinder neighbors = new(cluster);
 
     /// <summary>Returns the first step without running it.</summary>
-    /// <exception cref="ConsulPetsException">GossipNotEncrypted, SecretIsManaged, ConsulUnreachable, and others.</exception>
-    public async Task<(GossipKeyObservation Observation, Decision<GossipKeyStep> First)> PlanAsync(CancellationToken cancellationToken)
+    /// <exception cref="ConsulPetsException">
+    /// GossipNotEncrypted, SecretIsManaged, ConsulUnreachable, and others.
+    /// </exception>
+    public async Task<(GossipKeyObservation Observation, Decision<GossipKeyStep> First)> PlanAsync(
+        CancellationToken cancellationToken
+    )
     {
         (GossipKeyObservation observation, _) = await ObserveAsync(cancellationToken);
         await secret.CheckManagerAsync(cancellationToken);
         return (observation, GossipKeyPlanner.Decide(observation, isStarted: false));
     }
 
-    protected override async Task<(GossipKeyObservation Observation, string Version)> ObserveAsync(CancellationToken cancellationToken)
+    protected override async Task<(GossipKeyObservation Observation, string Version)> ObserveAsync(
+        CancellationToken cancellationToken
+    )
     {
         GossipKeyPlanner.ProtectionRefusal(Workload)?.Throw(Workload.FullName);
         (StoredGossipKeys keys, string version) = await secret.ReadAsync(cancellationToken);
-        PetSetObservation set = await neighbors.AddAsync(await Cluster.Observer.ObserveAgainAsync(Workload, default, cancellationToken), cancellationToken);
+        PetSetObservation set = await neighbors.AddAsync(
+            await Cluster.Observer.ObserveAgainAsync(Workload, default, cancellationToken),
+            cancellationToken
+        );
         var others = new Dictionary<string, StoredGossipKeys?>();
         foreach (ObservedWorkload other in Others(set))
         {
@@ -35,8 +48,13 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
             );
         }
 
-        IReadOnlyList<GossipPool> pools = set.Consul is null ? [] : await PoolsAsync(Cluster.Agent(set), cancellationToken);
-        return (new GossipKeyObservation(set, pools, keys) { Others = others, AgentEntry = secret.AgentEntry }, version);
+        IReadOnlyList<GossipPool> pools = set.Consul is null
+            ? []
+            : await PoolsAsync(Cluster.Agent(set), cancellationToken);
+        return (
+            new GossipKeyObservation(set, pools, keys) { Others = others, AgentEntry = secret.AgentEntry },
+            version
+        );
     }
 
     protected override Decision<GossipKeyStep> Decide((GossipKeyObservation Observation, string Version) found)
@@ -64,13 +82,19 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
                 await agent.UseGossipKeyAsync(stored.Next ?? stored.Current, cancellationToken);
                 return StepResult.Written;
             case GossipKeyStep.Promote:
-                return StepResult.Of(await secret.PromoteAsync(stored.Next!, stored.Current, version, cancellationToken));
+                return StepResult.Of(
+                    await secret.PromoteAsync(stored.Next!, stored.Current, version, cancellationToken)
+                );
             case GossipKeyStep.Correct:
-                return StepResult.Of(await secret.PromoteAsync(found.Observation.InUse!, previous: null, version, cancellationToken));
+                return StepResult.Of(
+                    await secret.PromoteAsync(found.Observation.InUse!, previous: null, version, cancellationToken)
+                );
             case GossipKeyStep.Share:
                 var other = new GossipKeySecret(Cluster.Api, Others(set).First(one => one.FullName == decision.Target));
                 (_, string otherVersion) = await other.ReadAsync(cancellationToken);
-                return StepResult.Of(await other.PromoteAsync(stored.Current, previous: null, otherVersion, cancellationToken));
+                return StepResult.Of(
+                    await other.PromoteAsync(stored.Current, previous: null, otherVersion, cancellationToken)
+                );
             case GossipKeyStep.Remove:
                 await agent.RemoveGossipKeyAsync(stored.Previous!, cancellationToken);
                 return StepResult.Written;
@@ -88,7 +112,10 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
             ErrorId.ConsulRequestFailed
         ) ?? await agent.GossipPoolsAsync(cancellationToken);
 
-    private static async Task<StoredGossipKeys> ReadOtherAsync(GossipKeySecret other, CancellationToken cancellationToken)
+    private static async Task<StoredGossipKeys> ReadOtherAsync(
+        GossipKeySecret other,
+        CancellationToken cancellationToken
+    )
     {
         await other.CheckManagerAsync(cancellationToken);
         return (await other.ReadAsync(cancellationToken)).Keys;
@@ -98,5 +125,7 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
     private IEnumerable<ObservedWorkload> Others(PetSetObservation set) =>
         set
             .Neighbors.Select(static neighbor => neighbor.Workload)
-            .Where(other => (other.Namespace, other.Credentials.GossipKey) != (Workload.Namespace, Workload.Credentials.GossipKey));
+            .Where(other =>
+                (other.Namespace, other.Credentials.GossipKey) != (Workload.Namespace, Workload.Credentials.GossipKey)
+            );
 }

@@ -6,8 +6,9 @@ using ConsulPets.Keys;
 namespace ConsulPets.Engine.Keys;
 
 /// <summary>
-/// The gossip keys in the Secret that the servers read when they start: the current one, and the next or previous one during a rotation. New-ConsulPetSet
-/// stores the current key in a configuration file, and HashiCorp's Helm chart in an entry of its own.
+/// The gossip keys in the Secret that the servers read when they start: the current one, and the next or previous one
+/// during a rotation. New-ConsulPetSet stores the current key in a configuration file, and HashiCorp's Helm chart in an
+/// entry of its own.
 /// </summary>
 internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload workload)
 {
@@ -16,10 +17,16 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
     private const string FirstPreviousEntry = "gossip-former";
     private const string Setting = "encrypt";
 
-    private readonly ServerSecret secret = new(api, workload.Namespace, workload.Credentials.GossipKey?.Name ?? string.Empty);
+    private readonly ServerSecret secret = new(
+        api,
+        workload.Namespace,
+        workload.Credentials.GossipKey?.Name ?? string.Empty
+    );
     private readonly string entry = workload.Credentials.GossipKey?.Key ?? string.Empty;
 
-    /// <summary>The entry that client agents can mount. A configuration file also contains the management token.</summary>
+    /// <summary>
+    /// The entry that client agents can mount. A configuration file also contains the management token.
+    /// </summary>
     public string AgentEntry => entry == SecretNames.ConfigurationEntry ? SecretNames.KeyringEntry : entry;
 
     /// <returns>The keys, and the resource version of the Secret.</returns>
@@ -31,9 +38,12 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
                 ErrorId.GossipNotEncrypted,
                 $"Cannot rotate the gossip key of '{workload.Name}', because "
                     + (
-                        entry.Length == 0 ? "its servers do not read a gossip key from a Secret." : $"the Secret '{secret.Path}' does not contain a gossip key."
+                        entry.Length == 0
+                            ? "its servers do not read a gossip key from a Secret."
+                            : $"the Secret '{secret.Path}' does not contain a gossip key."
                     ),
-                "If the key is stored elsewhere, rotate it with 'consul keyring' and change it there. To encrypt gossip, use Protect-ConsulPetSet.",
+                "If the key is stored elsewhere, rotate it with 'consul keyring' and change it there. "
+                    + "To encrypt gossip, use Protect-ConsulPetSet.",
                 workload.FullName
             )
             : (
@@ -69,9 +79,16 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
     }
 
     /// <summary>Makes a key the current one.</summary>
-    /// <param name="previous">The key that a rotation still has to remove from the servers; null if there is none.</param>
+    /// <param name="previous">
+    /// The key that a rotation still has to remove from the servers; null if there is none.
+    /// </param>
     /// <returns>False if another client changed the Secret after it was read.</returns>
-    public async Task<bool> PromoteAsync(string key, string? previous, string version, CancellationToken cancellationToken)
+    public async Task<bool> PromoteAsync(
+        string key,
+        string? previous,
+        string version,
+        CancellationToken cancellationToken
+    )
     {
         string current = key;
         if (entry == SecretNames.ConfigurationEntry)
@@ -93,19 +110,33 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
     /// <summary>Deletes the previous key.</summary>
     /// <returns>False if another client changed the Secret after it was read.</returns>
     public Task<bool> DeletePreviousAsync(string current, string version, CancellationToken cancellationToken) =>
-        ChangeAsync(version, new() { [PreviousEntry] = null, [FirstPreviousEntry] = null }, [current], cancellationToken);
+        ChangeAsync(
+            version,
+            new() { [PreviousEntry] = null, [FirstPreviousEntry] = null },
+            [current],
+            cancellationToken
+        );
 
     private async Task<JsonElement> FindAsync(CancellationToken cancellationToken) =>
         entry.Length == 0 ? default : await secret.FindAsync(cancellationToken) ?? default;
 
     private string? Current(JsonElement found) =>
-        entry == SecretNames.ConfigurationEntry ? (string?)SecretData.Configuration(found)[Setting] : SecretData.Entry(found, entry)?.Trim();
+        entry == SecretNames.ConfigurationEntry
+            ? (string?)SecretData.Configuration(found)[Setting]
+            : SecretData.Entry(found, entry)?.Trim();
 
     private bool IsKeyringOutdated(JsonElement found) =>
-        SecretData.Entry(found, SecretNames.KeyringEntry) is { } keyring && Current(found) is { } key && !keyring.Contains(key, StringComparison.Ordinal);
+        SecretData.Entry(found, SecretNames.KeyringEntry) is { } keyring
+        && Current(found) is { } key
+        && !keyring.Contains(key, StringComparison.Ordinal);
 
     // Each write includes the keyring, because versions before 0.6 neither create nor update it.
-    private Task<bool> ChangeAsync(string version, Dictionary<string, string?> data, string[] keyring, CancellationToken cancellationToken)
+    private Task<bool> ChangeAsync(
+        string version,
+        Dictionary<string, string?> data,
+        string[] keyring,
+        CancellationToken cancellationToken
+    )
     {
         if (entry == SecretNames.ConfigurationEntry)
         {

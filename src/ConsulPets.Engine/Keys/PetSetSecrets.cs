@@ -9,8 +9,9 @@ namespace ConsulPets.Engine.Keys;
 internal sealed record SuppliedCA(string Certificate, string Key);
 
 /// <summary>
-/// Creates the Secrets of a new set. Existing ones stay as they are, so that an interrupted command can continue, and so that a new set can use the volumes of
-/// an earlier one. The servers read the token from their configuration, so it is stored before any server uses it.
+/// Creates the Secrets of a new set. Existing ones stay as they are, so that an interrupted command can continue, and
+/// so that a new set can use the volumes of an earlier one. The servers read the token from their configuration, so it
+/// is stored before any server uses it.
 /// </summary>
 internal sealed class PetSetSecrets(KubernetesApi api)
 {
@@ -19,11 +20,19 @@ internal sealed class PetSetSecrets(KubernetesApi api)
 
     public SharedSecrets Shared { get; init; } = new();
 
-    /// <summary>Returns the names of the existing Secrets. They belong to a running set, to an interrupted run, or to the volumes of an earlier set.</summary>
+    /// <summary>
+    /// Returns the names of the existing Secrets. They belong to a running set, to an interrupted run, or to the
+    /// volumes of an earlier set.
+    /// </summary>
     /// <param name="ca">The CA that the user specified. Null for none.</param>
     /// <param name="startsAnew">Whether the Secrets are deleted, so that they do not have to fit.</param>
     /// <exception cref="ConsulPetsException">SecretsDiffer, SecretNotManaged, and others.</exception>
-    public async Task<IReadOnlyList<string>> FindAsync(PetSetSpecification specification, SuppliedCA? ca, bool startsAnew, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<string>> FindAsync(
+        PetSetSpecification specification,
+        SuppliedCA? ca,
+        bool startsAnew,
+        CancellationToken cancellationToken
+    )
     {
         if (!specification.Security.IsAny)
         {
@@ -64,12 +73,15 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         string name = SecretNames.CA(specification.Name);
         if (
             await FindCAAsync(specification, cancellationToken) is { } existing
-            && !PemText.Split(SecretData.Entry(existing, SecretNames.CACertificateEntry) ?? string.Empty).SequenceEqual(PemText.Split(ca.Certificate))
+            && !PemText
+                .Split(SecretData.Entry(existing, SecretNames.CACertificateEntry) ?? string.Empty)
+                .SequenceEqual(PemText.Split(ca.Certificate))
         )
         {
             throw new ConsulPetsException(
                 ErrorId.SecretsDiffer,
-                $"The Secret '{specification.Namespace}/{name}' contains a different CA from the one that you specified.",
+                $"The Secret '{specification.Namespace}/{name}' contains a different CA from the "
+                    + "one that you specified.",
                 Advice.Run(
                     "To use the existing CA, do not specify a CA. To delete the earlier set with its data",
                     $"Remove-ConsulPetSet {specification.Name} -Namespace {specification.Namespace} -PurgeVolumes"
@@ -80,7 +92,11 @@ internal sealed class PetSetSecrets(KubernetesApi api)
     }
 
     // If the CA is lost, the running servers would reject their next certificate from a new one.
-    private async Task CheckTrustAsync(PetSetSpecification specification, SuppliedCA? ca, CancellationToken cancellationToken)
+    private async Task CheckTrustAsync(
+        PetSetSpecification specification,
+        SuppliedCA? ca,
+        CancellationToken cancellationToken
+    )
     {
         string name = SecretNames.ServerSecrets(specification.Name);
         if (
@@ -92,9 +108,11 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         {
             throw new ConsulPetsException(
                 ErrorId.SecretsDiffer,
-                $"The Secret '{specification.Namespace}/{SecretNames.CA(specification.Name)}' with the CA is missing, and the servers trust no other CA.",
+                $"The Secret '{specification.Namespace}/{SecretNames.CA(specification.Name)}' with the CA is "
+                    + "missing, and the servers trust no other CA.",
                 Advice.Run(
-                    "Restore the Secret from a backup, or specify this CA with -CACertificate and -CAKey. To delete the earlier set with its data",
+                    "Restore the Secret from a backup, or specify this CA with -CACertificate and -CAKey. "
+                        + "To delete the earlier set with its data",
                     $"Remove-ConsulPetSet {specification.Name} -Namespace {specification.Namespace} -PurgeVolumes"
                 ),
                 name
@@ -104,11 +122,18 @@ internal sealed class PetSetSecrets(KubernetesApi api)
 
     /// <summary>Creates missing Secrets.</summary>
     /// <returns>The CA certificate; null without TLS.</returns>
-    public async Task<string?> EnsureAsync(PetSetSpecification specification, SuppliedCA? ca, DateTimeOffset now, CancellationToken cancellationToken)
+    public async Task<string?> EnsureAsync(
+        PetSetSpecification specification,
+        SuppliedCA? ca,
+        DateTimeOffset now,
+        CancellationToken cancellationToken
+    )
     {
         PetSetSecurity security = specification.Security;
         string? token = security.Acl ? await EnsureTokenAsync(specification, cancellationToken) : null;
-        using CertificateAuthority? issuer = security.Tls ? await EnsureCAAsync(specification, ca, now, cancellationToken) : null;
+        using CertificateAuthority? issuer = security.Tls
+            ? await EnsureCAAsync(specification, ca, now, cancellationToken)
+            : null;
         if (security.IsAny)
         {
             string name = SecretNames.ServerSecrets(specification.Name);
@@ -127,17 +152,32 @@ internal sealed class PetSetSecrets(KubernetesApi api)
     /// <summary>Adds secrets to a running set. Those of its other features stay as they are.</summary>
     /// <param name="specification">The set, with only the features that no server uses yet.</param>
     /// <returns>The CA certificate; null without TLS.</returns>
-    public async Task<string?> AddAsync(PetSetSpecification specification, DateTimeOffset now, CancellationToken cancellationToken)
+    public async Task<string?> AddAsync(
+        PetSetSpecification specification,
+        DateTimeOffset now,
+        CancellationToken cancellationToken
+    )
     {
         string? token = specification.Security.Acl ? await EnsureTokenAsync(specification, cancellationToken) : null;
-        using CertificateAuthority? issuer = specification.Security.Tls ? await EnsureCAAsync(specification, null, now, cancellationToken) : null;
+        using CertificateAuthority? issuer = specification.Security.Tls
+            ? await EnsureCAAsync(specification, null, now, cancellationToken)
+            : null;
         string name = SecretNames.ServerSecrets(specification.Name);
         while (await FindAsync(specification.Namespace, name, cancellationToken) is { } secret)
         {
             // A server that restarted after an interrupted run can have the stored gossip key.
             JsonObject configuration = SecretData.Configuration(secret);
-            Dictionary<string, string?> entries = SecretEntries.ForServers(specification, (string?)configuration["encrypt"], token, issuer, now);
-            ServerConfiguration.Merge(configuration, JsonNode.Parse(entries[SecretNames.ConfigurationEntry]!)!.AsObject());
+            Dictionary<string, string?> entries = SecretEntries.ForServers(
+                specification,
+                (string?)configuration["encrypt"],
+                token,
+                issuer,
+                now
+            );
+            ServerConfiguration.Merge(
+                configuration,
+                JsonNode.Parse(entries[SecretNames.ConfigurationEntry]!)!.AsObject()
+            );
             entries[SecretNames.ConfigurationEntry] = configuration.ToJsonString();
             var stored = new ServerSecret(api, specification.Namespace, name);
             await stored.CheckManagerAsync(cancellationToken);
@@ -193,14 +233,27 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         }
 
         // The volumes of a set of version 0.1 can be adopted, with its CA.
-        JsonElement first = await FindAsync(specification.Namespace, SecretNames.FirstCA(specification.Name), cancellationToken) ?? default;
+        JsonElement first = await FindAsync(
+            specification.Namespace,
+            SecretNames.FirstCA(specification.Name),
+            cancellationToken
+        ) ?? default;
         JsonElement secret = await EnsureAsync(
             specification,
             name,
             () =>
                 SecretData.Entry(first, SecretNames.CACertificateEntry) is { } certificate
-                    ? new() { [SecretNames.CACertificateEntry] = certificate, [SecretNames.CAKeyEntry] = SecretData.Entry(first, SecretNames.CAKeyEntry) }
-                : Shared.CA is { } shared ? new() { [SecretNames.CACertificateEntry] = shared.Certificate, [SecretNames.CAKeyEntry] = shared.Key }
+                    ? new()
+                    {
+                        [SecretNames.CACertificateEntry] = certificate,
+                        [SecretNames.CAKeyEntry] = SecretData.Entry(first, SecretNames.CAKeyEntry),
+                    }
+                : Shared.CA is { } shared
+                    ? new()
+                    {
+                        [SecretNames.CACertificateEntry] = shared.Certificate,
+                        [SecretNames.CAKeyEntry] = shared.Key,
+                    }
                 : SecretEntries.NewCA(specification.Name, now),
             cancellationToken
         );
@@ -210,12 +263,20 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         );
     }
 
-    private async Task<JsonElement?> FindCAAsync(PetSetSpecification specification, CancellationToken cancellationToken) =>
+    private async Task<JsonElement?> FindCAAsync(
+        PetSetSpecification specification,
+        CancellationToken cancellationToken
+    ) =>
         await FindAsync(specification.Namespace, SecretNames.CA(specification.Name), cancellationToken)
         ?? await FindAsync(specification.Namespace, SecretNames.FirstCA(specification.Name), cancellationToken);
 
-    /// <summary>Returns a Secret of the set. Another application can use the name, for example <c>consul-token</c> for a ServiceAccount.</summary>
-    /// <exception cref="ConsulPetsException">SecretNotManaged, because such a Secret must not be used or deleted.</exception>
+    /// <summary>
+    /// Returns a Secret of the set. Another application can use the name, for example <c>consul-token</c> for a
+    /// ServiceAccount.
+    /// </summary>
+    /// <exception cref="ConsulPetsException">
+    /// SecretNotManaged, because such a Secret must not be used or deleted.
+    /// </exception>
     public async Task<JsonElement?> FindAsync(string namespaceName, string name, CancellationToken cancellationToken)
     {
         JsonElement? found = await api.FindAsync(KubernetesResource.Secrets, namespaceName, name, cancellationToken);
@@ -223,7 +284,8 @@ internal sealed class PetSetSecrets(KubernetesApi api)
             ? found
             : throw new ConsulPetsException(
                 ErrorId.SecretNotManaged,
-                $"The set needs a Secret with the name '{namespaceName}/{name}', which exists and belongs to another application.",
+                $"The set needs a Secret with the name '{namespaceName}/{name}', "
+                    + "which exists and belongs to another application.",
                 "Specify another name for the set, or rename the Secret.",
                 name
             );

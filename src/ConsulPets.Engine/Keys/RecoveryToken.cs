@@ -18,7 +18,10 @@ internal sealed class RecoveryToken(KubernetesApi api)
         {
             JsonObject configuration = SecretData.Configuration(secret);
             configuration["acl"]!["tokens"]![SecretNames.RecoveryToken] = Guid.NewGuid().ToString();
-            var data = new Dictionary<string, string?> { [SecretNames.ConfigurationEntry] = configuration.ToJsonString() };
+            var data = new Dictionary<string, string?>
+            {
+                [SecretNames.ConfigurationEntry] = configuration.ToJsonString(),
+            };
             await new ServerSecret(api, workload.Namespace, SecretNames.ServerSecrets(workload.Name)).TryChangeAsync(
                 secret.ResourceVersion(),
                 data,
@@ -27,15 +30,24 @@ internal sealed class RecoveryToken(KubernetesApi api)
         }
     }
 
-    private async Task<JsonElement?> FindWithoutTokenAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    private async Task<JsonElement?> FindWithoutTokenAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
         if (workload.TokenSecret != SecretNames.Token(workload.Name))
         {
             return null;
         }
 
-        JsonElement? secret = await new PetSetSecrets(api).FindAsync(workload.Namespace, SecretNames.ServerSecrets(workload.Name), cancellationToken);
-        return SecretData.Configuration(secret ?? default)["acl"]?["tokens"] is JsonObject tokens && !tokens.ContainsKey(SecretNames.RecoveryToken)
+        JsonElement? secret = await new PetSetSecrets(api).FindAsync(
+            workload.Namespace,
+            SecretNames.ServerSecrets(workload.Name),
+            cancellationToken
+        );
+        return
+            SecretData.Configuration(secret ?? default)["acl"]?["tokens"] is JsonObject tokens
+            && !tokens.ContainsKey(SecretNames.RecoveryToken)
             ? secret
             : null;
     }

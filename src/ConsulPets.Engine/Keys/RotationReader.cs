@@ -9,13 +9,16 @@ internal sealed class RotationReader(ClusterConnection cluster, ObservedWorkload
     {
         bool[] found = await Task.WhenAll(
             TryAsync(workload.Credentials.GossipKey, async () =>
-                (await new GossipKeySecret(cluster.Api, workload).ReadAsync(cancellationToken)).Keys is { Next: not null } or { Previous: not null }
+                (await new GossipKeySecret(cluster.Api, workload).ReadAsync(cancellationToken)).Keys
+                    is { Next: not null }
+                        or { Previous: not null }
             ),
             TryAsync(workload.Credentials.ServerCertificate, async () =>
                 (await new CertificateSecret(cluster.Api, workload).ReadAsync(cancellationToken)).IsRotating
             ),
             TryAsync(workload.Credentials.CAKey, async () =>
-                await new CAStore(cluster.Api, workload).ReadAsync(cancellationToken) is { Previous: not null, Next: null }
+                await new CAStore(cluster.Api, workload).ReadAsync(cancellationToken)
+                    is { Previous: not null, Next: null }
             )
         );
 
@@ -24,5 +27,6 @@ internal sealed class RotationReader(ClusterConnection cluster, ObservedWorkload
     }
 
     private async Task<bool> TryAsync(CredentialReference? secret, Func<Task<bool>> read) =>
-        secret is not null && await cluster.TryAsync($"{workload.FullName}: cannot check for an unfinished rotation", read);
+        secret is not null
+        && await cluster.TryAsync($"{workload.FullName}: cannot check for an unfinished rotation", read);
 }

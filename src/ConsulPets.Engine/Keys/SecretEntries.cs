@@ -10,7 +10,8 @@ namespace ConsulPets.Engine.Keys;
 /// <summary>The content of a new set's Secrets.</summary>
 internal static class SecretEntries
 {
-    public static Dictionary<string, string?> Token(string? existing) => new() { [SecretNames.TokenEntry] = existing ?? Guid.NewGuid().ToString() };
+    public static Dictionary<string, string?> Token(string? existing) =>
+        new() { [SecretNames.TokenEntry] = existing ?? Guid.NewGuid().ToString() };
 
     public static Dictionary<string, string?> NewCA(string set, DateTimeOffset now)
     {
@@ -18,7 +19,10 @@ internal static class SecretEntries
         return new() { [SecretNames.CACertificateEntry] = ca.Certificate, [SecretNames.CAKeyEntry] = ca.Key };
     }
 
-    /// <summary>Returns gossip keys in the form of Consul's file <c>serf/local.keyring</c>. An agent encrypts with the first key.</summary>
+    /// <summary>
+    /// Returns gossip keys in the form of Consul's file <c>serf/local.keyring</c>. An agent encrypts with the first
+    /// key.
+    /// </summary>
     public static string Keyring(params string[] keys) => $"[\"{string.Join("\",\"", keys)}\"]";
 
     /// <summary>Returns the content of the Secret that the servers mount.</summary>
@@ -44,9 +48,10 @@ internal static class SecretEntries
 
         if (token is not null)
         {
-            // The first leader creates the token from this setting, so no response of a bootstrap request can be lost. Consul 1.11 renamed "master" to
-            // initial_management, but supports both names. A secondary datacenter copies all tokens from the primary instead.
-            // It uses the management token for that, because a token that can replicate others can create any token.
+            // The first leader creates the token from this setting, so no response of a bootstrap request can be lost.
+            // Consul 1.11 renamed "master" to initial_management, but supports both names. A secondary datacenter
+            // copies all tokens from the primary instead. It uses the management token for that, because a token that
+            // can replicate others can create any token.
             configuration["acl"] = new JsonObject
             {
                 ["tokens"] = new JsonObject
@@ -60,7 +65,12 @@ internal static class SecretEntries
 
         if (issuer is not null)
         {
-            (string certificate, string key) = issuer.Issue(specification.Name, specification.Namespace, specification.Datacenter, now);
+            (string certificate, string key) = issuer.Issue(
+                specification.Name,
+                specification.Namespace,
+                specification.Datacenter,
+                now
+            );
             entries[SecretNames.CACertificateEntry] = issuer.Certificate;
             entries[SecretNames.CertificateEntry] = certificate;
             entries[SecretNames.KeyEntry] = key;
@@ -70,22 +80,35 @@ internal static class SecretEntries
         return entries;
     }
 
-    /// <summary>Throws an exception if the servers would not start. An earlier set with fewer security features can have left an incomplete Secret.</summary>
+    /// <summary>
+    /// Throws an exception if the servers would not start. An earlier set with fewer security features can have left an
+    /// incomplete Secret.
+    /// </summary>
     public static void CheckServers(PetSetSpecification specification, JsonElement secret)
     {
         Require(specification, secret, SecretNames.ConfigurationEntry);
         PetSetSecurity security = specification.Security;
-        foreach (string entry in security.Tls ? (string[])[SecretNames.CACertificateEntry, SecretNames.CertificateEntry, SecretNames.KeyEntry] : [])
+        foreach (
+            string entry in security.Tls
+                ? (string[])[SecretNames.CACertificateEntry, SecretNames.CertificateEntry, SecretNames.KeyEntry]
+                : []
+        )
         {
             Require(specification, secret, entry);
         }
 
         string host = $"server.{specification.Datacenter}.consul";
-        if (security.Tls && !X509Certificate2.CreateFromPem(Require(specification, secret, SecretNames.CertificateEntry)).MatchesHostname(host))
+        if (
+            security.Tls
+            && !X509Certificate2
+                .CreateFromPem(Require(specification, secret, SecretNames.CertificateEntry))
+                .MatchesHostname(host)
+        )
         {
             throw new ConsulPetsException(
                 ErrorId.SecretsDiffer,
-                $"The Secret '{specification.Namespace}/{secret.Name()}' has a certificate for a datacenter other than " + $"'{specification.Datacenter}'.",
+                $"The Secret '{specification.Namespace}/{secret.Name()}' has a certificate for a datacenter other than "
+                    + $"'{specification.Datacenter}'.",
                 Advice.Run(
                     "Specify the earlier datacenter with -Datacenter. To delete the earlier set with its data",
                     $"Remove-ConsulPetSet {specification.Name} -Namespace {specification.Namespace} -PurgeVolumes"

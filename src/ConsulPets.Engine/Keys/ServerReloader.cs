@@ -8,12 +8,18 @@ internal sealed class ServerReloader(ClusterConnection cluster)
     private readonly Dictionary<string, DateTimeOffset> reloaded = new(StringComparer.Ordinal);
     private int lastOutdated;
 
-    public DateTimeOffset? LastReload(ObservedPod pod) => reloaded.TryGetValue(pod.Uid, out DateTimeOffset when) ? when : null;
+    public DateTimeOffset? LastReload(ObservedPod pod) =>
+        reloaded.TryGetValue(pod.Uid, out DateTimeOffset when) ? when : null;
 
     /// <summary>
-    /// Makes the kubelet update the files after a write to a Secret. It does so within a second if an annotation of the Pod changes, and otherwise within 90.
+    /// Makes the kubelet update the files after a write to a Secret. It does so within a second if an annotation of the
+    /// Pod changes, and otherwise within 90.
     /// </summary>
-    public async Task<StepResult> RefreshAsync(PetSetObservation set, bool isWritten, CancellationToken cancellationToken)
+    public async Task<StepResult> RefreshAsync(
+        PetSetObservation set,
+        bool isWritten,
+        CancellationToken cancellationToken
+    )
     {
         var annotations = new JsonObject { ["consulpets.io/refreshed"] = cluster.Clock.GetUtcNow() };
         var patch = new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } };
@@ -23,7 +29,8 @@ internal sealed class ServerReloader(ClusterConnection cluster)
             {
                 await new ServerPodWriter(cluster.Api, set.Workload, pod.Name).PatchAsync(patch, cancellationToken);
             }
-            catch (ConsulPetsException exception) when (exception is { EndsCommand: false, ErrorId: not ErrorId.AdmissionCausedRestart })
+            catch (ConsulPetsException exception)
+                when (exception is { EndsCommand: false, ErrorId: not ErrorId.AdmissionCausedRestart })
             {
                 cluster.OnDetail?.Invoke($"{pod.Name} gets its files up to 90 seconds later: {exception.Message}");
             }
@@ -32,8 +39,15 @@ internal sealed class ServerReloader(ClusterConnection cluster)
         return StepResult.Of(isWritten);
     }
 
-    /// <param name="outdated">How many servers still use previous files. Repeated reloads are progress only if this number changes.</param>
-    public async Task<StepResult> ReloadAsync(PetSetObservation set, string pet, int outdated, CancellationToken cancellationToken)
+    /// <param name="outdated">
+    /// How many servers still use previous files. Repeated reloads are progress only if this number changes.
+    /// </param>
+    public async Task<StepResult> ReloadAsync(
+        PetSetObservation set,
+        string pet,
+        int outdated,
+        CancellationToken cancellationToken
+    )
     {
         ObservedPod pod = set.Pods.First(candidate => candidate.Name == pet);
         await cluster.Agent(set.Workload, pod).ReloadAsync(cancellationToken);

@@ -4,18 +4,27 @@ using System.Text.Json;
 namespace ConsulPets.Engine.Kubernetes;
 
 /// <summary>
-/// Splits a JSON list into its items, and holds only a few of them in memory. <c>DeserializeAsyncEnumerable</c> copies each item, and parses a large one
-/// again after each packet.
+/// Splits a JSON list into its items, and holds only a few of them in memory. <c>DeserializeAsyncEnumerable</c> copies
+/// each item, and parses a large one again after each packet.
 /// </summary>
 internal static class JsonList
 {
-    /// <summary>Handles the current token, and can read to the end of its value. Returns false if that value is not complete yet.</summary>
+    /// <summary>
+    /// Handles the current token, and can read to the end of its value. Returns false if that value is not complete
+    /// yet.
+    /// </summary>
     public delegate bool TokenHandler(ref Utf8JsonReader reader, ReadOnlyMemory<byte> json);
 
-    /// <param name="onItem">Receives each item, which is valid only during the call. An object without a list around it counts as one item.</param>
+    /// <param name="onItem">
+    /// Receives each item, which is valid only during the call. An object without a list around it counts as one item.
+    /// </param>
     /// <returns>The number of bytes.</returns>
     /// <exception cref="JsonException">The text is not complete JSON.</exception>
-    public static Task<long> ReadAsync(Stream json, Action<ReadOnlyMemory<byte>> onItem, CancellationToken cancellationToken)
+    public static Task<long> ReadAsync(
+        Stream json,
+        Action<ReadOnlyMemory<byte>> onItem,
+        CancellationToken cancellationToken
+    )
     {
         return ReadTokensAsync(json, Item, cancellationToken);
 
@@ -37,7 +46,11 @@ internal static class JsonList
     }
 
     /// <inheritdoc cref="ReadAsync"/>
-    public static async Task<long> ReadTokensAsync(Stream json, TokenHandler handler, CancellationToken cancellationToken)
+    public static async Task<long> ReadTokensAsync(
+        Stream json,
+        TokenHandler handler,
+        CancellationToken cancellationToken
+    )
     {
         byte[] buffer = ArrayPool<byte>.Shared.Rent(64 * 1024);
         var state = new JsonReaderState(new() { MaxDepth = JsonObjects.Deep.MaxDepth });
@@ -45,7 +58,12 @@ internal static class JsonList
         long total = 0;
         for (bool isLast = false; !isLast; )
         {
-            filled += await json.ReadAtLeastAsync(buffer.AsMemory(filled), buffer.Length - filled, throwOnEndOfStream: false, cancellationToken);
+            filled += await json.ReadAtLeastAsync(
+                buffer.AsMemory(filled),
+                buffer.Length - filled,
+                throwOnEndOfStream: false,
+                cancellationToken
+            );
             isLast = filled < buffer.Length;
             int used = Split(buffer.AsMemory(0, filled), isLast, ref state, handler);
             filled -= used;

@@ -9,13 +9,22 @@ internal static class JsonObjects
     private const int MaxDepth = 1000;
 
     /// <summary>Writes quotation marks, angle brackets, and non-ASCII letters without escape sequences.</summary>
-    public static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, MaxDepth = MaxDepth };
+    public static readonly JsonSerializerOptions Readable = new()
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        MaxDepth = MaxDepth,
+    };
 
     /// <summary>Accepts all levels that a manifest can have.</summary>
-    /// <remarks>As a field, it would make the first command create <see cref="Readable"/> and its encoder too.</remarks>
+    /// <remarks>
+    /// As a field, it would make the first command create <see cref="Readable"/> and its encoder too.
+    /// </remarks>
     public static JsonDocumentOptions Deep => new() { MaxDepth = MaxDepth };
 
-    /// <summary>Returns the objects at a path such as <c>spec.containers[].ports[]</c>, where <c>[]</c> stands for each item of an array.</summary>
+    /// <summary>
+    /// Returns the objects at a path such as <c>spec.containers[].ports[]</c>, where <c>[]</c> stands for each item of
+    /// an array.
+    /// </summary>
     public static IReadOnlyList<JsonObject> ObjectsAt(this JsonObject item, string path)
     {
         IEnumerable<JsonObject> objects = [item];

@@ -15,10 +15,15 @@ internal static class JsonWriting
             write(writer);
         }
 
-        return JsonSerializer.Deserialize<JsonElement>(bytes.GetBuffer().AsSpan(0, (int)bytes.Length), JsonObjects.Readable);
+        return JsonSerializer.Deserialize<JsonElement>(
+            bytes.GetBuffer().AsSpan(0, (int)bytes.Length),
+            JsonObjects.Readable
+        );
     }
 
-    /// <summary>Writes a string. To escape a long one at once, the writer would reserve 12 bytes for each character.</summary>
+    /// <summary>
+    /// Writes a string. To escape a long one at once, the writer would reserve 12 bytes for each character.
+    /// </summary>
     public static void WriteText(this Utf8JsonWriter writer, string text)
     {
         if (text.Length <= ChunkLength)
@@ -31,7 +36,10 @@ internal static class JsonWriting
         escaped.WriteByte((byte)'"');
         for (ReadOnlySpan<char> rest = text; !rest.IsEmpty; )
         {
-            int length = rest.Length <= ChunkLength ? rest.Length : ChunkLength - (char.IsHighSurrogate(rest[ChunkLength - 1]) ? 1 : 0);
+            int length =
+                rest.Length <= ChunkLength
+                    ? rest.Length
+                    : ChunkLength - (char.IsHighSurrogate(rest[ChunkLength - 1]) ? 1 : 0);
             escaped.Write(JsonEncodedText.Encode(rest[..length], writer.Options.Encoder).EncodedUtf8Bytes);
             rest = rest[length..];
         }

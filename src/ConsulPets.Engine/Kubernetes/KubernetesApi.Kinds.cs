@@ -16,15 +16,23 @@ internal sealed partial class KubernetesApi
         KubernetesResource.ServiceAccounts,
     ];
 
-    /// <summary>Returns PodDisruptionBudgets in the best version that the cluster serves; null if it serves none.</summary>
+    /// <summary>
+    /// Returns PodDisruptionBudgets in the best version that the cluster serves; null if it serves none.
+    /// </summary>
     public async Task<KubernetesResource?> DisruptionBudgetsAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<string> versions = await ServedVersionsAsync("policy", cancellationToken);
-        return versions.Count == 0 ? null : KubernetesResource.DisruptionBudgets(versions.Contains("v1") ? "v1" : versions[0]);
+        return versions.Count == 0
+            ? null
+            : KubernetesResource.DisruptionBudgets(versions.Contains("v1") ? "v1" : versions[0]);
     }
 
     /// <summary>Returns the resource of an object in a manifest.</summary>
-    public async Task<KubernetesResource> ResourceAsync(string apiVersion, string kind, CancellationToken cancellationToken)
+    public async Task<KubernetesResource> ResourceAsync(
+        string apiVersion,
+        string kind,
+        CancellationToken cancellationToken
+    )
     {
         if (Array.Find(Known, resource => resource.ApiVersion == apiVersion && resource.Kind == kind) is { } known)
         {
@@ -33,24 +41,42 @@ internal sealed partial class KubernetesApi
 
         // Kubernetes 1.20 has PodDisruptionBudgets and CronJobs only as beta versions, with the same fields.
         return await ServedAsync(apiVersion, kind, cancellationToken)
-            ?? (apiVersion is "policy/v1" or "batch/v1" ? await ServedAsync($"{apiVersion}beta1", kind, cancellationToken) : null)
+            ?? (
+                apiVersion is "policy/v1" or "batch/v1"
+                    ? await ServedAsync($"{apiVersion}beta1", kind, cancellationToken)
+                    : null
+            )
             ?? throw new ConsulPetsException(
                 ErrorId.ManifestKindNotServed,
                 $"The cluster does not serve the kind {kind} of '{apiVersion}'.",
-                Advice.Run("Use an API version that the cluster serves, or remove the object from the manifest. To list versions", $"kubectl api-versions"),
+                Advice.Run(
+                    "Use an API version that the cluster serves, or remove the object from the manifest. "
+                        + "To list versions",
+                    $"kubectl api-versions"
+                ),
                 kind
             );
     }
 
-    /// <summary>Returns CronJobs in the best version that the cluster serves (v1 since Kubernetes 1.21); null if it serves none.</summary>
+    /// <summary>
+    /// Returns CronJobs in the best version that the cluster serves (v1 since Kubernetes 1.21); null if it serves none.
+    /// </summary>
     public async Task<KubernetesResource?> CronJobsAsync(CancellationToken cancellationToken) =>
-        await ServedAsync("batch/v1", "CronJob", cancellationToken) ?? await ServedAsync("batch/v1beta1", "CronJob", cancellationToken);
+        await ServedAsync("batch/v1", "CronJob", cancellationToken)
+        ?? await ServedAsync("batch/v1beta1", "CronJob", cancellationToken);
 
     /// <summary>Returns the resource of a kind; null if the cluster does not serve it.</summary>
-    public async Task<KubernetesResource?> ServedAsync(string apiVersion, string kind, CancellationToken cancellationToken)
+    public async Task<KubernetesResource?> ServedAsync(
+        string apiVersion,
+        string kind,
+        CancellationToken cancellationToken
+    )
     {
         string[] parts = apiVersion.Split('/');
-        string path = parts.Length == 1 ? $"api/{Uri.EscapeDataString(apiVersion)}" : $"apis/{string.Join('/', parts.Select(Uri.EscapeDataString))}";
+        string path =
+            parts.Length == 1
+                ? $"api/{Uri.EscapeDataString(apiVersion)}"
+                : $"apis/{string.Join('/', parts.Select(Uri.EscapeDataString))}";
         using HttpResponseMessage response = await SendAsync(HttpMethod.Get, path, null, cancellationToken);
         if (response.StatusCode == HttpStatusCode.NotFound)
         {
@@ -60,7 +86,9 @@ internal sealed partial class KubernetesApi
         JsonElement answer = await ReadAsync(new KubernetesCall("get", path, null, null), response, cancellationToken);
         return answer
             .Items("resources")
-            .Where(resource => resource.Text("kind") == kind && !resource.Text("name").Contains('/', StringComparison.Ordinal))
+            .Where(resource =>
+                resource.Text("kind") == kind && !resource.Text("name").Contains('/', StringComparison.Ordinal)
+            )
             .Select(resource => new KubernetesResource(
                 parts.Length == 1 ? string.Empty : parts[0],
                 parts[^1],

@@ -9,33 +9,70 @@ namespace ConsulPets.Engine.Kubernetes;
 internal sealed partial class KubernetesApi
 {
     /// <returns>False if the object exists already.</returns>
-    public async Task<bool> TryCreateAsync(KubernetesResource resource, JsonObject manifest, CancellationToken cancellationToken)
+    public async Task<bool> TryCreateAsync(
+        KubernetesResource resource,
+        JsonObject manifest,
+        CancellationToken cancellationToken
+    )
     {
         (string? place, string name) = Named(manifest);
         var call = new KubernetesCall("create", resource.QualifiedName, place, name);
-        return await TryWriteAsync(HttpMethod.Post, resource.Path(place), manifest, "application/json", call, cancellationToken) is not null;
+        return await TryWriteAsync(
+            HttpMethod.Post,
+            resource.Path(place),
+            manifest,
+            "application/json",
+            call,
+            cancellationToken
+        )
+            is not null;
     }
 
     /// <summary>Sends an object as a dry run, which runs admission and stores nothing.</summary>
     /// <returns>The object as it would be stored. Null if it exists already.</returns>
-    public async Task<JsonElement?> TryOutCreateAsync(KubernetesResource resource, JsonObject manifest, CancellationToken cancellationToken)
+    public async Task<JsonElement?> TryOutCreateAsync(
+        KubernetesResource resource,
+        JsonObject manifest,
+        CancellationToken cancellationToken
+    )
     {
         (string? place, string name) = Named(manifest);
         using var content = new StringContent(manifest.ToJsonString(), Encoding.UTF8, "application/json");
         string query = Query(("fieldManager", FieldManager), ("dryRun", "All"));
-        using HttpResponseMessage response = await SendAsync(HttpMethod.Post, resource.Path(place) + query, content, cancellationToken);
+        using HttpResponseMessage response = await SendAsync(
+            HttpMethod.Post,
+            resource.Path(place) + query,
+            content,
+            cancellationToken
+        );
         return response.StatusCode == HttpStatusCode.Conflict
             ? null
-            : await ReadAsync(new KubernetesCall("create", resource.QualifiedName, place, name), response, cancellationToken);
+            : await ReadAsync(
+                new KubernetesCall("create", resource.QualifiedName, place, name),
+                response,
+                cancellationToken
+            );
     }
 
     /// <summary>Replaces an object.</summary>
     /// <returns>False if the object no longer has the <c>resourceVersion</c> of the manifest.</returns>
-    public async Task<bool> TryReplaceAsync(KubernetesResource resource, JsonObject manifest, CancellationToken cancellationToken)
+    public async Task<bool> TryReplaceAsync(
+        KubernetesResource resource,
+        JsonObject manifest,
+        CancellationToken cancellationToken
+    )
     {
         (string? place, string name) = Named(manifest);
         var call = new KubernetesCall("update", resource.QualifiedName, place, name);
-        return await TryWriteAsync(HttpMethod.Put, resource.Path(place, name), manifest, "application/json", call, cancellationToken) is not null;
+        return await TryWriteAsync(
+            HttpMethod.Put,
+            resource.Path(place, name),
+            manifest,
+            "application/json",
+            call,
+            cancellationToken
+        )
+            is not null;
     }
 
     /// <summary>Sends a merge patch (RFC 7386).</summary>
@@ -48,7 +85,9 @@ internal sealed partial class KubernetesApi
         CancellationToken cancellationToken
     ) => await MergeAsync(resource, namespaceName, name, patch, dryRun: false, cancellationToken) is not null;
 
-    /// <returns>The patched object. Null if it is gone, or no longer has the <c>resourceVersion</c> of the patch.</returns>
+    /// <returns>
+    /// The patched object. Null if it is gone, or no longer has the <c>resourceVersion</c> of the patch.
+    /// </returns>
     public Task<JsonElement?> MergeAsync(
         KubernetesResource resource,
         string namespaceName,
@@ -59,12 +98,26 @@ internal sealed partial class KubernetesApi
     )
     {
         var call = new KubernetesCall("patch", resource.QualifiedName, namespaceName, name);
-        return TryWriteAsync(HttpMethod.Patch, resource.Path(namespaceName, name), patch, "application/merge-patch+json", call, cancellationToken, dryRun);
+        return TryWriteAsync(
+            HttpMethod.Patch,
+            resource.Path(namespaceName, name),
+            patch,
+            "application/merge-patch+json",
+            call,
+            cancellationToken,
+            dryRun
+        );
     }
 
     /// <summary>Sends a strategic merge patch, which finds containers by their names.</summary>
     /// <returns>The patched Pod. Null if it no longer exists.</returns>
-    public Task<JsonElement?> PatchPodAsync(string namespaceName, string name, JsonObject patch, bool dryRun, CancellationToken cancellationToken) =>
+    public Task<JsonElement?> PatchPodAsync(
+        string namespaceName,
+        string name,
+        JsonObject patch,
+        bool dryRun,
+        CancellationToken cancellationToken
+    ) =>
         TryWriteAsync(
             HttpMethod.Patch,
             KubernetesResource.Pods.Path(namespaceName, name),
@@ -75,9 +128,17 @@ internal sealed partial class KubernetesApi
             dryRun
         );
 
-    /// <summary>Changes the resources of a running Pod, with a strategic merge patch. Admission can change nothing else here.</summary>
+    /// <summary>
+    /// Changes the resources of a running Pod, with a strategic merge patch. Admission can change nothing else here.
+    /// </summary>
     /// <returns>False if the Pod no longer exists, or if the cluster cannot resize Pods.</returns>
-    public async Task<bool> TrySetPodResourcesAsync(string namespaceName, string name, JsonObject patch, bool dryRun, CancellationToken cancellationToken) =>
+    public async Task<bool> TrySetPodResourcesAsync(
+        string namespaceName,
+        string name,
+        JsonObject patch,
+        bool dryRun,
+        CancellationToken cancellationToken
+    ) =>
         await TryWriteAsync(
             HttpMethod.Patch,
             $"{KubernetesResource.Pods.Path(namespaceName, name)}/resize",
@@ -105,10 +166,15 @@ internal sealed partial class KubernetesApi
             content,
             cancellationToken
         );
-        return await ReadAsync(new KubernetesCall("patch", resource.QualifiedName, namespaceName, name), response, cancellationToken);
+        return await ReadAsync(
+            new KubernetesCall("patch", resource.QualifiedName, namespaceName, name),
+            response,
+            cancellationToken
+        );
     }
 
-    private static (string? Namespace, string Name) Named(JsonObject manifest) => ((string?)manifest["metadata"]!["namespace"], manifest.Name());
+    private static (string? Namespace, string Name) Named(JsonObject manifest) =>
+        ((string?)manifest["metadata"]!["namespace"], manifest.Name());
 
     private async Task<JsonElement?> TryWriteAsync(
         HttpMethod method,
@@ -123,7 +189,10 @@ internal sealed partial class KubernetesApi
         using var content = new StringContent(body.ToJsonString(), Encoding.UTF8, type);
         string query = Query(("fieldManager", FieldManager), ("dryRun", dryRun ? "All" : null));
         using HttpResponseMessage response = await SendAsync(method, path + query, content, cancellationToken);
-        if (response.StatusCode == HttpStatusCode.Conflict || (response.StatusCode == HttpStatusCode.NotFound && method != HttpMethod.Post))
+        if (
+            response.StatusCode == HttpStatusCode.Conflict
+            || (response.StatusCode == HttpStatusCode.NotFound && method != HttpMethod.Post)
+        )
         {
             return null;
         }

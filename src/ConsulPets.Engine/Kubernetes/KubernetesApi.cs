@@ -23,17 +23,36 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
     public Action<string>? OnRequest { get; init; }
 
     /// <returns>The object; null if it does not exist.</returns>
-    public async Task<JsonElement?> FindAsync(KubernetesResource resource, string? namespaceName, string name, CancellationToken cancellationToken)
+    public async Task<JsonElement?> FindAsync(
+        KubernetesResource resource,
+        string? namespaceName,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
         var call = new KubernetesCall("get", resource.QualifiedName, namespaceName, name);
-        using HttpResponseMessage response = await SendAsync(HttpMethod.Get, resource.Path(namespaceName, name), null, cancellationToken);
-        return response.StatusCode == HttpStatusCode.NotFound ? null : await ReadAsync(call, response, cancellationToken);
+        using HttpResponseMessage response = await SendAsync(
+            HttpMethod.Get,
+            resource.Path(namespaceName, name),
+            null,
+            cancellationToken
+        );
+        return response.StatusCode == HttpStatusCode.NotFound
+            ? null
+            : await ReadAsync(call, response, cancellationToken);
     }
 
     /// <summary>Returns an object. This needs only the permission to list its kind.</summary>
     /// <returns>Null if it does not exist.</returns>
-    public async Task<JsonElement?> FindInListAsync(KubernetesResource resource, string namespaceName, string name, CancellationToken cancellationToken) =>
-        await ListAsync(resource, namespaceName, null, $"metadata.name={name}", cancellationToken) is [{ } found] ? found : null;
+    public async Task<JsonElement?> FindInListAsync(
+        KubernetesResource resource,
+        string namespaceName,
+        string name,
+        CancellationToken cancellationToken
+    ) =>
+        await ListAsync(resource, namespaceName, null, $"metadata.name={name}", cancellationToken) is [{ } found]
+            ? found
+            : null;
 
     public async Task<IReadOnlyList<JsonElement>> ListAsync(
         KubernetesResource resource,
@@ -44,7 +63,15 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
     )
     {
         var items = new List<JsonElement>();
-        await ForEachAsync(resource, namespaceName, labelSelector, fieldSelector, onlyMetadata: false, item => items.Add(item.Clone()), cancellationToken);
+        await ForEachAsync(
+            resource,
+            namespaceName,
+            labelSelector,
+            fieldSelector,
+            onlyMetadata: false,
+            item => items.Add(item.Clone()),
+            cancellationToken
+        );
         return items;
     }
 
@@ -72,7 +99,13 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
                     ("limit", PageSize.ToString(System.Globalization.CultureInfo.InvariantCulture)),
                     ("continue", next)
                 );
-            using HttpResponseMessage response = await SendAsync(HttpMethod.Get, path, null, cancellationToken, onlyMetadata: onlyMetadata);
+            using HttpResponseMessage response = await SendAsync(
+                HttpMethod.Get,
+                path,
+                null,
+                cancellationToken,
+                onlyMetadata: onlyMetadata
+            );
             var page = new ListPage(onItem);
             await ReadAsync(call, response, page.ReadAsync, cancellationToken);
             if (!page.HasItems)
@@ -97,7 +130,13 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         var call = new KubernetesCall("watch", resource.QualifiedName, namespaceName, null);
         string path =
             resource.Path(namespaceName)
-            + Query(("watch", "true"), ("resourceVersion", "0"), ("labelSelector", labelSelector), ("fieldSelector", fieldSelector), ("timeoutSeconds", "300"));
+            + Query(
+                ("watch", "true"),
+                ("resourceVersion", "0"),
+                ("labelSelector", labelSelector),
+                ("fieldSelector", fieldSelector),
+                ("timeoutSeconds", "300")
+            );
         using HttpResponseMessage response = await SendAsync(HttpMethod.Get, path, null, cancellationToken);
         if (!response.IsSuccessStatusCode)
         {
@@ -123,16 +162,31 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
 
     /// <summary>Applies the fields of a manifest (server-side apply).</summary>
     /// <param name="force">Whether to take over fields of other managers.</param>
-    public async Task<JsonElement> ApplyAsync(KubernetesResource resource, JsonObject manifest, bool force, bool dryRun, CancellationToken cancellationToken)
+    public async Task<JsonElement> ApplyAsync(
+        KubernetesResource resource,
+        JsonObject manifest,
+        bool force,
+        bool dryRun,
+        CancellationToken cancellationToken
+    )
     {
         (string? namespaceName, string name) = Named(manifest);
         string path =
-            resource.Path(namespaceName, name) + Query(("fieldManager", FieldManager), ("force", force ? "true" : "false"), ("dryRun", dryRun ? "All" : null));
+            resource.Path(namespaceName, name)
+            + Query(
+                ("fieldManager", FieldManager),
+                ("force", force ? "true" : "false"),
+                ("dryRun", dryRun ? "All" : null)
+            );
 
         // Every version accepts JSON here, because JSON is YAML.
         using var content = new StringContent(manifest.ToJsonString(), Encoding.UTF8, "application/apply-patch+yaml");
         using HttpResponseMessage response = await SendAsync(HttpMethod.Patch, path, content, cancellationToken);
-        return await ReadAsync(new KubernetesCall("patch", resource.QualifiedName, namespaceName, name), response, cancellationToken);
+        return await ReadAsync(
+            new KubernetesCall("patch", resource.QualifiedName, namespaceName, name),
+            response,
+            cancellationToken
+        );
     }
 
     /// <param name="uid">The UID that the object must have; null for any.</param>
@@ -147,19 +201,35 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
     )
     {
         using StringContent content = DeleteOptions(keepsDependents ? "Orphan" : "Background", uid);
-        using HttpResponseMessage response = await SendAsync(HttpMethod.Delete, resource.Path(namespaceName, name), content, cancellationToken);
+        using HttpResponseMessage response = await SendAsync(
+            HttpMethod.Delete,
+            resource.Path(namespaceName, name),
+            content,
+            cancellationToken
+        );
         if (response.StatusCode == HttpStatusCode.NotFound)
         {
             return false;
         }
 
-        await ReadAsync(new KubernetesCall("delete", resource.QualifiedName, namespaceName, name), response, cancellationToken);
+        await ReadAsync(
+            new KubernetesCall("delete", resource.QualifiedName, namespaceName, name),
+            response,
+            cancellationToken
+        );
         return true;
     }
 
     /// <summary>Deletes a Pod, unless a PodDisruptionBudget forbids it.</summary>
     /// <param name="policyVersion">A version of the policy API that the cluster serves.</param>
-    public async Task EvictAsync(string namespaceName, string pod, string uid, string policyVersion, bool dryRun, CancellationToken cancellationToken)
+    public async Task EvictAsync(
+        string namespaceName,
+        string pod,
+        string uid,
+        string policyVersion,
+        bool dryRun,
+        CancellationToken cancellationToken
+    )
     {
         var eviction = new JsonObject
         {
@@ -189,17 +259,31 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
 
         JsonElement answer = await ReadAsync(new KubernetesCall("get", group, null, null), response, cancellationToken);
         string preferred = answer.Text("preferredVersion", "version");
-        return [.. answer.Items("versions").Select(static version => version.Text("version")).OrderByDescending(version => version == preferred)];
+        return
+        [
+            .. answer
+                .Items("versions")
+                .Select(static version => version.Text("version"))
+                .OrderByDescending(version => version == preferred),
+        ];
     }
 
     /// <summary>Returns the minor version of Kubernetes. Null if the API server does not report it.</summary>
     public async Task<int?> MinorVersionAsync(CancellationToken cancellationToken)
     {
         using HttpResponseMessage response = await SendAsync(HttpMethod.Get, "version", null, cancellationToken);
-        JsonElement answer = response.IsSuccessStatusCode ? await ReadAsync(new("get", "version", null, null), response, cancellationToken) : default;
+        JsonElement answer = response.IsSuccessStatusCode
+            ? await ReadAsync(new("get", "version", null, null), response, cancellationToken)
+            : default;
 
         // EKS and GKE add a plus sign.
-        return int.TryParse(answer.Text("minor").TrimEnd('+'), System.Globalization.CultureInfo.InvariantCulture, out int minor) ? minor : null;
+        return int.TryParse(
+            answer.Text("minor").TrimEnd('+'),
+            System.Globalization.CultureInfo.InvariantCulture,
+            out int minor
+        )
+            ? minor
+            : null;
     }
 
     private static StringContent DeleteOptions(string propagation, string? uid)
@@ -229,16 +313,24 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
     {
         using var request = new HttpRequestMessage(method, path) { Content = content, Version = HttpVersion.Version20 };
         request.Headers.Accept.ParseAdd(
-            onlyMetadata ? "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1, application/json" : "application/json"
+            onlyMetadata
+                ? "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1, application/json"
+                : "application/json"
         );
         OnRequest?.Invoke($"{method} {path}");
         bool isLongLog = Has("/log?") && (Has("follow=") || !Has("tailLines="));
         bool isEndless = Has("watch=true") || isLongLog;
         HttpSender send = Sender(Connection);
         HttpResponseMessage response = await (
-            method == HttpMethod.Get && !isEndless ? ReadAhead.SendAsync(Connection, request, send, cancellationToken) : send(request, cancellationToken)
+            method == HttpMethod.Get && !isEndless
+                ? ReadAhead.SendAsync(Connection, request, send, cancellationToken)
+                : send(request, cancellationToken)
         );
-        if (retries == 0 || response is not { StatusCode: HttpStatusCode.TooManyRequests, Headers.RetryAfter.Delta: { } pause } || pause > LongestRetryAfter)
+        if (
+            retries == 0
+            || response is not { StatusCode: HttpStatusCode.TooManyRequests, Headers.RetryAfter.Delta: { } pause }
+            || pause > LongestRetryAfter
+        )
         {
             return response;
         }
@@ -263,9 +355,14 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         bool Has(string text) => path.Contains(text, StringComparison.Ordinal);
     }
 
-    private static HttpSender Sender(KubernetesConnection connection) => (request, token) => connection.SendAsync(request, RequestTimeout, token);
+    private static HttpSender Sender(KubernetesConnection connection) =>
+        (request, token) => connection.SendAsync(request, RequestTimeout, token);
 
-    private Task<JsonElement> ReadAsync(KubernetesCall call, HttpResponseMessage response, CancellationToken cancellationToken)
+    private Task<JsonElement> ReadAsync(
+        KubernetesCall call,
+        HttpResponseMessage response,
+        CancellationToken cancellationToken
+    )
     {
         return ReadAsync(call, response, ParseAsync, cancellationToken);
 
@@ -296,7 +393,11 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         }
         catch (JsonException exception)
         {
-            throw KubernetesErrors.Unreachable(Connection, "the response is not from a Kubernetes API server", exception);
+            throw KubernetesErrors.Unreachable(
+                Connection,
+                "the response is not from a Kubernetes API server",
+                exception
+            );
         }
         catch (Exception exception) when (exception is HttpRequestException or IOException)
         {
@@ -308,7 +409,9 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
     {
         string[] specified =
         [
-            .. parameters.Where(static pair => !string.IsNullOrEmpty(pair.Value)).Select(static pair => $"{pair.Name}={Uri.EscapeDataString(pair.Value!)}"),
+            .. parameters
+                .Where(static pair => !string.IsNullOrEmpty(pair.Value))
+                .Select(static pair => $"{pair.Name}={Uri.EscapeDataString(pair.Value!)}"),
         ];
         return specified.Length == 0 ? string.Empty : "?" + string.Join('&', specified);
     }

@@ -6,13 +6,19 @@ using System.Security.Cryptography.X509Certificates;
 namespace ConsulPets.Engine.Kubernetes;
 
 /// <summary>
-/// An authenticated connection to an API server. It does not use the client library, which accepts a certificate of the right CA for any host name.
-/// The library also reads only the first certificate of a CA bundle.
+/// An authenticated connection to an API server. It does not use the client library, which accepts a certificate of the
+/// right CA for any host name. The library also reads only the first certificate of a CA bundle.
 /// </summary>
 internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice choice) : IDisposable
 {
-    private static readonly ConcurrentDictionary<ClusterChoice, (string Stamp, KubernetesConnection Connection)> Opened = new();
-    private static readonly ProductInfoHeaderValue UserAgent = new("ConsulPets", typeof(KubernetesConnection).Assembly.GetName().Version?.ToString(3));
+    private static readonly ConcurrentDictionary<
+        ClusterChoice,
+        (string Stamp, KubernetesConnection Connection)
+    > Opened = new();
+    private static readonly ProductInfoHeaderValue UserAgent = new(
+        "ConsulPets",
+        typeof(KubernetesConnection).Assembly.GetName().Version?.ToString(3)
+    );
 
     private readonly object gate = new();
     private HttpMessageInvoker? client;
@@ -30,28 +36,42 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
     public bool OmitsCredentials => access.OmitsCredentials;
 
     /// <summary>Returns what completes the commands that a message about this namespace suggests.</summary>
-    public CommandScope ScopeOf(string? namespaceName) => new(namespaceName == Namespace ? null : namespaceName, Choice.Context, Choice.KubeConfig);
+    public CommandScope ScopeOf(string? namespaceName) =>
+        new(namespaceName == Namespace ? null : namespaceName, Choice.Context, Choice.KubeConfig);
 
     /// <summary>Returns the shared connection of this process, or a new one if a kubeconfig file has changed.</summary>
     public static async Task<KubernetesConnection> OpenAsync(ClusterChoice choice, CancellationToken cancellationToken)
     {
         IEnumerable<string> files = KubeConfigLoader.Files(choice);
-        string stamp = string.Join('|', files.Select(static file => FormattableString.Invariant($"{file}@{File.GetLastWriteTimeUtc(file).Ticks}")));
-        if (Opened.TryGetValue(choice, out (string Stamp, KubernetesConnection Connection) known) && known.Stamp == stamp)
+        string stamp = string.Join(
+            '|',
+            files.Select(static file => FormattableString.Invariant($"{file}@{File.GetLastWriteTimeUtc(file).Ticks}"))
+        );
+        if (
+            Opened.TryGetValue(choice, out (string Stamp, KubernetesConnection Connection) known)
+            && known.Stamp == stamp
+        )
         {
             return known.Connection;
         }
 
         // Reading a file can block, for example on a network drive.
-        ClusterAccess access = await Task.Run(() => KubeConfigLoader.Load(choice), cancellationToken).WaitAsync(cancellationToken);
+        ClusterAccess access = await Task.Run(() => KubeConfigLoader.Load(choice), cancellationToken)
+            .WaitAsync(cancellationToken);
         var connection = new KubernetesConnection(access, choice);
         Opened[choice] = (stamp, connection);
         return connection;
     }
 
     /// <summary>Sends a request, and returns when the headers of the response have arrived.</summary>
-    /// <param name="timeout">The longest wait for the headers. The time that a credential plugin takes does not count.</param>
-    public async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, TimeSpan timeout, CancellationToken cancellationToken)
+    /// <param name="timeout">
+    /// The longest wait for the headers. The time that a credential plugin takes does not count.
+    /// </param>
+    public async Task<HttpResponseMessage> SendAsync(
+        HttpRequestMessage request,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         request.RequestUri = new Uri(Server, request.RequestUri!);
 
@@ -60,7 +80,8 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
         request.Headers.UserAgent.Add(UserAgent);
         foreach ((string name, string[] values) in access.Impersonation)
         {
-            // The API server needs one line for each value. .NET has no option for that, and would join the values with commas.
+            // The API server needs one line for each value. .NET has no option for that, and would join the values with
+            // commas.
             request.Version = values.Length > 1 ? HttpVersion.Version11 : request.Version;
             request.Headers.TryAddWithoutValidation(name, string.Join($"\r\n{name}: ", values));
         }
@@ -74,7 +95,8 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
                 return response;
             }
 
-            // Credentials can end early, for example if the clocks differ. A rejected request had no effect, but a stream cannot be sent twice.
+            // Credentials can end early, for example if the clocks differ. A rejected request had no effect, but a
+            // stream cannot be sent twice.
             ClusterCredentials renewed = await access.Credentials.GetAsync(used, cancellationToken);
             bool canRetry = !renewed.IsSameAs(used) && request.Content is null or ByteArrayContent;
             return canRetry ? await SendAsync(request, renewed, timeout, cancellationToken) : response;
@@ -82,7 +104,11 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
             TimeSpan limit = exception.InnerException is TimeoutException ? ClusterEndpoint.ConnectTimeout : timeout;
-            throw KubernetesErrors.Unreachable(this, FormattableString.Invariant($"no response within {limit.TotalSeconds:0} seconds"), exception);
+            throw KubernetesErrors.Unreachable(
+                this,
+                FormattableString.Invariant($"no response within {limit.TotalSeconds:0} seconds"),
+                exception
+            );
         }
         catch (HttpRequestException exception)
         {
@@ -101,8 +127,11 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
         }
     }
 
-    /// <summary>Returns the client certificate if it has expired. The API server only reports "Unauthorized" then.</summary>
-    public X509Certificate2? ExpiredCertificate() => clientCertificate is { IsExpired: true } certificate ? certificate.Leaf : null;
+    /// <summary>
+    /// Returns the client certificate if it has expired. The API server only reports "Unauthorized" then.
+    /// </summary>
+    public X509Certificate2? ExpiredCertificate() =>
+        clientCertificate is { IsExpired: true } certificate ? certificate.Leaf : null;
 
     public void Dispose() => client?.Dispose();
 
@@ -132,8 +161,9 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
         return response;
     }
 
-    // A TLS connection keeps its certificate, and the API server checks it for each request. So a new certificate needs new connections. The previous client is
-    // not disposed, because requests can still use it. Its connections close when they are idle.
+    // A TLS connection keeps its certificate, and the API server checks it for each request. So a new certificate needs
+    // new connections. The previous client is not disposed, because requests can still use it. Its connections close
+    // when they are idle.
     private HttpMessageInvoker ClientFor(ClientCertificate? certificate)
     {
         lock (gate)

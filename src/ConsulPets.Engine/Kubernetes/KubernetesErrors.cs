@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
@@ -21,9 +22,11 @@ internal sealed record KubernetesCall(string Verb, string Resource, string? Name
 /// <summary>Creates the errors of the Kubernetes API, with the message of the Status object.</summary>
 internal static class KubernetesErrors
 {
-    private const string NeedsHttps = "Credentials are never sent over http://. Change the server in the kubeconfig to an address with https://.";
+    private const string NeedsHttps =
+        "Credentials are never sent over http://. Change the server in the kubeconfig to an address with https://.";
 
-    // The names under which single changes are recorded. With "kubectl" and "kubectl-client-side-apply", a person applies a manifest, and can do so again.
+    // The names under which single changes are recorded. With "kubectl" and "kubectl-client-side-apply", a person
+    // applies a manifest, and can do so again.
     private static readonly string[] Edits =
     [
         KubernetesApi.FieldManager,
@@ -35,7 +38,12 @@ internal static class KubernetesErrors
         "kubectl-replace",
     ];
 
-    public static ConsulPetsException FromStatus(KubernetesConnection connection, KubernetesCall call, HttpStatusCode code, string body)
+    public static ConsulPetsException FromStatus(
+        KubernetesConnection connection,
+        KubernetesCall call,
+        HttpStatusCode code,
+        string body
+    )
     {
         JsonElement? status = Parse(body);
         string text = body.Length is > 0 and < 300 ? body.Trim() : $"the API server returned status {(int)code}";
@@ -44,27 +52,42 @@ internal static class KubernetesErrors
         {
             case HttpStatusCode.Unauthorized:
                 return Unauthorized(connection);
-            case HttpStatusCode.Forbidden when status is null || message.Contains("user \"", StringComparison.OrdinalIgnoreCase):
+            case HttpStatusCode.Forbidden
+                when status is null || message.Contains("user \"", StringComparison.OrdinalIgnoreCase):
                 return Forbidden(call, message, connection.OmitsCredentials);
-            case HttpStatusCode.NotFound when status?.TextOrNull("details", "kind") == "namespaces" && call.Namespace is { } missing:
+            case HttpStatusCode.NotFound
+                when status?.TextOrNull("details", "kind") == "namespaces" && call.Namespace is { } missing:
                 return new(
                     ErrorId.KubernetesNotFound,
                     $"The namespace '{missing}' does not exist.",
-                    Advice.Run("Check -Namespace. To create the namespace", $"kubectl create namespace {missing}").In(connection.ScopeOf(null)),
+                    Advice
+                        .Run("Check -Namespace. To create the namespace", $"kubectl create namespace {missing}")
+                        .In(connection.ScopeOf(null)),
                     call.Target
                 );
             case HttpStatusCode.NotFound:
-                return new(ErrorId.KubernetesNotFound, $"The object does not exist: {message}.", "Check the name and -Namespace.", call.Target);
+                return new(
+                    ErrorId.KubernetesNotFound,
+                    $"The object does not exist: {message}.",
+                    "Check the name and -Namespace.",
+                    call.Target
+                );
             case HttpStatusCode.Conflict when Conflicts(status) is { Count: > 0 } conflicts:
                 return FieldConflict(call.Target, conflicts);
             case HttpStatusCode.Conflict:
-                return new(ErrorId.KubernetesConflict, $"'{call.Target}' changed while the command ran: {message}.", "Retry.", call.Target);
+                return new(
+                    ErrorId.KubernetesConflict,
+                    $"'{call.Target}' changed while the command ran: {message}.",
+                    "Retry.",
+                    call.Target
+                );
             // A quota, a policy, or an admission webhook.
             case HttpStatusCode.Forbidden:
             case HttpStatusCode.UnprocessableEntity:
             case HttpStatusCode.BadRequest:
             // Older API servers report an unknown field in an applied object as an internal error.
-            case HttpStatusCode.InternalServerError when message.Contains("failed to create typed patch object", StringComparison.Ordinal):
+            case HttpStatusCode.InternalServerError
+                when message.Contains("failed to create typed patch object", StringComparison.Ordinal):
                 return new(
                     ErrorId.KubernetesInvalid,
                     $"The cluster rejected '{call.Target}': {message}.",
@@ -74,16 +97,23 @@ internal static class KubernetesErrors
             // A budget that the controller has not processed yet has no cause in older versions, only this message.
             case HttpStatusCode.TooManyRequests
                 when message.Contains("disruption budget", StringComparison.Ordinal)
-                    || status?.Items("details", "causes").Any(static cause => cause.Text("reason") == "DisruptionBudget") == true:
+                    || status
+                        ?.Items("details", "causes")
+                        .Any(static cause => cause.Text("reason") == "DisruptionBudget") == true:
                 return new(
                     ErrorId.DisruptionBudgetExceeded,
                     $"A PodDisruptionBudget does not allow the eviction of '{call.Name}' now.",
-                    "Wait until all Pods are ready, then retry. "
-                        + "If all Pods are already ready, the budget never allows evictions. To ignore the budget, use -Force.",
+                    "Wait until all Pods are ready, then retry. If all Pods are already ready, "
+                        + "the budget never allows evictions. To ignore the budget, use -Force.",
                     call.Name
                 );
             case HttpStatusCode.TooManyRequests:
-                return new(ErrorId.KubernetesBusy, $"The API server is throttling requests: {message.TrimEnd('.')}.", "Retry in a minute.", call.Target);
+                return new(
+                    ErrorId.KubernetesBusy,
+                    $"The API server is throttling requests: {message.TrimEnd('.')}.",
+                    "Retry in a minute.",
+                    call.Target
+                );
             default:
                 return new(
                     ErrorId.KubernetesRequestFailed,
@@ -96,13 +126,21 @@ internal static class KubernetesErrors
 
     /// <summary>Returns the message of a Status object; null if the body is something else.</summary>
     public static string? StatusMessage(string body) =>
-        Parse(body) is { } status && status.Text("kind") == "Status" ? status.TextOrNull("message") ?? status.Text("reason") : null;
+        Parse(body) is { } status && status.Text("kind") == "Status"
+            ? status.TextOrNull("message") ?? status.Text("reason")
+            : null;
 
-    public static ConsulPetsException Unreachable(KubernetesConnection connection, string problem, Exception? cause = null) =>
+    public static ConsulPetsException Unreachable(
+        KubernetesConnection connection,
+        string problem,
+        Exception? cause = null
+    ) =>
         new(
             ErrorId.ClusterUnreachable,
             $"Cannot connect to {ServerOf(connection)}: {problem.TrimEnd('.')}.",
-            Advice.Run("Check the network and the kubeconfig. To test the connection", $"kubectl cluster-info").In(connection.ScopeOf(null)),
+            Advice
+                .Run("Check the network and the kubeconfig. To test the connection", $"kubectl cluster-info")
+                .In(connection.ScopeOf(null)),
             connection.Server.ToString(),
             cause
         )
@@ -110,7 +148,10 @@ internal static class KubernetesErrors
             EndsCommand = true,
         };
 
-    public static ConsulPetsException CertificateNotTrusted(KubernetesConnection connection, CertificateNotTrustedException cause) =>
+    public static ConsulPetsException CertificateNotTrusted(
+        KubernetesConnection connection,
+        CertificateNotTrustedException cause
+    ) =>
         new(
             ErrorId.ClusterCertificateNotTrusted,
             $"The certificate of {ServerOf(connection)} is not trusted: {cause.Message}.",
@@ -123,10 +164,18 @@ internal static class KubernetesErrors
         };
 
     /// <param name="cause">The cause; null if the API server only reported "Unauthorized".</param>
-    public static ConsulPetsException ClientCertificateExpired(KubernetesConnection connection, X509Certificate2 certificate, Exception? cause) =>
+    public static ConsulPetsException ClientCertificateExpired(
+        KubernetesConnection connection,
+        X509Certificate2 certificate,
+        Exception? cause
+    ) =>
         new(
             ErrorId.ClientCertificateExpired,
-            FormattableString.Invariant($"The client certificate{Of(connection)} ({certificate.Subject}) expired on {certificate.NotAfter:yyyy-MM-dd HH:mm}."),
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"The client certificate{Of(connection)} ({certificate.Subject}) expired on "
+                    + $"{certificate.NotAfter:yyyy-MM-dd HH:mm}."
+            ),
             "Get a new kubeconfig from the cluster's administrator or provider.",
             connection.Context ?? connection.Server.ToString(),
             cause
@@ -152,8 +201,11 @@ internal static class KubernetesErrors
             ? ClientCertificateExpired(connection, expired, null)
             : new ConsulPetsException(
                 ErrorId.KubernetesUnauthorized,
-                $"Cannot sign in to {ServerOf(connection)}. The credentials {(connection.OmitsCredentials ? "were not sent" : "are wrong or have expired")}.",
-                connection.OmitsCredentials ? NeedsHttps : "Sign in to the cluster again, or use -Context to choose another account.",
+                $"Cannot sign in to {ServerOf(connection)}. The credentials "
+                    + $"{(connection.OmitsCredentials ? "were not sent" : "are wrong or have expired")}.",
+                connection.OmitsCredentials
+                    ? NeedsHttps
+                    : "Sign in to the cluster again, or use -Context to choose another account.",
                 connection.Context ?? connection.Server.ToString()
             )
             {
@@ -176,12 +228,21 @@ internal static class KubernetesErrors
         );
     }
 
-    // Kubernetes identifies a manager by name and operation. So server-side apply also reports fields that this module wrote with a merge patch. A person who
-    // changed a field with kubectl does not manage it either, and nothing would revert the next change.
-    private static ConsulPetsException FieldConflict(string target, IReadOnlyList<(string Field, string Manager)> conflicts)
+    // Kubernetes identifies a manager by name and operation. So server-side apply also reports fields that this module
+    // wrote with a merge patch. A person who changed a field with kubectl does not manage it either, and nothing would
+    // revert the next change.
+    private static ConsulPetsException FieldConflict(
+        string target,
+        IReadOnlyList<(string Field, string Manager)> conflicts
+    )
     {
-        string fields = string.Join(", ", conflicts.Select(static conflict => $"{conflict.Field} ({conflict.Manager})"));
-        return conflicts.All(static conflict => Edits.Any(manager => conflict.Manager.StartsWith($"\"{manager}\"", StringComparison.Ordinal)))
+        string fields = string.Join(
+            ", ",
+            conflicts.Select(static conflict => $"{conflict.Field} ({conflict.Manager})")
+        );
+        return conflicts.All(static conflict =>
+            Edits.Any(manager => conflict.Manager.StartsWith($"\"{manager}\"", StringComparison.Ordinal))
+        )
             ? new(
                 ErrorId.OwnFieldConflict,
                 $"Another command changed fields of '{target}': {fields}.",
@@ -196,12 +257,18 @@ internal static class KubernetesErrors
             );
     }
 
-    // causes: [{ "reason": "FieldManagerConflict", "message": "conflict with \"helm\" using apps/v1", "field": ".spec.replicas" }]
+    // causes: [{ "reason": "FieldManagerConflict", "message": "conflict with \"helm\" using apps/v1", "field":
+    // ".spec.replicas" }]
     private static List<(string Field, string Manager)> Conflicts(JsonElement? status) =>
         [
             .. (status?.Items("details", "causes") ?? [])
                 .Where(static cause => cause.Text("reason") == "FieldManagerConflict")
-                .Select(static cause => (cause.Text("field"), cause.Text("message").Replace("conflict with ", string.Empty, StringComparison.Ordinal))),
+                .Select(static cause =>
+                    (
+                        cause.Text("field"),
+                        cause.Text("message").Replace("conflict with ", string.Empty, StringComparison.Ordinal)
+                    )
+                ),
         ];
 
     private static JsonElement? Parse(string body)
@@ -217,7 +284,9 @@ internal static class KubernetesErrors
         }
     }
 
-    private static string ServerOf(KubernetesConnection connection) => $"the API server {connection.Server.GetLeftPart(UriPartial.Authority)}{Of(connection)}";
+    private static string ServerOf(KubernetesConnection connection) =>
+        $"the API server {connection.Server.GetLeftPart(UriPartial.Authority)}{Of(connection)}";
 
-    private static string Of(KubernetesConnection connection) => connection.Context is null ? string.Empty : $" of context '{connection.Context}'";
+    private static string Of(KubernetesConnection connection) =>
+        connection.Context is null ? string.Empty : $" of context '{connection.Context}'";
 }

@@ -33,7 +33,8 @@ internal static class KubernetesJson
     public static JsonElement PodSpec(this JsonElement workload) => workload.Template().Find("spec") ?? default;
 
     /// <summary>Returns the command and the arguments of a container as one text.</summary>
-    public static string CommandLine(this JsonElement container) => string.Join(' ', container.Texts("command").Concat(container.Texts("args")));
+    public static string CommandLine(this JsonElement container) =>
+        string.Join(' ', container.Texts("command").Concat(container.Texts("args")));
 
     /// <summary>Returns the specification of a PersistentVolumeClaim for one Pod.</summary>
     public static JsonObject ClaimSpec(string size, string? storageClass)

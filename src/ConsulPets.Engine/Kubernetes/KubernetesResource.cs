@@ -1,7 +1,13 @@
 namespace ConsulPets.Engine.Kubernetes;
 
 /// <param name="Plural">The name in paths and access rights, for example <c>statefulsets</c>.</param>
-internal sealed record KubernetesResource(string Group, string Version, string Plural, string Kind, bool IsNamespaced = true)
+internal sealed record KubernetesResource(
+    string Group,
+    string Version,
+    string Plural,
+    string Kind,
+    bool IsNamespaced = true
+)
 {
     public static readonly KubernetesResource StatefulSets = new("apps", "v1", "statefulsets", "StatefulSet");
 
@@ -10,11 +16,21 @@ internal sealed record KubernetesResource(string Group, string Version, string P
     public static readonly KubernetesResource Deployments = new("apps", "v1", "deployments", "Deployment");
 
     /// <summary>The previous Pod templates of StatefulSets and DaemonSets.</summary>
-    public static readonly KubernetesResource ControllerRevisions = new("apps", "v1", "controllerrevisions", "ControllerRevision");
+    public static readonly KubernetesResource ControllerRevisions = new(
+        "apps",
+        "v1",
+        "controllerrevisions",
+        "ControllerRevision"
+    );
 
     public static readonly KubernetesResource Pods = new(string.Empty, "v1", "pods", "Pod");
 
-    public static readonly KubernetesResource Claims = new(string.Empty, "v1", "persistentvolumeclaims", "PersistentVolumeClaim");
+    public static readonly KubernetesResource Claims = new(
+        string.Empty,
+        "v1",
+        "persistentvolumeclaims",
+        "PersistentVolumeClaim"
+    );
 
     public static readonly KubernetesResource Services = new(string.Empty, "v1", "services", "Service");
 
@@ -22,30 +38,58 @@ internal sealed record KubernetesResource(string Group, string Version, string P
     public static readonly KubernetesResource Endpoints = new(string.Empty, "v1", "endpoints", "Endpoints");
 
     /// <summary>EndpointSlices (Kubernetes 1.21 and later serve v1).</summary>
-    public static readonly KubernetesResource EndpointSlices = new("discovery.k8s.io", "v1", "endpointslices", "EndpointSlice");
+    public static readonly KubernetesResource EndpointSlices = new(
+        "discovery.k8s.io",
+        "v1",
+        "endpointslices",
+        "EndpointSlice"
+    );
 
     public static readonly KubernetesResource ConfigMaps = new(string.Empty, "v1", "configmaps", "ConfigMap");
 
     public static readonly KubernetesResource Secrets = new(string.Empty, "v1", "secrets", "Secret");
 
-    public static readonly KubernetesResource ServiceAccounts = new(string.Empty, "v1", "serviceaccounts", "ServiceAccount");
+    public static readonly KubernetesResource ServiceAccounts = new(
+        string.Empty,
+        "v1",
+        "serviceaccounts",
+        "ServiceAccount"
+    );
 
     public static readonly KubernetesResource Events = new(string.Empty, "v1", "events", "Event");
 
-    public static readonly KubernetesResource Namespaces = new(string.Empty, "v1", "namespaces", "Namespace", IsNamespaced: false);
+    public static readonly KubernetesResource Namespaces = new(
+        string.Empty,
+        "v1",
+        "namespaces",
+        "Namespace",
+        IsNamespaced: false
+    );
 
     public static readonly KubernetesResource Nodes = new(string.Empty, "v1", "nodes", "Node", IsNamespaced: false);
 
-    public static readonly KubernetesResource StorageClasses = new("storage.k8s.io", "v1", "storageclasses", "StorageClass", IsNamespaced: false);
+    public static readonly KubernetesResource StorageClasses = new(
+        "storage.k8s.io",
+        "v1",
+        "storageclasses",
+        "StorageClass",
+        IsNamespaced: false
+    );
 
-    public static readonly KubernetesResource NetworkPolicies = new("networking.k8s.io", "v1", "networkpolicies", "NetworkPolicy");
+    public static readonly KubernetesResource NetworkPolicies = new(
+        "networking.k8s.io",
+        "v1",
+        "networkpolicies",
+        "NetworkPolicy"
+    );
 
     public static readonly KubernetesResource Leases = new("coordination.k8s.io", "v1", "leases", "Lease");
 
     public static readonly KubernetesResource Jobs = new("batch", "v1", "jobs", "Job");
 
     /// <param name="version">v1 since Kubernetes 1.21, v1beta1 until 1.24.</param>
-    public static KubernetesResource DisruptionBudgets(string version) => new("policy", version, "poddisruptionbudgets", "PodDisruptionBudget");
+    public static KubernetesResource DisruptionBudgets(string version) =>
+        new("policy", version, "poddisruptionbudgets", "PodDisruptionBudget");
 
     public static KubernetesResource Of(PetSetKind kind) => kind == PetSetKind.StatefulSet ? StatefulSets : DaemonSets;
 
@@ -60,7 +104,10 @@ internal sealed record KubernetesResource(string Group, string Version, string P
     public string Path(string? namespaceName, string? name = null)
     {
         string root = Group.Length == 0 ? $"api/{Version}" : $"apis/{Group}/{Version}";
-        string scope = IsNamespaced && namespaceName is not null ? $"/namespaces/{Uri.EscapeDataString(namespaceName)}" : string.Empty;
+        string scope =
+            IsNamespaced && namespaceName is not null
+                ? $"/namespaces/{Uri.EscapeDataString(namespaceName)}"
+                : string.Empty;
         string last = name is null ? string.Empty : $"/{Uri.EscapeDataString(name)}";
         return $"{root}{scope}/{Plural}{last}";
     }

@@ -3,8 +3,15 @@ using YamlDotNet.Core.Events;
 
 namespace ConsulPets.Engine.Kubernetes;
 
-/// <summary>Parses YAML and limits its size and depth. An alias counts as a copy, so code that follows aliases needs no limits of its own.</summary>
-internal sealed class LimitedParser(string text, Func<Mark, string, Exception> invalid, Func<string, Exception> tooLarge) : IParser
+/// <summary>
+/// Parses YAML and limits its size and depth. An alias counts as a copy, so code that follows aliases needs no limits
+/// of its own.
+/// </summary>
+internal sealed class LimitedParser(
+    string text,
+    Func<Mark, string, Exception> invalid,
+    Func<string, Exception> tooLarge
+) : IParser
 {
     public const int MaxValues = 1_000_000;
     public const int MaxDepth = 100; // The objects of Kubernetes have about 20 levels.
@@ -34,17 +41,30 @@ internal sealed class LimitedParser(string text, Func<Mark, string, Exception> i
                 open.RemoveAt(open.Count - 1);
                 break;
             case AnchorAlias { Value: var name, Start: var mark }:
-                Size target = anchors.GetValueOrDefault(name) ?? throw invalid(mark, $"no anchor '&{name}' precedes this alias");
-                Add(open.Contains(target) ? throw invalid(mark, $"the alias '*{name}' is inside its own anchor, which makes it endless") : target);
+                Size target = anchors.GetValueOrDefault(name)
+                    ?? throw invalid(mark, $"no anchor '&{name}' precedes this alias");
+                Add(
+                    open.Contains(target)
+                        ? throw invalid(mark, $"the alias '*{name}' is inside its own anchor, which makes it endless")
+                        : target
+                );
                 break;
         }
 
         return open[0] switch
         {
-            { Levels: > MaxDepth + 1 } => throw invalid(Current!.Start, $"the values are nested more than {MaxDepth} levels deep"),
-            { Values: > MaxValues } when Current is AnchorAlias => throw invalid(Current.Start, $"the aliases expand to more than {MaxValues} values"),
+            { Levels: > MaxDepth + 1 } => throw invalid(
+                Current!.Start,
+                $"the values are nested more than {MaxDepth} levels deep"
+            ),
+            { Values: > MaxValues } when Current is AnchorAlias => throw invalid(
+                Current.Start,
+                $"the aliases expand to more than {MaxValues} values"
+            ),
             { Values: > MaxValues } => throw tooLarge($"The text has more than {MaxValues} values"),
-            { Characters: > UserFile.MaxLength } => throw tooLarge($"The aliases expand to more than {UserFile.MaxLength} characters"),
+            { Characters: > UserFile.MaxLength } => throw tooLarge(
+                $"The aliases expand to more than {UserFile.MaxLength} characters"
+            ),
             _ => hasMore,
         };
     }

@@ -2,7 +2,9 @@ using System.Text.Json;
 
 namespace ConsulPets.Engine.Kubernetes;
 
-/// <summary>Reads a page of a Kubernetes list with one object in memory at a time. A page of Pods with sidecars has about 10 MB.</summary>
+/// <summary>
+/// Reads a page of a Kubernetes list with one object in memory at a time. A page of Pods with sidecars has about 10 MB.
+/// </summary>
 /// <param name="onItem">Receives each object, which is valid only during the call.</param>
 internal sealed class ListPage(Action<JsonElement> onItem)
 {
@@ -14,7 +16,8 @@ internal sealed class ListPage(Action<JsonElement> onItem)
     public string Next { get; private set; } = string.Empty;
 
     /// <exception cref="JsonException">The text is not complete JSON.</exception>
-    public Task<long> ReadAsync(Stream json, CancellationToken cancellationToken) => JsonList.ReadTokensAsync(json, Read, cancellationToken);
+    public Task<long> ReadAsync(Stream json, CancellationToken cancellationToken) =>
+        JsonList.ReadTokensAsync(json, Read, cancellationToken);
 
     private bool Read(ref Utf8JsonReader reader, ReadOnlyMemory<byte> json)
     {

@@ -5,7 +5,10 @@ namespace ConsulPets.Engine.Kubernetes;
 /// <summary>JSON merge patches (RFC 7386).</summary>
 internal static class MergePatch
 {
-    /// <summary>Returns the patch that changes one object into another. The result must not contain null, which a merge patch cannot set.</summary>
+    /// <summary>
+    /// Returns the patch that changes one object into another. The result must not contain null, which a merge patch
+    /// cannot set.
+    /// </summary>
     public static JsonObject Between(JsonObject from, JsonObject to)
     {
         var patch = new JsonObject();

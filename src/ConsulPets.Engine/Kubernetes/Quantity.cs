@@ -10,7 +10,9 @@ internal static class Quantity
 
     private const string SizeAdvice = "Specify a number with a unit, such as '512Mi' or '1Gi'.";
 
-    /// <summary>Returns the value of a Kubernetes quantity such as <c>100m</c> or <c>1Gi</c>; null if it is invalid.</summary>
+    /// <summary>
+    /// Returns the value of a Kubernetes quantity such as <c>100m</c> or <c>1Gi</c>; null if it is invalid.
+    /// </summary>
     public static decimal? Parse(string? text)
     {
         try
@@ -24,7 +26,8 @@ internal static class Quantity
     }
 
     /// <summary>Returns a size; null if it is missing or invalid.</summary>
-    public static long? Bytes(string? text) => text is not null && Parse(text) is > 0 and < long.MaxValue / 4 and decimal bytes ? (long)bytes : null;
+    public static long? Bytes(string? text) =>
+        text is not null && Parse(text) is > 0 and < long.MaxValue / 4 and decimal bytes ? (long)bytes : null;
 
     /// <exception cref="ConsulPetsException">InvalidArgument.</exception>
     public static void CheckVolumeSize(string size)
@@ -33,15 +36,21 @@ internal static class Quantity
         {
             throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
-                $"'{size}' is not a valid size for a volume. Kubernetes reads a number without a unit as bytes, and does not support units such as GB.",
+                $"'{size}' is not a valid size for a volume. Kubernetes reads a number without a unit as bytes, "
+                    + "and does not support units such as GB.",
                 "Specify a number with a unit, for example: -StorageSize 10Gi",
                 "StorageSize"
             );
         }
     }
 
-    /// <summary>Checks the requests and limits of a container. The API server accepts a limit of 512m of memory, with which no container starts.</summary>
-    /// <exception cref="ConsulPetsException">KubernetesInvalid, which the API server causes for an invalid quantity too.</exception>
+    /// <summary>
+    /// Checks the requests and limits of a container. The API server accepts a limit of 512m of memory, with which no
+    /// container starts.
+    /// </summary>
+    /// <exception cref="ConsulPetsException">
+    /// KubernetesInvalid, which the API server causes for an invalid quantity too.
+    /// </exception>
     public static void CheckResources(JsonNode resources)
     {
         foreach (string field in (string[])["requests", "limits"])
@@ -80,7 +89,8 @@ internal static class Quantity
     private static string? Mistake(string resource, string amount) =>
         Parse(amount) switch
         {
-            > 0 and < MinSize when resource is "memory" or "ephemeral-storage" && amount.EndsWith('m') => "has the unit 'm', which means thousandths of a byte",
+            > 0 and < MinSize when resource is "memory" or "ephemeral-storage" && amount.EndsWith('m') =>
+                "has the unit 'm', which means thousandths of a byte",
             > 0 and < MinSize when resource is "memory" => "is less than 1Mi. A number without a unit means bytes",
             _ => null,
         };

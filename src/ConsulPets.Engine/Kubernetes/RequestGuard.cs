@@ -1,6 +1,9 @@
 namespace ConsulPets.Engine.Kubernetes;
 
-/// <summary>Lets a change refuse each of its requests to Kubernetes and to Consul at the last moment, also those that it cannot cancel.</summary>
+/// <summary>
+/// Lets a change refuse each of its requests to Kubernetes and to Consul at the last moment, also those that it cannot
+/// cancel.
+/// </summary>
 internal static class RequestGuard
 {
     private static readonly AsyncLocal<Action?> Current = new();

@@ -3,8 +3,11 @@ namespace ConsulPets.Engine.Kubernetes;
 /// <summary>The <c>.sh</c> files of this project, which run in Pods.</summary>
 internal static class ShellScript
 {
-    /// <summary>Returns a script without its comments and empty lines, because the request for a command has it in its URL.</summary>
-    public static string Command(string name) => string.Join('\n', Read(name).Split('\n').Where(static line => line.Length > 0 && line[0] != '#'));
+    /// <summary>
+    /// Returns a script without its comments and empty lines, because the request for a command has it in its URL.
+    /// </summary>
+    public static string Command(string name) =>
+        string.Join('\n', Read(name).Split('\n').Where(static line => line.Length > 0 && line[0] != '#'));
 
     public static string Read(string name)
     {

@@ -5,8 +5,9 @@ using System.Security.Cryptography.X509Certificates;
 namespace ConsulPets.Engine.Kubernetes;
 
 /// <summary>
-/// The keys of client certificates on Windows, where TLS cannot use a key that exists only in memory (dotnet/runtime#23749). A PKCS 12 copy has its key in the
-/// user's profile until the copy is disposed or finalized. Connections last as long as the process, and no finalizer runs at its end.
+/// The keys of client certificates on Windows, where TLS cannot use a key that exists only in memory
+/// (dotnet/runtime#23749). A PKCS 12 copy has its key in the user's profile until the copy is disposed or finalized.
+/// Connections last as long as the process, and no finalizer runs at its end.
 /// </summary>
 internal static class StoredKeys
 {
@@ -28,7 +29,10 @@ internal static class StoredKeys
         }
         catch (CryptographicException exception)
         {
-            throw new CryptographicException($"Windows cannot store the key for TLS in your profile: {exception.Message.TrimEnd('.')}", exception);
+            throw new CryptographicException(
+                $"Windows cannot store the key for TLS in your profile: {exception.Message.TrimEnd('.')}",
+                exception
+            );
         }
         finally
         {

@@ -4,10 +4,12 @@ using ConsulPets.Leftovers;
 namespace ConsulPets.Engine.Leftovers;
 
 /// <summary>
-/// Reads what consul-k8s writes to Consul (hashicorp/consul-k8s, endpoints_controller.go and api-gateway/binding/registration.go). Catalog sync
-/// and agents have other nodes, so their entries are never read.
+/// Reads what consul-k8s writes to Consul (hashicorp/consul-k8s, endpoints_controller.go and
+/// api-gateway/binding/registration.go). Catalog sync and agents have other nodes, so their entries are never read.
 /// </summary>
-/// <param name="stale">True to read a follower's own copy, which spares the leader. A removal needs the leader's answer.</param>
+/// <param name="stale">
+/// True to read a follower's own copy, which spares the leader. A removal needs the leader's answer.
+/// </param>
 internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservation set, LargeReader reader, bool stale)
 {
     private const string LoginPrefix = "token created via login: ";
@@ -34,14 +36,19 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
         IsFiltered |= isFiltered;
         string[] names =
         [
-            .. list.Items().Select(static node => node.Text("Node")).Where(static one => one.EndsWith(VirtualNode.Suffix, StringComparison.Ordinal)),
+            .. list.Items()
+                .Select(static node => node.Text("Node"))
+                .Where(static one => one.EndsWith(VirtualNode.Suffix, StringComparison.Ordinal)),
         ];
         var nodes = new List<VirtualNode?>();
         long largestNode = 0;
         while (nodes.Count < names.Length)
         {
             // The first node shows how many of them fit into a piece.
-            int count = nodes.Count == 0 ? 1 : (int)Math.Clamp(ReadSize.Piece / (largestNode + 1), 1, LargeReader.ParallelRequests);
+            int count =
+                nodes.Count == 0
+                    ? 1
+                    : (int)Math.Clamp(ReadSize.Piece / (largestNode + 1), 1, LargeReader.ParallelRequests);
             string[] piece = [.. names.Skip(nodes.Count).Take(count)];
             nodes.AddRange(
                 await reader.ReadAsync(
@@ -52,7 +59,9 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
                 )
             );
             largestNode = Math.Max(largestNode, reader.Received / piece.Length);
-            cluster.OnWaiting?.Invoke(FormattableString.Invariant($"read the services of {nodes.Count} of {names.Length} nodes"));
+            cluster.OnWaiting?.Invoke(
+                FormattableString.Invariant($"read the services of {nodes.Count} of {names.Length} nodes")
+            );
         }
 
         return [.. nodes.OfType<VirtualNode>()];
@@ -62,13 +71,23 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     public async Task<VirtualNode?> NodeAsync(string name, CancellationToken cancellationToken)
     {
         reportsHiding ??= await agent.ReportsHidingAsync(set.Consul!.Members, cancellationToken);
-        return await reader.ReadAsync(server, static sizes => sizes.Node, consul => NodeAsync(consul, name, cancellationToken), cancellationToken);
+        return await reader.ReadAsync(
+            server,
+            static sizes => sizes.Node,
+            consul => NodeAsync(consul, name, cancellationToken),
+            cancellationToken
+        );
     }
 
     private async Task<VirtualNode?> NodeAsync(ConsulClient consul, string name, CancellationToken cancellationToken)
     {
         bool isEnterprise = set.Consul!.Members.Any(static member => member is { IsServer: true, IsEnterprise: true });
-        (JsonElement list, bool isFiltered) = await consul.NodeServicesAsync(name, isEnterprise, stale, cancellationToken);
+        (JsonElement list, bool isFiltered) = await consul.NodeServicesAsync(
+            name,
+            isEnterprise,
+            stale,
+            cancellationToken
+        );
         if (isFiltered)
         {
             IsFiltered = true;
@@ -91,7 +110,11 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
         var tokens = new List<LoginToken>();
         foreach (JsonElement found in await agent.KubernetesAuthMethodsAsync(cancellationToken))
         {
-            (string method, string host, string ca) = (found.Text("Name"), found.Text("Config", "Host"), found.Text("Config", "CACert"));
+            (string method, string host, string ca) = (
+                found.Text("Name"),
+                found.Text("Config", "Host"),
+                found.Text("Config", "CACert")
+            );
             if (!await IsThisClusterAsync(host, ca, cancellationToken))
             {
                 cluster.OnDetail?.Invoke($"the auth method '{method}' is for another cluster: {host}");
@@ -99,7 +122,11 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
             }
 
             // A global token can come from a method with the same name in another datacenter.
-            tokens.AddRange((await LoginsAsync(method, cancellationToken)).Where(static token => token is { IsGlobal: false, IsShared: false }));
+            tokens.AddRange(
+                (await LoginsAsync(method, cancellationToken)).Where(static token =>
+                    token is { IsGlobal: false, IsShared: false }
+                )
+            );
         }
 
         return tokens;
@@ -121,13 +148,17 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     public static ServiceInstance Instance(JsonElement service)
     {
         JsonElement meta = service.Find("Meta") ?? default;
-        bool isOfPod = meta.Text("managed-by") == "consul-k8s-endpoints-controller" || meta.Text("external-source") == "consul-api-gateway";
+        bool isOfPod =
+            meta.Text("managed-by") == "consul-k8s-endpoints-controller"
+            || meta.Text("external-source") == "consul-api-gateway";
         return new(
             service.Text("ID"),
             service.Text("Service"),
             service.Text("Address"),
             service.Number("ModifyIndex") ?? 0,
-            isOfPod ? NamedPod.Parse($"{meta.Text("k8s-namespace")}/{meta.Text("pod-name")}", meta.Text("pod-uid")) : null,
+            isOfPod
+                ? NamedPod.Parse($"{meta.Text("k8s-namespace")}/{meta.Text("pod-name")}", meta.Text("pod-uid"))
+                : null,
             service.TextOrNull("Proxy", "DestinationServiceID"),
             service.TextOrNull("Namespace")
         );
@@ -159,7 +190,8 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
         }
     }
 
-    // Every cluster has the name kubernetes.default for itself, and servers of one Consul can run in several. So the CA must match too.
+    // Every cluster has the name kubernetes.default for itself, and servers of one Consul can run in several. So the CA
+    // must match too.
     private async Task<bool> IsThisClusterAsync(string host, string ca, CancellationToken cancellationToken)
     {
         if (!Uri.TryCreate(host, UriKind.Absolute, out Uri? address))
@@ -172,7 +204,12 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
             return address == cluster.Api.Connection.Server;
         }
 
-        JsonElement? own = await cluster.Api.FindAsync(KubernetesResource.ConfigMaps, set.Workload.Namespace, "kube-root-ca.crt", cancellationToken);
+        JsonElement? own = await cluster.Api.FindAsync(
+            KubernetesResource.ConfigMaps,
+            set.Workload.Namespace,
+            "kube-root-ca.crt",
+            cancellationToken
+        );
         return PemText.Split(own?.Text("data", "ca.crt") ?? string.Empty).Intersect(PemText.Split(ca)).Any();
     }
 }

@@ -26,15 +26,40 @@ internal sealed class InventoryReader(ClusterConnection cluster)
         HashSet<string> ended = [];
         try
         {
-            await cluster.Api.ForEachAsync(KubernetesResource.Nodes, null, null, null, !withAgents, AddNode, cancellationToken);
-            await cluster.Api.ForEachAsync(KubernetesResource.Pods, null, null, null, !withAgents, AddPod, cancellationToken);
+            await cluster.Api.ForEachAsync(
+                KubernetesResource.Nodes,
+                null,
+                null,
+                null,
+                !withAgents,
+                AddNode,
+                cancellationToken
+            );
+            await cluster.Api.ForEachAsync(
+                KubernetesResource.Pods,
+                null,
+                null,
+                null,
+                !withAgents,
+                AddPod,
+                cancellationToken
+            );
 
             // Metadata has no phase, and whole objects of all Pods would be too much.
-            await cluster.Api.ForEachAsync(KubernetesResource.Pods, null, null, NotActive, false, AddEnded, cancellationToken);
+            await cluster.Api.ForEachAsync(
+                KubernetesResource.Pods,
+                null,
+                null,
+                NotActive,
+                false,
+                AddEnded,
+                cancellationToken
+            );
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
-            Advice role = exception.Advice + " The ClusterRole in module/rights/cleaner.yaml has the required permissions.";
+            Advice role =
+                exception.Advice + " The ClusterRole in module/rights/cleaner.yaml has the required permissions.";
             throw new ConsulPetsException(exception.ErrorId, exception.Message, role, exception.Target, exception);
         }
 
@@ -49,14 +74,22 @@ internal sealed class InventoryReader(ClusterConnection cluster)
         void AddNode(JsonElement node)
         {
             nodes.Add(node.Name());
-            networks.AddRange(node.Texts("spec", "podCIDRs").Where(static text => IPNetwork.TryParse(text, out _)).Select(IPNetwork.Parse));
+            networks.AddRange(
+                node.Texts("spec", "podCIDRs")
+                    .Where(static text => IPNetwork.TryParse(text, out _))
+                    .Select(IPNetwork.Parse)
+            );
             addresses.AddRange(node.Items("status", "addresses").Select(static address => address.Text("address")));
         }
 
         void AddPod(JsonElement pod)
         {
             pods[$"{pod.Namespace()}/{pod.Name()}"] = pod.Uid();
-            if (withAgents && pod.Items("spec", "containers").Any(static container => ConsulSigns.Points(container) >= ConsulSigns.Proof))
+            if (
+                withAgents
+                && pod.Items("spec", "containers")
+                    .Any(static container => ConsulSigns.Points(container) >= ConsulSigns.Proof)
+            )
             {
                 agents.Add(new(pod.Name(), pod.TextOrNull("spec", "nodeName"), pod.TextOrNull("status", "podIP")));
             }
@@ -83,12 +116,20 @@ internal sealed class InventoryReader(ClusterConnection cluster)
     }
 
     /// <summary>
-    /// Returns a Pod or a node. It is missing only if both a list and a request for it say so: any proxy can respond with "not found", and Teleport removes
-    /// from a list what an account may not see.
+    /// Returns a Pod or a node. It is missing only if both a list and a request for it say so: any proxy can respond
+    /// with "not found", and Teleport removes from a list what an account may not see.
     /// </summary>
-    public async Task<JsonElement?> FindAsync(KubernetesResource resource, string? namespaceName, string name, CancellationToken cancellationToken)
+    public async Task<JsonElement?> FindAsync(
+        KubernetesResource resource,
+        string? namespaceName,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
-        if (await cluster.Api.ListAsync(resource, namespaceName, null, $"metadata.name={name}", cancellationToken) is [var listed, ..])
+        if (
+            await cluster.Api.ListAsync(resource, namespaceName, null, $"metadata.name={name}", cancellationToken)
+            is [var listed, ..]
+        )
         {
             return listed;
         }
@@ -106,16 +147,24 @@ internal sealed class InventoryReader(ClusterConnection cluster)
 
             throw new ConsulPetsException(
                 exception.ErrorId,
-                $"Cannot prove that the {resource.Kind} '{name}' is gone, because this account might not be allowed to see it. {exception.Message}",
-                "Use an account that can get all Pods and nodes, as with the ClusterRole in module/rights/cleaner.yaml.",
+                $"Cannot prove that the {resource.Kind} '{name}' is gone, "
+                    + $"because this account might not be allowed to see it. {exception.Message}",
+                "Use an account that can get all Pods and nodes, "
+                    + "as with the ClusterRole in module/rights/cleaner.yaml.",
                 name,
                 exception
             );
         }
     }
 
-    // The role of version 0.4 cannot get. RBAC then has no opinion, whereas a proxy that hides an object allows or denies the request.
-    private async Task<bool> HasOnlyListAsync(KubernetesResource resource, string? namespaceName, string name, CancellationToken cancellationToken)
+    // The role of version 0.4 cannot get. RBAC then has no opinion, whereas a proxy that hides an object allows or
+    // denies the request.
+    private async Task<bool> HasOnlyListAsync(
+        KubernetesResource resource,
+        string? namespaceName,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
         JsonObject review = JsonSerializer
             .SerializeToNode(
@@ -137,10 +186,13 @@ internal sealed class InventoryReader(ClusterConnection cluster)
                 }
             )!
             .AsObject();
-        JsonElement? result = await cluster.TryAsync("cannot check the permission", () => cluster.Api.TryOutCreateAsync(Reviews, review, cancellationToken));
+        JsonElement? result = await cluster.TryAsync("cannot check the permission", () =>
+            cluster.Api.TryOutCreateAsync(Reviews, review, cancellationToken)
+        );
         return result?.Find("status") is { } status && !status.Is("allowed") && !status.Is("denied");
     }
 
     // consul-k8s removes the entries of a terminating Pod itself.
-    private static bool HasEnded(JsonElement pod) => pod.Text("status", "phase") is "Succeeded" or "Failed" && !pod.IsDeleting();
+    private static bool HasEnded(JsonElement pod) =>
+        pod.Text("status", "phase") is "Succeeded" or "Failed" && !pod.IsDeleting();
 }

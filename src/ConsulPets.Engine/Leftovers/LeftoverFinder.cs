@@ -16,17 +16,27 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
     public ConsulPetsException? TokenFailure { get; private set; }
 
     /// <summary>Returns the set, and throws an exception unless it has a leader.</summary>
-    public static async Task<PetSetObservation> ObserveAsync(ClusterConnection cluster, ObservedWorkload workload, CancellationToken cancellationToken)
+    public static async Task<PetSetObservation> ObserveAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
         PetSetObservation set = await cluster.Observer.RepeatAsync(
             () => cluster.Observer.ObserveAsync(workload, new ConsulQuestions(EveryAgent: true), cancellationToken),
             static found => found.Consul is { HasLeader: false } && WaitRules.CanRecoverSoon(found),
             cancellationToken
         );
-        return set.Consul is { HasLeader: true } ? set : throw ConsulPreconditions.Refusal(set)!.ToException(workload.Name);
+        return set.Consul is { HasLeader: true }
+            ? set
+            : throw ConsulPreconditions.Refusal(set)!.ToException(workload.Name);
     }
 
-    public async Task<IReadOnlyList<StalePet>> FindAsync(ObservedWorkload workload, TimeSpan apart, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<StalePet>> FindAsync(
+        ObservedWorkload workload,
+        TimeSpan apart,
+        CancellationToken cancellationToken
+    )
     {
         IReadOnlyList<Leftover> found = await FindOnceAsync(workload, cancellationToken);
         if (found.Any(IsListed))
@@ -34,14 +44,18 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
             long first = cluster.Clock.GetTimestamp();
             cluster.OnWaiting?.Invoke($"checking {Phrases.Count(found.Count(IsListed), "item")} again");
             await Task.Delay(apart, cluster.Clock, cancellationToken);
-            found = LeftoverRules.Confirm(found, await FindOnceAsync(workload, cancellationToken), cluster.Clock.GetElapsedTime(first));
+            found = LeftoverRules.Confirm(
+                found,
+                await FindOnceAsync(workload, cancellationToken),
+                cluster.Clock.GetElapsedTime(first)
+            );
         }
 
         if (found.Count(one => !IsListed(one)) is > 0 and var others)
         {
             cluster.OnWarning?.Invoke(
-                $"Not listed: {Phrases.Count(others, "item")} of '{workload.FullName}' on nodes that this Kubernetes cluster does not have. "
-                    + "Such items might belong to another Kubernetes cluster. "
+                $"Not listed: {Phrases.Count(others, "item")} of '{workload.FullName}' on nodes that this "
+                    + "Kubernetes cluster does not have. Such items might belong to another Kubernetes cluster. "
                     + "If no other Kubernetes cluster registers services in this Consul cluster, add -SingleCluster."
             );
         }
@@ -49,14 +63,15 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
         if (isFiltered)
         {
             cluster.OnWarning?.Invoke(
-                $"ACLs hide a part of the catalog of '{workload.FullName}'. To search the whole catalog, the token needs node:read and service:read."
+                $"ACLs hide a part of the catalog of '{workload.FullName}'. To search the whole catalog, "
+                    + "the token needs node:read and service:read."
             );
         }
         else if (unprovenNodes > 0 && isOnlyCluster && kinds.Contains(StalePetKind.Node))
         {
             cluster.OnWarning?.Invoke(
-                $"Not listed: {Phrases.Count(unprovenNodes, "node")} of '{workload.FullName}', because ACLs might hide service instances on such nodes. "
-                    + "To find empty nodes, use a management token."
+                $"Not listed: {Phrases.Count(unprovenNodes, "node")} of '{workload.FullName}', because ACLs "
+                    + "might hide service instances on such nodes. To find empty nodes, use a management token."
             );
         }
 
@@ -65,10 +80,18 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
 
     private bool IsListed(Leftover leftover) => leftover.IsOurs || isOnlyCluster;
 
-    private async Task<IReadOnlyList<Leftover>> FindOnceAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<Leftover>> FindOnceAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
         PetSetObservation set = await ObserveAsync(cluster, workload, cancellationToken);
-        var catalog = new CatalogEntries(cluster, set, new(cluster, set) { Waits = Waits }, stale: ReadOrder.Healthy(set).Length > 0);
+        var catalog = new CatalogEntries(
+            cluster,
+            set,
+            new(cluster, set) { Waits = Waits },
+            stale: ReadOrder.Healthy(set).Length > 0
+        );
         IReadOnlyList<VirtualNode> nodes = kinds.Any(static kind => kind is StalePetKind.Service or StalePetKind.Node)
             ? await catalog.NodesAsync(cancellationToken)
             : [];

@@ -70,7 +70,9 @@ internal sealed class LeftoverRemover(ClusterConnection cluster, PetSetObservati
                     },
                 },
             });
-        return await agent.ChangeCatalogAsync(deletions, cancellationToken) ? true : throw NotStale(stale, "it was changed or removed after the search");
+        return await agent.ChangeCatalogAsync(deletions, cancellationToken)
+            ? true
+            : throw NotStale(stale, "it was changed or removed after the search");
     }
 
     // A new instance does not change the index of its node. But none can come while the Kubernetes node is missing.
@@ -85,12 +87,18 @@ internal sealed class LeftoverRemover(ClusterConnection cluster, PetSetObservati
         {
             throw NotStale(
                 stale,
-                node.Instances.Count > 0 ? $"it has {Phrases.Count(node.Instances.Count, "service instance")}" : "ACLs might hide service instances on it"
+                node.Instances.Count > 0
+                    ? $"it has {Phrases.Count(node.Instances.Count, "service instance")}"
+                    : "ACLs might hide service instances on it"
             );
         }
 
-        object deletion = new { Node = new { Verb = "delete-cas", Node = new { Node = node.Name, ModifyIndex = stale.Index } } };
-        return await kubernetes.FindAsync(KubernetesResource.Nodes, null, node.KubernetesNode, cancellationToken) is not null
+        object deletion = new
+        {
+            Node = new { Verb = "delete-cas", Node = new { Node = node.Name, ModifyIndex = stale.Index } },
+        };
+        return await kubernetes.FindAsync(KubernetesResource.Nodes, null, node.KubernetesNode, cancellationToken)
+                is not null
                 ? throw NotStale(stale, "its Kubernetes node exists")
             : await agent.ChangeCatalogAsync([deletion], cancellationToken) ? true
             : throw NotStale(stale, "it was changed or removed after the search");
@@ -109,12 +117,16 @@ internal sealed class LeftoverRemover(ClusterConnection cluster, PetSetObservati
         return true;
     }
 
-    // The first request changes a failed member to left, and the next one removes it. The leader then removes its node with the services.
+    // The first request changes a failed member to left, and the next one removes it. The leader then removes its node
+    // with the services.
     private async Task<bool> RemoveClientAsync(StalePet stale, CancellationToken cancellationToken)
     {
         inventory ??= await kubernetes.ReadAsync(withAgents: true, cancellationToken);
         bool wasListed = false;
-        await new ClusterWaiter(cluster.Clock, ClientTimeout) { Pause = static () => TimeSpan.FromMilliseconds(250) }.WaitAsync(
+        await new ClusterWaiter(cluster.Clock, ClientTimeout)
+        {
+            Pause = static () => TimeSpan.FromMilliseconds(250),
+        }.WaitAsync(
             async () =>
             {
                 PetSetObservation now = await LeftoverFinder.ObserveAsync(cluster, set.Workload, cancellationToken);
@@ -125,7 +137,10 @@ internal sealed class LeftoverRemover(ClusterConnection cluster, PetSetObservati
 
                 if (
                     member.NodeId != stale.NodeId
-                    || (member.Status != ConsulMemberStatus.Left && !LeftoverRules.Clients(now, inventory).Any(one => one.Item.Name == stale.Name))
+                    || (
+                        member.Status != ConsulMemberStatus.Left
+                        && !LeftoverRules.Clients(now, inventory).Any(one => one.Item.Name == stale.Name)
+                    )
                 )
                 {
                     throw NotStale(stale, "it is alive again, or a Pod might start it again");
@@ -146,10 +161,13 @@ internal sealed class LeftoverRemover(ClusterConnection cluster, PetSetObservati
         return wasListed;
     }
 
-    private async Task<IReadOnlyList<ServiceInstance>> InstancesAsync(StalePet stale, CancellationToken cancellationToken) =>
-        (await catalog.NodeAsync(stale.Node ?? string.Empty, cancellationToken))?.Instances ?? [];
+    private async Task<IReadOnlyList<ServiceInstance>> InstancesAsync(
+        StalePet stale,
+        CancellationToken cancellationToken
+    ) => (await catalog.NodeAsync(stale.Node ?? string.Empty, cancellationToken))?.Instances ?? [];
 
-    private static bool Is(ServiceInstance instance, StalePet stale) => instance.Id == stale.Name && instance.Pod?.FullName == stale.Pod;
+    private static bool Is(ServiceInstance instance, StalePet stale) =>
+        instance.Id == stale.Name && instance.Pod?.FullName == stale.Pod;
 
     private async Task<HashSet<string>> TokensAsync(CancellationToken cancellationToken) =>
         tokens ??= [.. (await catalog.TokensAsync(cancellationToken)).Select(static token => token.AccessorId)];
@@ -164,7 +182,12 @@ internal sealed class LeftoverRemover(ClusterConnection cluster, PetSetObservati
     }
 
     private static ConsulPetsException NotStale(StalePet stale, string reason) =>
-        new(ErrorId.MemberNotStale, $"The {stale.Kind} '{stale.Name}' was not removed, because {reason}.", Search(stale, "To list what is stale"), stale);
+        new(
+            ErrorId.MemberNotStale,
+            $"The {stale.Kind} '{stale.Name}' was not removed, because {reason}.",
+            Search(stale, "To list what is stale"),
+            stale
+        );
 
     // Only -SingleCluster finds nodes.
     private static Advice Search(StalePet stale, string purpose) =>

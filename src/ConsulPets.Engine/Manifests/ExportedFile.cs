@@ -5,12 +5,24 @@ namespace ConsulPets.Engine.Manifests;
 /// <param name="Name">The file name; null for the single file that the user names.</param>
 internal sealed record ExportedFile(string? Name, string Text, bool IsSecret)
 {
-    /// <summary>Distributes the objects of sets over files. An object that several sets share is written once.</summary>
+    /// <summary>
+    /// Distributes the objects of sets over files. An object that several sets share is written once.
+    /// </summary>
     public static IReadOnlyList<ExportedFile> Of(IReadOnlyList<PetSetExport> sets, ManifestLayout layout)
     {
-        string[] missing = [.. sets.SelectMany(static set => set.MissingSecrets).Distinct().Order(StringComparer.Ordinal)];
-        string header = missing.Length == 0 ? string.Empty : $"# Requires these Secrets, which are not included: {string.Join(", ", missing)}\n";
-        JsonObject[] objects = [.. sets.SelectMany(static set => set.Objects).DistinctBy(static item => ((string)item["kind"]!, item.Name()))];
+        string[] missing =
+        [
+            .. sets.SelectMany(static set => set.MissingSecrets).Distinct().Order(StringComparer.Ordinal),
+        ];
+        string header =
+            missing.Length == 0
+                ? string.Empty
+                : $"# Requires these Secrets, which are not included: {string.Join(", ", missing)}\n";
+        JsonObject[] objects =
+        [
+            .. sets.SelectMany(static set => set.Objects)
+                .DistinctBy(static item => ((string)item["kind"]!, item.Name())),
+        ];
         if (layout == ManifestLayout.File)
         {
             return [new ExportedFile(null, header + ToYaml(objects), objects.Any(HasSecret))];
@@ -29,9 +41,11 @@ internal sealed record ExportedFile(string? Name, string Text, bool IsSecret)
         return layout == ManifestLayout.Kinds ? files : [.. files, Kustomization(files)];
     }
 
-    private static bool HasSecret(JsonObject item) => (string?)item["kind"] == "Secret" || PlaintextSecrets.In(item).Any();
+    private static bool HasSecret(JsonObject item) =>
+        (string?)item["kind"] == "Secret" || PlaintextSecrets.In(item).Any();
 
-    private static string ToYaml(IEnumerable<JsonObject> objects) => string.Join("---\n", objects.Select(ManifestWriter.Write));
+    private static string ToYaml(IEnumerable<JsonObject> objects) =>
+        string.Join("---\n", objects.Select(ManifestWriter.Write));
 
     private static ExportedFile Kustomization(IEnumerable<ExportedFile> files)
     {

@@ -4,8 +4,8 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Engine.Manifests;
 
 /// <summary>
-/// Leaves a set that this module has created to the GitOps controller that has applied it since. Kubernetes deletes a field only when its last owner drops
-/// it, so a field that Git deletes would stay while this module owns it too.
+/// Leaves a set that this module has created to the GitOps controller that has applied it since. Kubernetes deletes a
+/// field only when its last owner drops it, so a field that Git deletes would stay while this module owns it too.
 /// </summary>
 internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workload)
 {
@@ -17,7 +17,10 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
     private readonly KubernetesApi api = cluster.Api;
     private readonly KubernetesResource resource = KubernetesResource.Of(workload.Kind);
 
-    /// <summary>Returns the fields of the Pod template that Git does not have, and that the handover deletes. Null if there is nothing to hand over.</summary>
+    /// <summary>
+    /// Returns the fields of the Pod template that Git does not have, and that the handover deletes. Null if there is
+    /// nothing to hand over.
+    /// </summary>
     public async Task<IReadOnlyList<string>?> PlanAsync(CancellationToken cancellationToken)
     {
         if (workload is { Controller: null } or { HasOperation: true })
@@ -33,10 +36,18 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
 
         // The API server fills the deleted defaults in again.
         patch["metadata"]!.AsObject().Remove("resourceVersion");
-        JsonElement result = await api.TryOutMergeAsync(resource, workload.Namespace, workload.Name, patch, cancellationToken);
+        JsonElement result = await api.TryOutMergeAsync(
+            resource,
+            workload.Namespace,
+            workload.Name,
+            patch,
+            cancellationToken
+        );
         string[] deleted =
         [
-            .. FieldDifference.Between(JsonObject.Create(live.Template())!, JsonObject.Create(result.Template())!).Select(static field => field.Path),
+            .. FieldDifference
+                .Between(JsonObject.Create(live.Template())!, JsonObject.Create(result.Template())!)
+                .Select(static field => field.Path),
         ];
         if (deleted.Length > 0 && !workload.IsOnDelete)
         {
@@ -54,19 +65,40 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         // The owners of a ConfigMap show who has changed a file, so they stay.
-        PetSetObjects set = await new PetSetObjectReader(cluster).ReadAsync(workload, withSecrets: false, cancellationToken);
-        foreach (LiveObject item in set.Objects.SkipLast(1).Where(static item => item.Resource.Kind != "ConfigMap" && IsShared(item.Json)))
+        PetSetObjects set = await new PetSetObjectReader(cluster).ReadAsync(
+            workload,
+            withSecrets: false,
+            cancellationToken
+        );
+        foreach (
+            LiveObject item in set
+                .Objects.SkipLast(1)
+                .Where(static item => item.Resource.Kind != "ConfigMap" && IsShared(item.Json))
+        )
         {
-            await api.TryMergeAsync(item.Resource, workload.Namespace, item.Name, WithoutOwnApply(item.Json), cancellationToken);
+            await api.TryMergeAsync(
+                item.Resource,
+                workload.Namespace,
+                item.Name,
+                WithoutOwnApply(item.Json),
+                cancellationToken
+            );
         }
 
-        for (int attempt = 0; attempt < MostAttempts && Patch(await cluster.GetAsync(workload, cancellationToken)) is { } patch; attempt++)
+        for (
+            int attempt = 0;
+            attempt < MostAttempts && Patch(await cluster.GetAsync(workload, cancellationToken)) is { } patch;
+            attempt++
+        )
         {
             await new WorkloadWriter(cluster, workload).PatchAsync(patch, cancellationToken);
         }
     }
 
-    /// <summary>Returns the patch that deletes from the Pod template what only this module owns, and gives up the rest. Null if it is too early.</summary>
+    /// <summary>
+    /// Returns the patch that deletes from the Pod template what only this module owns, and gives up the rest. Null if
+    /// it is too early.
+    /// </summary>
     internal static JsonObject? Patch(JsonElement live)
     {
         if (!IsShared(live))
@@ -76,9 +108,13 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
 
         ILookup<bool, JsonNode> owners = Entries(live)
             .Where(static entry => entry.Find(["fieldsV1", .. Template]) is not null)
-            .ToLookup(IsOurs, static entry => (JsonNode)JsonObject.Create(entry.Find(["fieldsV1", .. Template])!.Value)!);
+            .ToLookup(IsOurs, static entry =>
+                (JsonNode)JsonObject.Create(entry.Find(["fieldsV1", .. Template])!.Value)!
+            );
         JsonObject template = JsonObject.Create(live.Template())!.DeepClone().AsObject();
-        JsonNode? applied = live.Annotations().GetValueOrDefault(LastApplied) is { } text ? ServerConfiguration.TryParse(text)?["spec"]?["template"] : null;
+        JsonNode? applied = live.Annotations().GetValueOrDefault(LastApplied) is { } text
+            ? ServerConfiguration.TryParse(text)?["spec"]?["template"]
+            : null;
         foreach (JsonNode ours in owners[true])
         {
             Prune(template, ours.AsObject(), [.. owners[false]], applied);
@@ -86,7 +122,10 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
 
         StartGuard.Complete(template);
         JsonObject patch = WithoutOwnApply(live);
-        patch["spec"] = new JsonObject { ["template"] = MergePatch.Between(JsonObject.Create(live.Template())!, template) };
+        patch["spec"] = new JsonObject
+        {
+            ["template"] = MergePatch.Between(JsonObject.Create(live.Template())!, template),
+        };
         return patch;
     }
 
@@ -96,11 +135,16 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
         && Entries(item)
             .Any(static entry =>
                 (entry.Text("manager") == "kustomize-controller" || GitOpsReader.IsArgo(entry.Text("manager")))
-                && (entry.Text("operation") == "Apply" || entry.Find("fieldsV1", "f:metadata", "f:annotations", $"f:{LastApplied}") is not null)
+                && (
+                    entry.Text("operation") == "Apply"
+                    || entry.Find("fieldsV1", "f:metadata", "f:annotations", $"f:{LastApplied}") is not null
+                )
             );
 
     private static JsonObject WithoutOwnApply(JsonElement item) =>
-        new FieldOwners(item).Patch(Entries(item).Where(static entry => !IsOwnApply(entry)).Select(static entry => JsonObject.Create(entry)));
+        new FieldOwners(item).Patch(
+            Entries(item).Where(static entry => !IsOwnApply(entry)).Select(static entry => JsonObject.Create(entry))
+        );
 
     /// <param name="ours">The fields of the node that this module owns, in the format FieldsV1.</param>
     /// <param name="others">Those of the other owners.</param>
@@ -132,13 +176,17 @@ internal sealed class Handover(ClusterConnection cluster, ObservedWorkload workl
         }
     }
 
-    // "f:name" is a field, and "k:{...}" is the item of a list with these values. A manifest can omit the default protocol.
+    // "f:name" is a field, and "k:{...}" is the item of a list with these values. A manifest can omit the default
+    // protocol.
     private static JsonNode? Child(JsonNode? node, string key) =>
         (node, key) switch
         {
             (JsonObject map, ['f', ':', .. var name]) => map[name],
             (JsonArray list, ['k', ':', .. var values]) => list.FirstOrDefault(item =>
-                JsonNode.Parse(values)!.AsObject().All(pair => $"{item?[pair.Key] ?? (pair.Key == "protocol" ? "TCP" : null)}" == $"{pair.Value}")
+                JsonNode
+                    .Parse(values)!
+                    .AsObject()
+                    .All(pair => $"{item?[pair.Key] ?? (pair.Key == "protocol" ? "TCP" : null)}" == $"{pair.Value}")
             ),
             _ => null,
         };

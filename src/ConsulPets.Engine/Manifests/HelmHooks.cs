@@ -3,7 +3,9 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>Objects that Helm creates only at certain events. Such objects are in the output of <c>helm template</c>.</summary>
+/// <summary>
+/// Objects that Helm creates only at certain events. Such objects are in the output of <c>helm template</c>.
+/// </summary>
 internal static class HelmHooks
 {
     private const string Annotation = "helm.sh/hook";
@@ -11,7 +13,9 @@ internal static class HelmHooks
     // Helm 3 expects the objects of the old hook "crd-install" in another folder, and installs them too.
     private static readonly string[] First = ["pre-install", "crd-install"];
 
-    /// <summary>Returns the objects that <c>helm install</c> creates, with its hooks in their order. Notes the others.</summary>
+    /// <summary>
+    /// Returns the objects that <c>helm install</c> creates, with its hooks in their order. Notes the others.
+    /// </summary>
     public static JsonObject[] OfInstallation(IReadOnlyList<JsonObject> objects, ManifestChanges changes)
     {
         foreach (JsonObject item in objects.Where(static item => !IsInstalled(item)))
@@ -19,7 +23,8 @@ internal static class HelmHooks
             changes.Note(
                 item,
                 $"metadata.annotations['{Annotation}']",
-                $"Helm does not create this object during an installation, but only for '{Value(item, string.Empty)}', so it is left out"
+                "Helm does not create this object during an installation, "
+                    + $"but only for '{Value(item, string.Empty)}', so it is left out"
             );
         }
 
@@ -38,11 +43,19 @@ internal static class HelmHooks
         };
 
     private static int Weight(JsonObject item) =>
-        Events(item) is not null && int.TryParse(Value(item, "-weight"), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int weight)
+        Events(item) is not null
+        && int.TryParse(
+            Value(item, "-weight"),
+            NumberStyles.AllowLeadingSign,
+            CultureInfo.InvariantCulture,
+            out int weight
+        )
             ? weight
             : 0;
 
-    private static string[]? Events(JsonObject item) => Value(item, string.Empty)?.ToLowerInvariant().Split(',', StringSplitOptions.TrimEntries);
+    private static string[]? Events(JsonObject item) =>
+        Value(item, string.Empty)?.ToLowerInvariant().Split(',', StringSplitOptions.TrimEntries);
 
-    private static string? Value(JsonObject item, string suffix) => item["metadata"]?["annotations"]?[Annotation + suffix]?.ToString();
+    private static string? Value(JsonObject item, string suffix) =>
+        item["metadata"]?["annotations"]?[Annotation + suffix]?.ToString();
 }

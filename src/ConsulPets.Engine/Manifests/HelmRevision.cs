@@ -4,7 +4,10 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>A revision of a Helm release. Helm stores each one as compressed JSON in a Secret (helm/helm, pkg/storage/driver/util.go).</summary>
+/// <summary>
+/// A revision of a Helm release. Helm stores each one as compressed JSON in a Secret (helm/helm,
+/// pkg/storage/driver/util.go).
+/// </summary>
 internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, JsonElement Values)
 {
     public long? Number { get; init; }
@@ -26,10 +29,28 @@ internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, Js
         try
         {
             string selector = $"owner=helm,name={workload.Release}{(onlyDeployed ? ",status=deployed" : null)}";
-            IReadOnlyList<JsonElement> secrets = await cluster.Api.ListAsync(KubernetesResource.Secrets, workload.Namespace, selector, null, cancellationToken);
-            return [.. secrets.Select(Read).OfType<HelmRevision>().OrderBy(static revision => (revision.Created, revision.Number))];
+            IReadOnlyList<JsonElement> secrets = await cluster.Api.ListAsync(
+                KubernetesResource.Secrets,
+                workload.Namespace,
+                selector,
+                null,
+                cancellationToken
+            );
+            return
+            [
+                .. secrets
+                    .Select(Read)
+                    .OfType<HelmRevision>()
+                    .OrderBy(static revision => (revision.Created, revision.Number)),
+            ];
         }
-        catch (Exception exception) when (exception is ConsulPetsException { EndsCommand: false } or FormatException or InvalidDataException or JsonException)
+        catch (Exception exception)
+            when (exception
+                    is ConsulPetsException { EndsCommand: false }
+                        or FormatException
+                        or InvalidDataException
+                        or JsonException
+            )
         {
             cluster.OnDetail?.Invoke($"cannot read the values of {workload.Tool}: {exception.Message}");
             return [];
@@ -43,7 +64,10 @@ internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, Js
         {
             return Manifest
                 .Split("\n---\n")
-                .Where(part => part.Contains($"\nkind: {kind}", StringComparison.Ordinal) && part.Contains(name, StringComparison.Ordinal))
+                .Where(part =>
+                    part.Contains($"\nkind: {kind}", StringComparison.Ordinal)
+                    && part.Contains(name, StringComparison.Ordinal)
+                )
                 .SelectMany(static part => ManifestConverter.Read(part, null))
                 .FirstOrDefault(item => (string?)item["metadata"]?["name"] == name);
         }
@@ -62,6 +86,9 @@ internal sealed record HelmRevision(DateTimeOffset? Created, string Manifest, Js
 
         using var json = new GZipStream(new MemoryStream(Convert.FromBase64String(text)), CompressionMode.Decompress);
         JsonElement release = JsonSerializer.Deserialize<JsonElement>(json);
-        return new(secret.Created(), release.Text("manifest"), release.Find("config") ?? default) { Number = release.Number("version") };
+        return new(secret.Created(), release.Text("manifest"), release.Find("config") ?? default)
+        {
+            Number = release.Number("version"),
+        };
     }
 }

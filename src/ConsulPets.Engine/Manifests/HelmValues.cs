@@ -6,7 +6,10 @@ namespace ConsulPets.Engine.Manifests;
 /// <summary>The values of HashiCorp's Helm chart that configure the servers.</summary>
 internal static class HelmValues
 {
-    /// <summary>The entry of a ConfigMap with the value <c>server.extraConfig</c> (hashicorp/consul-k8s, server-tmp-extra-config-configmap.yaml).</summary>
+    /// <summary>
+    /// The entry of a ConfigMap with the value <c>server.extraConfig</c> (hashicorp/consul-k8s,
+    /// server-tmp-extra-config-configmap.yaml).
+    /// </summary>
     public const string ExtraConfigFile = "extra-from-values.json";
 
     // The fields that commands change, by a part of their path.
@@ -18,7 +21,9 @@ internal static class HelmValues
         ("config-checksum", "the previous server configuration", false),
         .. PodSetting.All.Select(static setting =>
             (
-                setting.Owner == PodSetting.Container ? $"].{setting.Field}" : $"template.{setting.Owner}.{setting.Field}",
+                setting.Owner == PodSetting.Container
+                    ? $"].{setting.Field}"
+                    : $"template.{setting.Owner}.{setting.Field}",
                 setting.HelmValue,
                 setting.Form == PodValue.Text
             )
@@ -27,9 +32,16 @@ internal static class HelmValues
 
     /// <summary>Returns the values that make a release equal to its set.</summary>
     /// <param name="server">The name of the Consul container.</param>
-    /// <param name="isOfChart">False for other charts and tools, whose values are unknown. The result then names fields.</param>
+    /// <param name="isOfChart">
+    /// False for other charts and tools, whose values are unknown. The result then names fields.
+    /// </param>
     /// <param name="values">The values that the user has set.</param>
-    public static IReadOnlyList<string> ToSet(IEnumerable<ConsulPetSetDifference> differences, string server, bool isOfChart, JsonElement values) =>
+    public static IReadOnlyList<string> ToSet(
+        IEnumerable<ConsulPetSetDifference> differences,
+        string server,
+        bool isOfChart,
+        JsonElement values
+    ) =>
         [
             .. (
                 from difference in differences
@@ -37,8 +49,12 @@ internal static class HelmValues
                 where
                     !difference.Path.Contains("containers[", StringComparison.OrdinalIgnoreCase)
                     || difference.Path.Contains($".containers[{server}]", StringComparison.Ordinal)
-                from field in Fields.Where(field => difference.Path.Contains(field.Field, StringComparison.Ordinal)).Take(1)
-                let value = field.Value == "global.image" && values.TextOrNull("server", "image") is not null ? "server.image" : field.Value
+                from field in Fields
+                    .Where(field => difference.Path.Contains(field.Field, StringComparison.Ordinal))
+                    .Take(1)
+                let value = field.Value == "global.image" && values.TextOrNull("server", "image") is not null
+                    ? "server.image"
+                    : field.Value
                 select (isOfChart ? value : difference.Path) + (field.IsText ? $"={difference.Live}" : string.Empty)
             ).Distinct(),
         ];
@@ -55,14 +71,17 @@ internal static class HelmValues
         string debug = Take(changes, "enable_debug", "\n  enableAgentDebug: ");
         JsonObject telemetry = changes["telemetry"] as JsonObject ?? [];
         string metrics =
-            Take(telemetry, "disable_hostname", "\n    disableAgentHostName: ") + Take(telemetry, "enable_host_metrics", "\n    enableHostMetrics: ");
+            Take(telemetry, "disable_hostname", "\n    disableAgentHostName: ")
+            + Take(telemetry, "enable_host_metrics", "\n    enableHostMetrics: ");
         if (telemetry["prefix_filter"] is { } filter && telemetry.Remove("prefix_filter"))
         {
             ILookup<bool, string> prefixes = (filter as JsonArray ?? [filter]).ToLookup(
                 static prefix => $"{prefix}".StartsWith('-'),
                 static prefix => $"{prefix}".TrimStart('+', '-')
             );
-            metrics += $"\n    prefixFilter: {JsonSerializer.Serialize(new { allowList = prefixes[false], blockList = prefixes[true] })}";
+            metrics +=
+                "\n    prefixFilter: "
+                + $"{JsonSerializer.Serialize(new { allowList = prefixes[false], blockList = prefixes[true] })}";
         }
 
         if (telemetry.Count == 0)
@@ -70,10 +89,16 @@ internal static class HelmValues
             changes.Remove("telemetry");
         }
 
-        string value = ServerConfiguration.Change(isJson ? current : "{}", changes.ToJsonString()).ReplaceLineEndings("\n    ");
-        return $"{(isJson ? "Set this value" : "Add these settings to the existing value")} of the Helm release, and run 'helm upgrade'. "
-            + "Then roll it out with Update-ConsulPetSet:\n"
-            + (metrics.Length == 0 ? string.Empty : $"global:\n  metrics:\n    enabled: true\n    enableAgentMetrics: true{metrics}\n")
+        string value = ServerConfiguration
+            .Change(isJson ? current : "{}", changes.ToJsonString())
+            .ReplaceLineEndings("\n    ");
+        return $"{(isJson ? "Set this value" : "Add these settings to the existing value")} of the Helm release, "
+            + "and run 'helm upgrade'. Then roll it out with Update-ConsulPetSet:\n"
+            + (
+                metrics.Length == 0
+                    ? string.Empty
+                    : $"global:\n  metrics:\n    enabled: true\n    enableAgentMetrics: true{metrics}\n"
+            )
             + $"server:\n  updatePartition: 99{debug}\n  extraConfig: |\n    {value}";
 
         static string Take(JsonObject parent, string setting, string line) =>

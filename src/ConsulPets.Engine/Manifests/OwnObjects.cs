@@ -4,7 +4,10 @@ namespace ConsulPets.Engine.Manifests;
 
 internal static class OwnObjects
 {
-    /// <summary>Returns whether an object with the labels of this module is one of a set. If Argo CD has written it, its label can be wrong.</summary>
+    /// <summary>
+    /// Returns whether an object with the labels of this module is one of a set. If Argo CD has written it, its label
+    /// can be wrong.
+    /// </summary>
     public static bool BelongsTo(JsonElement item, string set)
     {
         if (item.Labels().GetValueOrDefault(PetSetLabels.Instance) == set)
@@ -18,7 +21,10 @@ internal static class OwnObjects
         return GitOpsReader.Marked(item) is { Kind: GitOpsController.Application }
             && (
                 selected is null
-                    ? name == set || name == ServerConfigMaps.NameOf(set) || name == SecretNames.CA(set) || ServerConfigMaps.IsFromUpdate(name, set)
+                    ? name == set
+                        || name == ServerConfigMaps.NameOf(set)
+                        || name == SecretNames.CA(set)
+                        || ServerConfigMaps.IsFromUpdate(name, set)
                     : selected == set
             );
     }

@@ -15,18 +15,25 @@ internal sealed record PetSetObjects(IReadOnlyList<LiveObject> Objects, IReadOnl
 {
     public LiveObject Workload => Objects[^1];
 
-    /// <summary>Whether a disruption budget selects the Pods, also one for all Pods of the namespace. With a second one, Kubernetes evicts no Pod.</summary>
+    /// <summary>
+    /// Whether a disruption budget selects the Pods, also one for all Pods of the namespace. With a second one,
+    /// Kubernetes evicts no Pod.
+    /// </summary>
     public bool HasBudget { get; init; }
 
-    /// <summary>The Services that have a temporary selector, as they are. In <see cref="Objects"/>, they have their normal selector.</summary>
+    /// <summary>
+    /// The Services that have a temporary selector, as they are. In <see cref="Objects"/>, they have their normal
+    /// selector.
+    /// </summary>
     public IReadOnlyList<LiveObject> Narrowed { get; init; } = [];
 
-    public LiveObject? Find(string kind, string name) => Objects.FirstOrDefault(item => item.Resource.Kind == kind && item.Name == name);
+    public LiveObject? Find(string kind, string name) =>
+        Objects.FirstOrDefault(item => item.Resource.Kind == kind && item.Name == name);
 }
 
 /// <summary>
-/// Finds the objects of a set by the references in its Pod template and by the selectors that match its Pods. So it finds those of Helm and of hand-written
-/// manifests too.
+/// Finds the objects of a set by the references in its Pod template and by the selectors that match its Pods. So it
+/// finds those of Helm and of hand-written manifests too.
 /// </summary>
 internal sealed class PetSetObjectReader(ClusterConnection cluster)
 {
@@ -35,30 +42,61 @@ internal sealed class PetSetObjectReader(ClusterConnection cluster)
 
     private readonly KubernetesApi api = cluster.Api;
 
-    public async Task<PetSetObjects> ReadAsync(ObservedWorkload workload, bool withSecrets, CancellationToken cancellationToken)
+    public async Task<PetSetObjects> ReadAsync(
+        ObservedWorkload workload,
+        bool withSecrets,
+        CancellationToken cancellationToken
+    )
     {
         KubernetesResource kind = KubernetesResource.Of(workload.Kind);
         JsonElement item = await api.FindAsync(kind, workload.Namespace, workload.Name, cancellationToken)
             ?? throw PetSetObserver.NotFound(workload.Namespace, workload.Name);
         var references = new TemplateReferences(item);
         Task<IReadOnlyList<LiveObject>> services = ServicesAsync(workload.Namespace, references, cancellationToken);
-        Task<(IReadOnlyList<LiveObject> Own, bool HasAny)> budgets = BudgetsAsync(workload.Namespace, references, cancellationToken);
-        Task<IReadOnlyList<LiveObject>> accounts = AccountsAsync(workload, references.ServiceAccount, cancellationToken);
+        Task<(IReadOnlyList<LiveObject> Own, bool HasAny)> budgets = BudgetsAsync(
+            workload.Namespace,
+            references,
+            cancellationToken
+        );
+        Task<IReadOnlyList<LiveObject>> accounts = AccountsAsync(
+            workload,
+            references.ServiceAccount,
+            cancellationToken
+        );
         Task<IReadOnlyList<LiveObject>> configMaps = NamedAsync(
             KubernetesResource.ConfigMaps,
             workload.Namespace,
             [.. references.ConfigMaps.Append(workload.CAConfigMap).OfType<string>()],
             cancellationToken
         );
-        string[] secretNames = [.. references.Secrets.Concat(UnmountedSecrets(workload)).Distinct().Order(StringComparer.Ordinal)];
-        Task<IReadOnlyList<LiveObject>> secrets = NamedAsync(KubernetesResource.Secrets, workload.Namespace, withSecrets ? secretNames : [], cancellationToken);
+        string[] secretNames =
+        [
+            .. references.Secrets.Concat(UnmountedSecrets(workload)).Distinct().Order(StringComparer.Ordinal),
+        ];
+        Task<IReadOnlyList<LiveObject>> secrets = NamedAsync(
+            KubernetesResource.Secrets,
+            workload.Namespace,
+            withSecrets ? secretNames : [],
+            cancellationToken
+        );
         IReadOnlyList<LiveObject>[] parts = await Task.WhenAll(accounts, secrets, configMaps);
-        IEnumerable<LiveObject> normal = (await services).Select(static service => service with { Json = ServiceSelectors.Restored(service.Json) });
+        IEnumerable<LiveObject> normal = (await services).Select(static service =>
+            service with
+            {
+                Json = ServiceSelectors.Restored(service.Json),
+            }
+        );
         (IReadOnlyList<LiveObject> ownBudgets, bool hasBudget) = await budgets;
-        return new PetSetObjects([.. parts.SelectMany(static part => part), .. normal, .. ownBudgets, new LiveObject(kind, item)], secretNames)
+        return new PetSetObjects(
+            [.. parts.SelectMany(static part => part), .. normal, .. ownBudgets, new LiveObject(kind, item)],
+            secretNames
+        )
         {
             HasBudget = hasBudget,
-            Narrowed = [.. (await services).Where(static service => ServiceSelectors.Temporary(service.Json) is not null)],
+            Narrowed =
+            [
+                .. (await services).Where(static service => ServiceSelectors.Temporary(service.Json) is not null),
+            ],
         };
     }
 
@@ -70,16 +108,25 @@ internal sealed class PetSetObjectReader(ClusterConnection cluster)
             yield return workload.TokenSecret;
         }
 
-        if (workload.CAConfigMap is { } ca && (ca == SecretNames.CA(workload.Name) || ca == SecretNames.FirstCA(workload.Name)))
+        if (
+            workload.CAConfigMap is { } ca
+            && (ca == SecretNames.CA(workload.Name) || ca == SecretNames.FirstCA(workload.Name))
+        )
         {
             yield return ca;
         }
     }
 
-    private async Task<IReadOnlyList<LiveObject>> ServicesAsync(string namespaceName, TemplateReferences pods, CancellationToken cancellationToken) =>
+    private async Task<IReadOnlyList<LiveObject>> ServicesAsync(
+        string namespaceName,
+        TemplateReferences pods,
+        CancellationToken cancellationToken
+    ) =>
         LiveObjects(
             KubernetesResource.Services,
-            (await api.ListAsync(KubernetesResource.Services, namespaceName, null, null, cancellationToken)).Where(pods.IsServedBy)
+            (await api.ListAsync(KubernetesResource.Services, namespaceName, null, null, cancellationToken)).Where(
+                pods.IsServedBy
+            )
         );
 
     // A budget for all Pods of the namespace does not belong to the set.
@@ -101,9 +148,14 @@ internal sealed class PetSetObjectReader(ClusterConnection cluster)
         );
     }
 
-    private async Task<IReadOnlyList<LiveObject>> AccountsAsync(ObservedWorkload workload, string? name, CancellationToken cancellationToken) =>
+    private async Task<IReadOnlyList<LiveObject>> AccountsAsync(
+        ObservedWorkload workload,
+        string? name,
+        CancellationToken cancellationToken
+    ) =>
         name is not (null or "default")
-        && await api.FindInListAsync(KubernetesResource.ServiceAccounts, workload.Namespace, name, cancellationToken) is { } account
+        && await api.FindInListAsync(KubernetesResource.ServiceAccounts, workload.Namespace, name, cancellationToken)
+            is { } account
             ? LiveObjects(KubernetesResource.ServiceAccounts, [account])
             : [];
 
@@ -115,11 +167,18 @@ internal sealed class PetSetObjectReader(ClusterConnection cluster)
     )
     {
         JsonElement?[] found = await Task.WhenAll(
-            names.Distinct().Where(static name => name != ClusterCA).Select(name => api.FindAsync(resource, namespaceName, name, cancellationToken))
+            names
+                .Distinct()
+                .Where(static name => name != ClusterCA)
+                .Select(name => api.FindAsync(resource, namespaceName, name, cancellationToken))
         );
         return LiveObjects(resource, found.OfType<JsonElement>());
     }
 
     private static IReadOnlyList<LiveObject> LiveObjects(KubernetesResource resource, IEnumerable<JsonElement> items) =>
-        [.. items.Select(item => new LiveObject(resource, item)).OrderBy(static item => item.Name, StringComparer.Ordinal)];
+        [
+            .. items
+                .Select(item => new LiveObject(resource, item))
+                .OrderBy(static item => item.Name, StringComparer.Ordinal),
+        ];
 }

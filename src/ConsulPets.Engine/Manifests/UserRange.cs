@@ -3,19 +3,39 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>OpenShift assigns a range of users to each namespace, and its restricted policy rejects Pods with another user or group.</summary>
+/// <summary>
+/// OpenShift assigns a range of users to each namespace, and its restricted policy rejects Pods with another user or
+/// group.
+/// </summary>
 internal static class UserRange
 {
     // No policy applies in these, so nothing assigns a user (OpenShift's documentation, "Default admission plugins").
-    private static readonly string[] Exempt = ["default", "kube-public", "kube-system", "openshift", "openshift-infra", "openshift-node"];
+    private static readonly string[] Exempt =
+    [
+        "default",
+        "kube-public",
+        "kube-system",
+        "openshift",
+        "openshift-infra",
+        "openshift-node",
+    ];
 
-    private static readonly (string Field, int Value)[] FixedUser = [("runAsUser", 100), ("runAsGroup", 1000), ("fsGroup", 1000)];
+    private static readonly (string Field, int Value)[] FixedUser =
+    [
+        ("runAsUser", 100),
+        ("runAsGroup", 1000),
+        ("fsGroup", 1000),
+    ];
 
-    /// <summary>Gives the Pods of this module their fixed user, or leaves the user to OpenShift. A user that somebody has chosen stays.</summary>
+    /// <summary>
+    /// Gives the Pods of this module their fixed user, or leaves the user to OpenShift. A user that somebody has chosen
+    /// stays.
+    /// </summary>
     public static void Adapt(JsonObject securityContext, bool isAssigned)
     {
         bool isFixed = FixedUser.All(one => $"{securityContext[one.Field]}" == $"{one.Value}");
-        bool isMissing = $"{securityContext["runAsNonRoot"]}" == "true" && FixedUser.All(one => securityContext[one.Field] is null);
+        bool isMissing =
+            $"{securityContext["runAsNonRoot"]}" == "true" && FixedUser.All(one => securityContext[one.Field] is null);
         foreach ((string field, int value) in FixedUser)
         {
             if (isAssigned && isFixed)
@@ -29,8 +49,15 @@ internal static class UserRange
         }
     }
 
-    /// <summary>Returns whether a namespace has such a range. An account that cannot list namespaces still sees whether the cluster is OpenShift.</summary>
-    public static async Task<bool> IsAssignedAsync(ClusterConnection cluster, string namespaceName, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns whether a namespace has such a range. An account that cannot list namespaces still sees whether the
+    /// cluster is OpenShift.
+    /// </summary>
+    public static async Task<bool> IsAssignedAsync(
+        ClusterConnection cluster,
+        string namespaceName,
+        CancellationToken cancellationToken
+    )
     {
         if (Exempt.Contains(namespaceName))
         {
@@ -39,11 +66,19 @@ internal static class UserRange
 
         IReadOnlyList<JsonElement>? found = await cluster.TryAsync(
             "cannot read the namespace",
-            () => cluster.Api.ListAsync(KubernetesResource.Namespaces, null, null, $"metadata.name={namespaceName}", cancellationToken),
+            () =>
+                cluster.Api.ListAsync(
+                    KubernetesResource.Namespaces,
+                    null,
+                    null,
+                    $"metadata.name={namespaceName}",
+                    cancellationToken
+                ),
             ErrorId.KubernetesForbidden
         );
         return found is [var item]
-            ? item.Annotations().ContainsKey("openshift.io/sa.scc.uid-range") && item.Labels().GetValueOrDefault("openshift.io/run-level") is not ("0" or "1")
+            ? item.Annotations().ContainsKey("openshift.io/sa.scc.uid-range")
+                && item.Labels().GetValueOrDefault("openshift.io/run-level") is not ("0" or "1")
             : (await cluster.Api.ServedVersionsAsync("security.openshift.io", cancellationToken)).Count > 0;
     }
 }

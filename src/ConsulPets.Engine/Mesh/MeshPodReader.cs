@@ -6,7 +6,10 @@ using ConsulPets.Mesh;
 
 namespace ConsulPets.Engine.Mesh;
 
-/// <summary>Reads a Pod that consul-k8s 1.0 or later has written (hashicorp/consul-k8s: the chart, connect-inject/webhook, api-gateway/gatekeeper).</summary>
+/// <summary>
+/// Reads a Pod that consul-k8s 1.0 or later has written (hashicorp/consul-k8s: the chart, connect-inject/webhook,
+/// api-gateway/gatekeeper).
+/// </summary>
 internal sealed class MeshPodReader
 {
     public const string InjectedLabel = "consul.hashicorp.com/connect-inject-status";
@@ -22,7 +25,9 @@ internal sealed class MeshPodReader
     public MeshPod? ReadTemplate(JsonElement deployment) =>
         Read(deployment, deployment.Template(), new(deployment.Namespace(), "Deployment", deployment.Name()));
 
-    /// <summary>Returns the CAs in a text, as the clients of a set need them. Null if the text has no certificate.</summary>
+    /// <summary>
+    /// Returns the CAs in a text, as the clients of a set need them. Null if the text has no certificate.
+    /// </summary>
     public static MeshTrust? TrustOf(string pem, string secret)
     {
         var all = new X509Certificate2Collection();
@@ -35,7 +40,9 @@ internal sealed class MeshPodReader
             return null;
         }
 
-        return all.Count == 0 ? null : new([.. all.Select(static ca => ca.GetPublicKeyString())], secret, all.Min(static ca => ca.NotBefore));
+        return all.Count == 0
+            ? null
+            : new([.. all.Select(static ca => ca.GetPublicKeyString())], secret, all.Min(static ca => ca.NotBefore));
     }
 
     private MeshPod? Read(JsonElement item, JsonElement pod, MeshWorkload workload)
@@ -45,7 +52,9 @@ internal sealed class MeshPodReader
         JsonElement[] containers = [.. pod.Items("spec", "containers"), .. pod.Items("spec", "initContainers")];
         JsonElement client =
             role == MeshRole.Sidecar
-                ? containers.FirstOrDefault(static one => one.Text("name").StartsWith("consul-dataplane", StringComparison.Ordinal))
+                ? containers.FirstOrDefault(static one =>
+                    one.Text("name").StartsWith("consul-dataplane", StringComparison.Ordinal)
+                )
                 : pod.Items("spec", "containers").FirstOrDefault(static one => ServersOf(one) is not null);
         if (ServersOf(client) is not { } servers || (role, workload.Kind) is (MeshRole.Component, "Job"))
         {
@@ -62,7 +71,10 @@ internal sealed class MeshPodReader
         return new(new(item.Namespace(), item.Name(), item.Uid()), workload, role, servers)
         {
             Labels = labels,
-            AuthMethod = namesPod || gateway is not null ? Option(arguments, "-login-auth-method") ?? Variable(client, "CONSUL_LOGIN_AUTH_METHOD") : null,
+            AuthMethod =
+                namesPod || gateway is not null
+                    ? Option(arguments, "-login-auth-method") ?? Variable(client, "CONSUL_LOGIN_AUTH_METHOD")
+                    : null,
             LoginDatacenter = Option(arguments, "-login-datacenter") ?? Variable(client, "CONSUL_LOGIN_DATACENTER"),
             Gateway = gateway,
             Component = NamedPod.OfComponent(login.GetValueOrDefault("component")),
@@ -75,8 +87,15 @@ internal sealed class MeshPodReader
                 item.IsDeleting()
                 || pod.Text("status", "phase") is "Succeeded" or "Failed"
                 || (workload.Kind == "Job" && status.Number("state", "terminated", "exitCode") == 0),
-            CAKeys = KeysOf(pod.Items("spec", "initContainers").Select(static one => Variable(one, "CONSUL_CACERT_PEM")).OfType<string>().FirstOrDefault()),
-            CASecret = pod.Items("spec", "volumes").FirstOrDefault(static one => one.Text("name") == "consul-ca-cert").TextOrNull("secret", "secretName"),
+            CAKeys = KeysOf(
+                pod.Items("spec", "initContainers")
+                    .Select(static one => Variable(one, "CONSUL_CACERT_PEM"))
+                    .OfType<string>()
+                    .FirstOrDefault()
+            ),
+            CASecret = pod.Items("spec", "volumes")
+                .FirstOrDefault(static one => one.Text("name") == "consul-ca-cert")
+                .TextOrNull("secret", "secretName"),
         };
     }
 
@@ -87,7 +106,9 @@ internal sealed class MeshPodReader
             return null;
         }
 
-        return keys.TryGetValue(pem, out string[]? known) ? known : keys[pem] = TrustOf(pem, string.Empty)?.Keys.ToArray();
+        return keys.TryGetValue(pem, out string[]? known)
+            ? known
+            : keys[pem] = TrustOf(pem, string.Empty)?.Keys.ToArray();
     }
 
     // Returns what the process writes into the description of its token. Variables in the values are not expanded.
@@ -118,7 +139,8 @@ internal sealed class MeshPodReader
             _ when labels.ContainsKey(GatewayLabel) => MeshRole.ApiGateway,
             _ when labels.ContainsKey(InjectedLabel) => MeshRole.Sidecar,
             "connect-injector" => MeshRole.Injector,
-            _ when pod.Find("metadata", "annotations", "consul.hashicorp.com/gateway-kind") is not null => MeshRole.Gateway,
+            _ when pod.Find("metadata", "annotations", "consul.hashicorp.com/gateway-kind") is not null =>
+                MeshRole.Gateway,
             _ => MeshRole.Component,
         };
 
@@ -130,20 +152,31 @@ internal sealed class MeshPodReader
         return (owner.Text("kind"), owner.Text("name")) switch
         {
             ("", _) => new(pod.Namespace(), "Pod", pod.Name()),
-            ("ReplicaSet", var name) when name.EndsWith(hash, StringComparison.Ordinal) => new(pod.Namespace(), "Deployment", name[..^hash.Length]),
+            ("ReplicaSet", var name) when name.EndsWith(hash, StringComparison.Ordinal) => new(
+                pod.Namespace(),
+                "Deployment",
+                name[..^hash.Length]
+            ),
             var (kind, name) => new(pod.Namespace(), kind, name),
         };
     }
 
-    private static string? ServersOf(JsonElement container) => Option(container.Texts("args"), "-addresses") ?? Variable(container, "CONSUL_ADDRESSES");
+    private static string? ServersOf(JsonElement container) =>
+        Option(container.Texts("args"), "-addresses") ?? Variable(container, "CONSUL_ADDRESSES");
 
     private static string? Variable(JsonElement container, string name) =>
-        container.Items("env").FirstOrDefault(variable => variable.Find("name")?.ValueEquals(name) == true).TextOrNull("value");
+        container
+            .Items("env")
+            .FirstOrDefault(variable => variable.Find("name")?.ValueEquals(name) == true)
+            .TextOrNull("value");
 
     private static string? Option(IEnumerable<string> arguments, string name)
     {
         string prefix = $"{name}=";
-        return arguments.SkipWhile(one => one != name && !one.StartsWith(prefix, StringComparison.Ordinal)).Take(2).ToArray() switch
+        return arguments
+            .SkipWhile(one => one != name && !one.StartsWith(prefix, StringComparison.Ordinal))
+            .Take(2)
+            .ToArray() switch
         {
             [var joined, ..] when joined != name => joined[prefix.Length..],
             [_, var value] => value,

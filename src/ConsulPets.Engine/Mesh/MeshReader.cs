@@ -6,7 +6,9 @@ using ConsulPets.Mesh;
 
 namespace ConsulPets.Engine.Mesh;
 
-/// <summary>Reads who depends on the servers of a set. The view names each part that cannot be read, and the command continues.</summary>
+/// <summary>
+/// Reads who depends on the servers of a set. The view names each part that cannot be read, and the command continues.
+/// </summary>
 internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation set)
 {
     private static readonly TimeSpan BetweenViews = TimeSpan.FromSeconds(5);
@@ -39,7 +41,9 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         return MeshFaults.Of(await ReadAsync(cancellationToken)).ConfirmedBy(first);
     }
 
-    /// <summary>Returns the whole view. Kubernetes comes first, because a Pod that runs already has its token and its instance.</summary>
+    /// <summary>
+    /// Returns the whole view. Kubernetes comes first, because a Pod that runs already has its token and its instance.
+    /// </summary>
     public async Task<MeshView> ReadAsync(CancellationToken cancellationToken)
     {
         MeshView view = await ReadPodsAsync(cancellationToken);
@@ -49,14 +53,28 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         }
 
         // With another CA, a Pod can trust the root of a chain that the Secret does not show.
-        view = view with { Trust = workload.Credentials.IsCAOfChart ? await PartAsync("the CA", TrustAsync, cancellationToken) : null };
-        if (set.Consul is not { HasLeader: true } consul || consul.Members.Any(static member => member is { IsServer: true, IsEnterprise: true }))
+        view = view with
+        {
+            Trust = workload.Credentials.IsCAOfChart ? await PartAsync("the CA", TrustAsync, cancellationToken) : null,
+        };
+        if (
+            set.Consul is not { HasLeader: true } consul
+            || consul.Members.Any(static member => member is { IsServer: true, IsEnterprise: true })
+        )
         {
             // The tokens and entries of Consul Enterprise can be in any of its namespaces and partitions.
-            return view with { Unread = [.. unread, (set.Consul is { HasLeader: true } ? "the data of Consul Enterprise" : "Consul's data", null)] };
+            return view with
+            {
+                Unread =
+                [
+                    .. unread,
+                    (set.Consul is { HasLeader: true } ? "the data of Consul Enterprise" : "Consul's data", null),
+                ],
+            };
         }
 
-        // A server has just held both the previous and the restored data, and only its next metrics show how much room is left.
+        // A server has just held both the previous and the restored data, and only its next metrics show how much room
+        // is left.
         if (FollowsRestore && set.Pods.Any(static pod => pod.MemoryLimit is not null))
         {
             await Task.Delay(NextMetrics, cluster.Clock, cancellationToken);
@@ -66,12 +84,23 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         var catalog = new CatalogEntries(cluster, set, reader, IsStale);
         IReadOnlyList<MeshResource>? resources = view.Pods.All(static pod => pod.Role == MeshRole.Component)
             ? null
-            : await PartAsync("custom resources", async limit => await MeshResourceReader.ListAsync(cluster.Api, ResourceKind.All, limit), cancellationToken);
-        view = await PartAsync("login tokens", limit => AddLoginsAsync(view, catalog, limit), cancellationToken) ?? view;
+            : await PartAsync(
+                "custom resources",
+                async limit => await MeshResourceReader.ListAsync(cluster.Api, ResourceKind.All, limit),
+                cancellationToken
+            );
+        view = await PartAsync("login tokens", limit => AddLoginsAsync(view, catalog, limit), cancellationToken)
+            ?? view;
         view = view with
         {
-            Registered = await PartAsync("service instances", limit => RegisteredAsync(catalog, limit), cancellationToken),
-            WithOldDomain = view.Injectors.Any() ? await cluster.ReadOptionalAsync(WithOldDomainAsync, cancellationToken) ?? [] : [],
+            Registered = await PartAsync(
+                "service instances",
+                limit => RegisteredAsync(catalog, limit),
+                cancellationToken
+            ),
+            WithOldDomain = view.Injectors.Any()
+                ? await cluster.ReadOptionalAsync(WithOldDomainAsync, cancellationToken) ?? []
+                : [],
             Resources = resources,
             Entries = resources is null ? null : await PartAsync("config entries", EntriesAsync, cancellationToken),
         };
@@ -84,26 +113,51 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         ReadAhead.End();
         unread.Clear();
         var view = new MeshView(cluster.Clock.GetUtcNow(), set.Consul?.Datacenter);
-        List<MeshPod>? all = await PartAsync("Pods in other namespaces", limit => PodsAsync(null, limit), cancellationToken);
-        List<MeshPod> pods = all ?? await PartAsync("Pods", limit => PodsAsync(workload.Namespace, limit), cancellationToken) ?? [];
-        List<MeshPod>? templates = pods.Count == 0 ? null : await PartAsync("templates of API gateways", TemplatesAsync, cancellationToken);
-        return view with { Pods = pods, HasAllPods = all is not null, Templates = templates ?? [], Unread = [.. unread] };
+        List<MeshPod>? all = await PartAsync(
+            "Pods in other namespaces",
+            limit => PodsAsync(null, limit),
+            cancellationToken
+        );
+        List<MeshPod> pods = all
+            ?? await PartAsync("Pods", limit => PodsAsync(workload.Namespace, limit), cancellationToken)
+            ?? [];
+        List<MeshPod>? templates =
+            pods.Count == 0 ? null : await PartAsync("templates of API gateways", TemplatesAsync, cancellationToken);
+        return view with
+        {
+            Pods = pods,
+            HasAllPods = all is not null,
+            Templates = templates ?? [],
+            Unread = [.. unread],
+        };
     }
 
     /// <summary>Returns whether the injector registers a Pod for a Kubernetes Service.</summary>
     /// <param name="only">The only Service that the Pod accepts. Null for any.</param>
     public static bool Registers(JsonElement service, IReadOnlyDictionary<string, string> labels, string? only) =>
-        service.Text("metadata", "labels", "consul.hashicorp.com/service-ignore").ToUpperInvariant() is not ("1" or "T" or "TRUE")
+        service.Text("metadata", "labels", "consul.hashicorp.com/service-ignore").ToUpperInvariant()
+            is not ("1" or "T" or "TRUE")
         && (only is null || only == service.Name())
         && Selects(service, labels);
 
-    private async Task<T?> PartAsync<T>(string part, Func<CancellationToken, Task<T?>> read, CancellationToken cancellationToken)
+    private async Task<T?> PartAsync<T>(
+        string part,
+        Func<CancellationToken, Task<T?>> read,
+        CancellationToken cancellationToken
+    )
         where T : class
     {
         Fact<T> fact = await ClusterConnection.ReadAsync(read, LongestPart, cancellationToken);
         if (fact.Value is null)
         {
-            unread.Add((fact.Failure?.ErrorId == ErrorId.ServerLacksMemory ? $"{part} (the server has too little free memory)" : part, fact.Failure));
+            unread.Add(
+                (
+                    fact.Failure?.ErrorId == ErrorId.ServerLacksMemory
+                        ? $"{part} (the server has too little free memory)"
+                        : part,
+                    fact.Failure
+                )
+            );
             cluster.OnDetail?.Invoke($"cannot read {part}: {fact.Failure?.Message ?? "a part can be hidden"}");
         }
 
@@ -112,13 +166,35 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
 
     private async Task<List<MeshPod>?> PodsAsync(string? space, CancellationToken cancellationToken)
     {
-        List<MeshPod> pods = await ListAsync(KubernetesResource.Pods, space, "chart=consul-helm", podReader.Read, cancellationToken);
+        List<MeshPod> pods = await ListAsync(
+            KubernetesResource.Pods,
+            space,
+            "chart=consul-helm",
+            podReader.Read,
+            cancellationToken
+        );
 
         // Sidecars keep running while the injector has no Pod.
         if (pods.Count > 0 || workload.IsOfChart)
         {
-            pods.AddRange(await ListAsync(KubernetesResource.Pods, space, $"{MeshPodReader.InjectedLabel}=injected", podReader.Read, cancellationToken));
-            pods.AddRange(await ListAsync(KubernetesResource.Pods, space, $"{MeshPodReader.GatewayLabel}=true", podReader.Read, cancellationToken));
+            pods.AddRange(
+                await ListAsync(
+                    KubernetesResource.Pods,
+                    space,
+                    $"{MeshPodReader.InjectedLabel}=injected",
+                    podReader.Read,
+                    cancellationToken
+                )
+            );
+            pods.AddRange(
+                await ListAsync(
+                    KubernetesResource.Pods,
+                    space,
+                    $"{MeshPodReader.GatewayLabel}=true",
+                    podReader.Read,
+                    cancellationToken
+                )
+            );
         }
 
         return [.. pods.DistinctBy(static pod => pod.Id)];
@@ -126,7 +202,13 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
 
     private async Task<List<MeshPod>?> TemplatesAsync(CancellationToken cancellationToken) =>
         await cluster.Api.ServedAsync("apps/v1", "Deployment", cancellationToken) is { } deployments
-            ? await ListAsync(deployments, null, $"{MeshPodReader.GatewayLabel}=true", podReader.ReadTemplate, cancellationToken)
+            ? await ListAsync(
+                deployments,
+                null,
+                $"{MeshPodReader.GatewayLabel}=true",
+                podReader.ReadTemplate,
+                cancellationToken
+            )
             : [];
 
     private async Task<List<MeshPod>> ListAsync(
@@ -142,7 +224,11 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         if (pods.Any(pod => ServiceOf(pod) != workload.ServiceName))
         {
             JsonElement[] services = await ServicesAsync(workload.Namespace, cancellationToken) ?? [];
-            string?[] ofSet = [workload.ServiceName, .. services.Where(one => Selects(one, workload.TemplateLabels)).Select(static one => one.Name())];
+            string?[] ofSet =
+            [
+                workload.ServiceName,
+                .. services.Where(one => Selects(one, workload.TemplateLabels)).Select(static one => one.Name()),
+            ];
             pods.RemoveAll(pod => !ofSet.Contains(ServiceOf(pod)));
         }
 
@@ -152,7 +238,10 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
 
         void Add(JsonElement item)
         {
-            if (read(item) is { } pod && (pod.Servers.Split('.').ElementAtOrDefault(1) ?? pod.Id.Namespace) == workload.Namespace)
+            if (
+                read(item) is { } pod
+                && (pod.Servers.Split('.').ElementAtOrDefault(1) ?? pod.Id.Namespace) == workload.Namespace
+            )
             {
                 pods.Add(pod);
                 if (pods.Count % 1000 == 0)
@@ -173,16 +262,29 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     {
         ObservedPod[] servers = [.. set.Pods.Where(static pod => pod is { Ready: true, Deleting: false })];
         string? current = await cluster.Agent(set).TrustDomainAsync(cached: false, cancellationToken);
-        string?[] cached = await Task.WhenAll(servers.Select(pod => cluster.Agent(workload, pod).TrustDomainAsync(cached: true, cancellationToken)));
-        return current is null ? [] : [.. servers.Where((_, place) => (cached[place] ?? current) != current).Select(static pod => pod.Name)];
+        string?[] cached = await Task.WhenAll(
+            servers.Select(pod => cluster.Agent(workload, pod).TrustDomainAsync(cached: true, cancellationToken))
+        );
+        return current is null
+            ? []
+            : [.. servers.Where((_, place) => (cached[place] ?? current) != current).Select(static pod => pod.Name)];
     }
 
-    private async Task<MeshView?> AddLoginsAsync(MeshView view, CatalogEntries catalog, CancellationToken cancellationToken)
+    private async Task<MeshView?> AddLoginsAsync(
+        MeshView view,
+        CatalogEntries catalog,
+        CancellationToken cancellationToken
+    )
     {
         string[] used = AuthMethods.UsedIn(view);
-        IReadOnlyList<JsonElement> methods = used.Length == 0 ? [] : await cluster.Agent(set).KubernetesAuthMethodsAsync(cancellationToken);
+        IReadOnlyList<JsonElement> methods =
+            used.Length == 0 ? [] : await cluster.Agent(set).KubernetesAuthMethodsAsync(cancellationToken);
         var tokens = new List<LoginToken>();
-        foreach (string method in methods.Select(static one => one.Text("Name")).Where(name => used.Contains(name) || !view.HasAllPods))
+        foreach (
+            string method in methods
+                .Select(static one => one.Text("Name"))
+                .Where(name => used.Contains(name) || !view.HasAllPods)
+        )
         {
             tokens.AddRange(await catalog.LoginsAsync(method, cancellationToken));
         }
@@ -197,7 +299,16 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     private static async Task<NamedPod[]?> RegisteredAsync(CatalogEntries catalog, CancellationToken cancellationToken)
     {
         IReadOnlyList<VirtualNode> nodes = await catalog.NodesAsync(cancellationToken);
-        return catalog.IsComplete ? [.. nodes.SelectMany(static node => node.Instances).Select(static one => one.Pod).OfType<NamedPod>().Distinct()] : null;
+        return catalog.IsComplete
+            ?
+            [
+                .. nodes
+                    .SelectMany(static node => node.Instances)
+                    .Select(static one => one.Pod)
+                    .OfType<NamedPod>()
+                    .Distinct(),
+            ]
+            : null;
     }
 
     private async Task<List<MeshEntry>?> EntriesAsync(CancellationToken cancellationToken)
@@ -222,13 +333,19 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
     private async Task<MeshView> AddUnselectedAsync(MeshView view, CancellationToken cancellationToken)
     {
         var faults = MeshFaults.Of(view with { Entries = null });
-        IEnumerable<MeshPod> suspects = (view.Registered is null ? faults.WithoutToken : faults.Unregistered).Where(static pod => pod.Role == MeshRole.Sidecar);
+        IEnumerable<MeshPod> suspects = (view.Registered is null ? faults.WithoutToken : faults.Unregistered).Where(
+            static pod => pod.Role == MeshRole.Sidecar
+        );
         var unselected = new HashSet<NamedPod>();
         foreach (IGrouping<string, MeshPod> space in suspects.GroupBy(static pod => pod.Id.Namespace))
         {
             if (await ServicesAsync(space.Key, cancellationToken) is { } services)
             {
-                unselected.UnionWith(space.Where(pod => !services.Any(service => Registers(service, pod.Labels, pod.Service))).Select(static pod => pod.Id));
+                unselected.UnionWith(
+                    space
+                        .Where(pod => !services.Any(service => Registers(service, pod.Labels, pod.Service)))
+                        .Select(static pod => pod.Id)
+                );
             }
             else if (!FollowsRestore)
             {

@@ -1,6 +1,9 @@
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>Looks for a cause while a command waits, so that the wait can end early. It asks less and less often, because a diagnosis reads logs.</summary>
+/// <summary>
+/// Looks for a cause while a command waits, so that the wait can end early. It asks less and less often, because a
+/// diagnosis reads logs.
+/// </summary>
 internal sealed class CauseWatch(ClusterConnection cluster)
 {
     private const int LongestPause = 15;
@@ -24,7 +27,11 @@ internal sealed class CauseWatch(ClusterConnection cluster)
     {
         if (
             (asked is { } last && cluster.Clock.GetElapsedTime(last).TotalSeconds < pause)
-            || !(WaitRules.LooksStuck(set) || (ExpectsAllPods && WaitRules.LacksPods(set)) || cluster.Clock.GetElapsedTime(started) > WaitRules.LongestSilence)
+            || !(
+                WaitRules.LooksStuck(set)
+                || (ExpectsAllPods && WaitRules.LacksPods(set))
+                || cluster.Clock.GetElapsedTime(started) > WaitRules.LongestSilence
+            )
         )
         {
             return null;
@@ -37,7 +44,17 @@ internal sealed class CauseWatch(ClusterConnection cluster)
     }
 
     /// <summary>Returns the error that ends the wait. It has the ID of the timeout that would follow.</summary>
-    /// <param name="problem">Completes a sentence that starts with the set, for example <c>cannot become stable</c>.</param>
+    /// <param name="problem">
+    /// Completes a sentence that starts with the set, for example <c>cannot become stable</c>.
+    /// </param>
     public static ConsulPetsException Error(Cause cause, ObservedWorkload workload, string problem) =>
-        new(ErrorId.WaitTimedOut, $"'{workload.FullName}' {problem}. {cause.Explanation}", cause.AdviceFor(workload), workload.FullName) { HasCause = true };
+        new(
+            ErrorId.WaitTimedOut,
+            $"'{workload.FullName}' {problem}. {cause.Explanation}",
+            cause.AdviceFor(workload),
+            workload.FullName
+        )
+        {
+            HasCause = true,
+        };
 }

@@ -20,7 +20,9 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     /// <summary>Receives a part of the result, which the user sees and which does not stop a script.</summary>
     public Action<string>? OnNotice { get; init; }
 
-    /// <summary>Receives what belongs in the plan and must not stop a script, for example a check that was not possible.</summary>
+    /// <summary>
+    /// Receives what belongs in the plan and must not stop a script, for example a check that was not possible.
+    /// </summary>
     public Action<string>? OnRemark { get; init; }
 
     /// <summary>Receives the reason when a check is repeated.</summary>
@@ -36,13 +38,16 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     public Action<ObservedWorkload>? OnUsed { get; init; }
 
     /// <summary>Returns why a set is not healthy. Null if nothing is wrong.</summary>
-    public Func<PetSetObservation, CancellationToken, Task<Cause?>> FindCause { get; init; } = static (_, _) => Task.FromResult<Cause?>(null);
+    public Func<PetSetObservation, CancellationToken, Task<Cause?>> FindCause { get; init; } =
+        static (_, _) => Task.FromResult<Cause?>(null);
 
     /// <summary>Returns why the servers of a set can fail to catch up after an operation has restarted them.</summary>
     public Func<PetSetObservation, OperationKind, CancellationToken, Task<string[]>> FindRisks { get; init; } =
         static (_, _, _) => Task.FromResult<string[]>([]);
 
-    /// <summary>The state of <see cref="LargeReader"/>, by the UID of the set. All copies of this connection share it.</summary>
+    /// <summary>
+    /// The state of <see cref="LargeReader"/>, by the UID of the set. All copies of this connection share it.
+    /// </summary>
     public ConcurrentDictionary<string, MemoryWatch> MemoryWatches { get; } = new();
 
     public PetSetObserver Observer => new(this);
@@ -50,10 +55,13 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     public ConsulClient Agent(ObservedWorkload workload, ObservedPod pod)
     {
         OnUsed?.Invoke(workload);
-        return new(Route?.To(workload, pod) ?? AgentConnection.ThroughApiServer(Api, workload.Namespace, pod, token: null));
+        return new(
+            Route?.To(workload, pod) ?? AgentConnection.ThroughApiServer(Api, workload.Namespace, pod, token: null)
+        );
     }
 
-    public PodCommand CommandIn(ObservedWorkload workload, ObservedPod pod) => new(Api.Connection, workload.Namespace, pod.Name, pod.Container);
+    public PodCommand CommandIn(ObservedWorkload workload, ObservedPod pod) =>
+        new(Api.Connection, workload.Namespace, pod.Name, pod.Container);
 
     /// <summary>Returns an observation with its cause.</summary>
     public async Task<PetSetObservation> DiagnoseAsync(PetSetObservation set, CancellationToken cancellationToken) =>
@@ -63,10 +71,14 @@ internal sealed record ClusterConnection(KubernetesApi Api)
         };
 
     /// <summary>Returns the agent that responded for an observation.</summary>
-    public ConsulClient Agent(PetSetObservation observation) => Agent(observation.Workload, ReadOrder.Responding(observation));
+    public ConsulClient Agent(PetSetObservation observation) =>
+        Agent(observation.Workload, ReadOrder.Responding(observation));
 
     /// <summary>Returns the sessions of all nodes. Null if they cannot be read.</summary>
-    public Task<IReadOnlyList<ObservedSession>?> SessionsAsync(PetSetObservation set, CancellationToken cancellationToken) =>
+    public Task<IReadOnlyList<ObservedSession>?> SessionsAsync(
+        PetSetObservation set,
+        CancellationToken cancellationToken
+    ) =>
         new LargeReader(this, set).ReadOptionalAsync(
             "sessions",
             static sizes => sizes.Uncounted,
@@ -81,8 +93,15 @@ internal sealed record ClusterConnection(KubernetesApi Api)
         ?? throw PetSetObserver.NotFound(workload.Namespace, workload.Name);
 
     /// <summary>Returns a value for a check or a diagnosis, or why it cannot be read.</summary>
-    /// <param name="limit">With a limit, the value is optional: no error of the request ends the command, and it cannot delay the command for long.</param>
-    public static async Task<Fact<T>> ReadAsync<T>(Func<CancellationToken, Task<T?>> read, TimeSpan? limit, CancellationToken cancellationToken)
+    /// <param name="limit">
+    /// With a limit, the value is optional: no error of the request ends the command, and it cannot delay the command
+    /// for long.
+    /// </param>
+    public static async Task<Fact<T>> ReadAsync<T>(
+        Func<CancellationToken, Task<T?>> read,
+        TimeSpan? limit,
+        CancellationToken cancellationToken
+    )
         where T : class
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -97,19 +116,33 @@ internal sealed record ClusterConnection(KubernetesApi Api)
         }
         catch (OperationCanceledException) when (limit is not null && !cancellationToken.IsCancellationRequested)
         {
-            return new(null, new ObservedFailure(ErrorId.PodUnreachable, "A server did not respond in time.", "Retry."));
+            return new(
+                null,
+                new ObservedFailure(ErrorId.PodUnreachable, "A server did not respond in time.", "Retry.")
+            );
         }
-        catch (Exception exception) when (limit is not null && exception is HttpRequestException or IOException or TimeoutException)
+        catch (Exception exception)
+            when (limit is not null && exception is HttpRequestException or IOException or TimeoutException)
         {
             return new(null, new ObservedFailure(ErrorId.ConnectionLost, exception.Message, "Retry."));
         }
     }
 
-    /// <summary>Returns an optional value within five seconds. If it cannot be read, it reports the problem as a detail, and returns null.</summary>
-    public async Task<T?> ReadOptionalAsync<T>(Func<CancellationToken, Task<T>> read, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns an optional value within five seconds. If it cannot be read, it reports the problem as a detail, and
+    /// returns null.
+    /// </summary>
+    public async Task<T?> ReadOptionalAsync<T>(
+        Func<CancellationToken, Task<T>> read,
+        CancellationToken cancellationToken
+    )
         where T : class?
     {
-        Fact<object> fact = await ReadAsync<object>(async limit => await read(limit), TimeSpan.FromSeconds(5), cancellationToken);
+        Fact<object> fact = await ReadAsync<object>(
+            async limit => await read(limit),
+            TimeSpan.FromSeconds(5),
+            cancellationToken
+        );
         if (fact.Failure is { } failure)
         {
             OnDetail?.Invoke($"cannot read all evidence: {failure.Message}");
@@ -118,7 +151,10 @@ internal sealed record ClusterConnection(KubernetesApi Api)
         return (T?)fact.Value;
     }
 
-    /// <summary>Returns the result of a call that is allowed to fail. Then it reports the problem as a detail, and returns the default.</summary>
+    /// <summary>
+    /// Returns the result of a call that is allowed to fail. Then it reports the problem as a detail, and returns the
+    /// default.
+    /// </summary>
     /// <param name="subject">The start of the message, for example <c>consul-0</c>.</param>
     /// <param name="errors">The errors that are allowed. None for all that do not end the command.</param>
     public async Task<T?> TryAsync<T>(string subject, Func<Task<T>> call, params ErrorId[] errors)
@@ -127,7 +163,8 @@ internal sealed record ClusterConnection(KubernetesApi Api)
         {
             return await call();
         }
-        catch (ConsulPetsException exception) when (errors.Length == 0 ? !exception.EndsCommand : errors.Contains(exception.ErrorId))
+        catch (ConsulPetsException exception)
+            when (errors.Length == 0 ? !exception.EndsCommand : errors.Contains(exception.ErrorId))
         {
             OnDetail?.Invoke($"{subject}: {exception.Message}");
             return default;

@@ -4,7 +4,8 @@ using System.Threading.Channels;
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>
-/// Combines the events of several watches into one signal to observe again. So a lost or repeated event does no harm, and a watch that ends can simply restart.
+/// Combines the events of several watches into one signal to observe again. So a lost or repeated event does no harm,
+/// and a watch that ends can simply restart.
 /// </summary>
 internal sealed class ClusterEvents(ClusterConnection cluster, string namespaceName) : IAsyncDisposable
 {
@@ -14,7 +15,9 @@ internal sealed class ClusterEvents(ClusterConnection cluster, string namespaceN
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
 
     private readonly CancellationTokenSource watching = new();
-    private readonly Channel<bool> events = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly Channel<bool> events = Channel.CreateBounded<bool>(
+        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite }
+    );
     private readonly List<Task> watches = [];
 
     public ClusterEvents Watch(KubernetesResource resource, string? labelSelector, string? fieldSelector)
@@ -51,7 +54,15 @@ internal sealed class ClusterEvents(ClusterConnection cluster, string namespaceN
         {
             try
             {
-                await foreach ((string, JsonElement) _ in cluster.Api.WatchAsync(resource, namespaceName, labelSelector, fieldSelector, watching.Token))
+                await foreach (
+                    (string, JsonElement) _ in cluster.Api.WatchAsync(
+                        resource,
+                        namespaceName,
+                        labelSelector,
+                        fieldSelector,
+                        watching.Token
+                    )
+                )
                 {
                     events.Writer.TryWrite(true);
                 }
@@ -60,13 +71,15 @@ internal sealed class ClusterEvents(ClusterConnection cluster, string namespaceN
             {
                 return;
             }
-            catch (Exception exception) when (exception is ConsulPetsException or HttpRequestException or IOException or JsonException)
+            catch (Exception exception)
+                when (exception is ConsulPetsException or HttpRequestException or IOException or JsonException)
             {
                 // The caller continues to observe, and reports the problem if it persists.
                 cluster.OnDetail?.Invoke($"watch of {resource.QualifiedName}: {exception.Message}");
             }
 
-            await Task.Delay(RestartDelay, cluster.Clock, watching.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(RestartDelay, cluster.Clock, watching.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

@@ -1,21 +1,35 @@
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>Opens a new connection from one server to the RPC port of another. Open connections would hide a limit until the next election.</summary>
+/// <summary>
+/// Opens a new connection from one server to the RPC port of another. Open connections would hide a limit until the
+/// next election.
+/// </summary>
 internal static class ConnectionProbe
 {
-    // Consul waits for the first byte of a connection that it has accepted, so that only the timeout ends the command. Consul's UBI image lacks nc.
+    // Consul waits for the first byte of a connection that it has accepted, so that only the timeout ends the command.
+    // Consul's UBI image lacks nc.
     private const string Script = """
         if command -v bash > /dev/null; then set -- bash -c 'exec cat < "/dev/tcp/$0/$1"' "$1" "$2"; else set -- nc "$1" "$2"; fi
         sleep 1.2 | timeout 1 "$@" > /dev/null 2>&1
         echo $?
         """;
 
-    /// <summary>Returns the server whose new connection a server has closed. Null if it stays open, or if that cannot be found out.</summary>
-    public static async Task<string?> RefusedAsync(ClusterConnection cluster, PetSetObservation set, ObservedPod server, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns the server whose new connection a server has closed. Null if it stays open, or if that cannot be found
+    /// out.
+    /// </summary>
+    public static async Task<string?> RefusedAsync(
+        ClusterConnection cluster,
+        PetSetObservation set,
+        ObservedPod server,
+        CancellationToken cancellationToken
+    )
     {
         // The leader has the most connections.
         var matcher = new ServerMatcher(set);
-        ObservedPod? other = set.Pods.Where(pod => pod.Running && pod.Name != server.Name).MaxBy(pod => matcher.Role(matcher.IdOf(pod)) == RaftRole.Leader);
+        ObservedPod? other = set
+            .Pods.Where(pod => pod.Running && pod.Name != server.Name)
+            .MaxBy(pod => matcher.Role(matcher.IdOf(pod)) == RaftRole.Leader);
         if (other is null || matcher.Member(server) is not { } member)
         {
             return null;
@@ -24,7 +38,15 @@ internal static class ConnectionProbe
         string? exitCode = await cluster.ReadOptionalAsync(
             async deadline =>
             {
-                string[] command = ["sh", "-c", Script.ReplaceLineEndings("\n"), "sh", member.Address, member.Tags.GetValueOrDefault("port", "8300")];
+                string[] command =
+                [
+                    "sh",
+                    "-c",
+                    Script.ReplaceLineEndings("\n"),
+                    "sh",
+                    member.Address,
+                    member.Tags.GetValueOrDefault("port", "8300"),
+                ];
                 string output = await cluster.CommandIn(set.Workload, other).ReadAsync(command, deadline);
                 return output.Trim();
             },

@@ -3,14 +3,17 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>Finds the Consul container of a Pod that runs Consul, whether this module, Helm, or a person created it.</summary>
+/// <summary>
+/// Finds the Consul container of a Pod that runs Consul, whether this module, Helm, or a person created it.
+/// </summary>
 internal static partial class ConsulContainer
 {
     /// <summary>What the Raft statistics of a server say about a voter.</summary>
     public const string Vote = "Suffrage:Voter";
 
     /// <summary>Returns the container that most likely runs Consul. A wrong image does not change the result.</summary>
-    public static JsonElement Find(JsonElement podSpec) => podSpec.Items("containers").ElementAtOrDefault(IndexOf(podSpec));
+    public static JsonElement Find(JsonElement podSpec) =>
+        podSpec.Items("containers").ElementAtOrDefault(IndexOf(podSpec));
 
     public static int IndexOf(JsonElement podSpec) =>
         podSpec
@@ -20,12 +23,17 @@ internal static partial class ConsulContainer
             .FirstOrDefault()
             .Index;
 
-    /// <summary>Returns whether only proxies precede the Consul container, so that the Pod's labels describe Consul.</summary>
+    /// <summary>
+    /// Returns whether only proxies precede the Consul container, so that the Pod's labels describe Consul.
+    /// </summary>
     public static bool IsMain(JsonElement podSpec) =>
         podSpec
             .Items("containers")
             .Take(IndexOf(podSpec))
-            .All(static other => ImageReference.Parse(other.Text("image")).Name is var name && (name.Contains("proxy") || name.Contains("envoy")));
+            .All(static other =>
+                ImageReference.Parse(other.Text("image")).Name is var name
+                && (name.Contains("proxy") || name.Contains("envoy"))
+            );
 
     /// <summary>Returns the references to ConfigMaps that the Consul container mounts, or reads as variables.</summary>
     public static IEnumerable<JsonElement> ConfigMaps(JsonElement podSpec)
@@ -42,11 +50,19 @@ internal static partial class ConsulContainer
             .OfType<JsonElement>();
     }
 
-    /// <summary>Returns the files and folders that Consul reads at its start and at each reload. The entry point of the image adds the first one.</summary>
+    /// <summary>
+    /// Returns the files and folders that Consul reads at its start and at each reload. The entry point of the image
+    /// adds the first one.
+    /// </summary>
     public static IEnumerable<string> ConfigurationPaths(JsonElement container) =>
-        ConfigurationPath().Matches(container.CommandLine()).Select(static path => path.Value.TrimEnd('/')).Prepend("/consul/config").Distinct();
+        ConfigurationPath()
+            .Matches(container.CommandLine())
+            .Select(static path => path.Value.TrimEnd('/'))
+            .Prepend("/consul/config")
+            .Distinct();
 
-    public static bool Declares(JsonElement container, int number) => container.Items("ports").Any(port => port.Number("containerPort") == number);
+    public static bool Declares(JsonElement container, int number) =>
+        container.Items("ports").Any(port => port.Number("containerPort") == number);
 
     /// <summary>Returns whether a probe of the container waits for the vote of its server.</summary>
     public static bool IsReadyWhenVoting(JsonElement container) =>
@@ -58,12 +74,17 @@ internal static partial class ConsulContainer
     [GeneratedRegex("""(?<=-config-(?:dir|file)[= ]["']?)/[\w./-]+""", RegexOptions.CultureInvariant)]
     private static partial Regex ConfigurationPath();
 
-    /// <summary>Returns the lowest memory limit that applies. During a resize, the status still has the previous one.</summary>
+    /// <summary>
+    /// Returns the lowest memory limit that applies. During a resize, the status still has the previous one.
+    /// </summary>
     public static MemoryLimit? MemoryLimitOf(JsonElement pod, JsonElement container, JsonElement? status)
     {
         JsonElement?[] places = [container, status, pod.Find("spec")];
-        return places.Min(static place => Quantity.Bytes(place?.TextOrNull("resources", "limits", "memory"))) is { } bytes
-            ? MemoryLimit.Of(bytes, name => container.Items("env").LastOrDefault(variable => variable.Text("name") == name).Text("value"))
+        return
+            places.Min(static place => Quantity.Bytes(place?.TextOrNull("resources", "limits", "memory"))) is { } bytes
+            ? MemoryLimit.Of(bytes, name =>
+                container.Items("env").LastOrDefault(variable => variable.Text("name") == name).Text("value")
+            )
             : null;
     }
 }

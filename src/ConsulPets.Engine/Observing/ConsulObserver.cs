@@ -27,7 +27,8 @@ internal static class ConsulObserver
 
                 leaderless ??= view;
             }
-            catch (ConsulPetsException exception) when (!exception.EndsCommand && exception.Kind != ErrorKind.PermissionDenied)
+            catch (ConsulPetsException exception)
+                when (!exception.EndsCommand && exception.Kind != ErrorKind.PermissionDenied)
             {
                 failure = exception;
                 onSkip?.Invoke($"{agent.Name}: {exception.Message}");
@@ -37,18 +38,33 @@ internal static class ConsulObserver
         return (leaderless, leaderless is null ? failure : null);
     }
 
-    /// <summary>Asks one agent. Parts that it cannot return are null, and <see cref="ObservedConsul.Problem"/> contains the reason.</summary>
-    public static async Task<ObservedConsul> AskAsync(ConsulClient agent, ConsulQuestions questions, CancellationToken cancellationToken)
+    /// <summary>
+    /// Asks one agent. Parts that it cannot return are null, and <see cref="ObservedConsul.Problem"/> contains the
+    /// reason.
+    /// </summary>
+    public static async Task<ObservedConsul> AskAsync(
+        ConsulClient agent,
+        ConsulQuestions questions,
+        CancellationToken cancellationToken
+    )
     {
-        Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)> members = agent.MembersAsync(wan: false, cancellationToken);
-        Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)>? wan = questions.Wan ? agent.MembersAsync(wan: true, cancellationToken) : null;
+        Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)> members = agent.MembersAsync(
+            wan: false,
+            cancellationToken
+        );
+        Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)>? wan = questions.Wan
+            ? agent.MembersAsync(wan: true, cancellationToken)
+            : null;
         Task<string?> leader = agent.LeaderAddressAsync(cancellationToken);
         await Task.WhenAll(members, wan ?? Task.CompletedTask, leader);
 
-        // Without a leader, Consul holds these requests for 7 s (agent/consul, RPCHoldTimeout). So they are sent only if there is one.
+        // Without a leader, Consul holds these requests for 7 s (agent/consul, RPCHoldTimeout). So they are sent only
+        // if there is one.
         bool hasLeader = await leader is not null;
         Task<Part<ObservedPeer>> raft = TryAsync(
-            hasLeader ? agent.RaftConfigurationAsync(stale: false, cancellationToken) : LeaderlessPeersAsync(agent, cancellationToken)
+            hasLeader
+                ? agent.RaftConfigurationAsync(stale: false, cancellationToken)
+                : LeaderlessPeersAsync(agent, cancellationToken)
         );
         Task<Part<ObservedServerHealth>> health = hasLeader
             ? TryAsync(agent.HealthAsync(cancellationToken))
@@ -59,7 +75,8 @@ internal static class ConsulObserver
         bool isStale = !hasLeader;
         if (peers is { Answer: null, IsDenied: false } && hasLeader)
         {
-            // The cluster lost its leader between the two requests. If the agent itself is lost, the caller asks another one.
+            // The cluster lost its leader between the two requests. If the agent itself is lost, the caller asks
+            // another one.
             peers = await TryAsync(LeaderlessPeersAsync(agent, cancellationToken), toleratesUnreachable: false);
             isStale = true;
             hasLeader = false;
@@ -68,17 +85,23 @@ internal static class ConsulObserver
         (IReadOnlyList<ObservedMember> lan, bool isFiltered) = await members;
         (IReadOnlyList<ObservedMember> Members, bool IsFiltered)? wanAnswer = wan is null ? null : await wan;
         string? leaderAddress = hasLeader ? await leader : null;
-        IReadOnlyList<ObservedPeer>? configuration = isStale ? peers.Answer?.Select(static peer => peer with { IsLeader = false }).ToArray() : peers.Answer;
+        IReadOnlyList<ObservedPeer>? configuration = isStale
+            ? peers.Answer?.Select(static peer => peer with { IsLeader = false }).ToArray()
+            : peers.Answer;
         bool canHaveStandbys =
             hasLeader
             && configuration?.Any(peer =>
-                !peer.IsVoter && lan.Any(member => member.NodeId == peer.Id && member is { IsEnterprise: true, IsReadReplica: false })
+                !peer.IsVoter
+                && lan.Any(member => member.NodeId == peer.Id && member is { IsEnterprise: true, IsReadReplica: false })
             ) == true;
         return new ObservedConsul
         {
             AnsweredBy = agent.Name,
             Members = lan,
-            FilteredByAcls = isFiltered || wanAnswer is { IsFiltered: true } || await HidesServersAsync(agent, lan, peers, cancellationToken),
+            FilteredByAcls =
+                isFiltered
+                || wanAnswer is { IsFiltered: true }
+                || await HidesServersAsync(agent, lan, peers, cancellationToken),
             WanMembers = wanAnswer?.Members,
             LeaderAddress = leaderAddress,
             Peers = configuration is null ? null : RaftConfiguration.Complete(configuration, lan, leaderAddress),
@@ -101,18 +124,25 @@ internal static class ConsulObserver
     )
     {
         ConsulClient[] agents = [.. others];
-        (IReadOnlyList<ObservedMember> Members, bool IsFiltered)[] lan = await Task.WhenAll(agents.Select(agent => AskMembersAsync(agent, wan: false)));
+        (IReadOnlyList<ObservedMember> Members, bool IsFiltered)[] lan = await Task.WhenAll(
+            agents.Select(agent => AskMembersAsync(agent, wan: false))
+        );
         (IReadOnlyList<ObservedMember> Members, bool IsFiltered)[] wan = questions.Wan
             ? await Task.WhenAll(agents.Select(agent => AskMembersAsync(agent, wan: true)))
             : [];
         return view with
         {
             Members = GossipViews.Merge(lan.Select(static answer => answer.Members).Prepend(view.Members)),
-            WanMembers = view.WanMembers is null ? null : GossipViews.Merge(wan.Select(static answer => answer.Members).Prepend(view.WanMembers)),
+            WanMembers = view.WanMembers is null
+                ? null
+                : GossipViews.Merge(wan.Select(static answer => answer.Members).Prepend(view.WanMembers)),
             FilteredByAcls = view.FilteredByAcls || lan.Concat(wan).Any(static answer => answer.IsFiltered),
         };
 
-        async Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)> AskMembersAsync(ConsulClient agent, bool wan)
+        async Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)> AskMembersAsync(
+            ConsulClient agent,
+            bool wan
+        )
         {
             try
             {
@@ -126,7 +156,8 @@ internal static class ConsulObserver
         }
     }
 
-    // Consul reports filtered results only since 1.11, and never without a token. But ACLs do not filter the Raft peers.
+    // Consul reports filtered results only since 1.11, and never without a token. But ACLs do not filter the Raft
+    // peers.
     private static async Task<bool> HidesServersAsync(
         ConsulClient agent,
         IReadOnlyList<ObservedMember> members,
@@ -136,7 +167,8 @@ internal static class ConsulObserver
     {
         if (peers.IsDenied)
         {
-            return (await TryAsync(agent.RaftAddressesAsync(cancellationToken))).Answer?.Count > members.Count(static member => member.IsServer);
+            return (await TryAsync(agent.RaftAddressesAsync(cancellationToken))).Answer?.Count
+                > members.Count(static member => member.IsServer);
         }
 
         if (Unlisted(peers.Answer, members).Length == 0)
@@ -144,18 +176,33 @@ internal static class ConsulObserver
             return false;
         }
 
-        // A peer can also be missing because it is gone, or because the agent has just started. In its own copy of the configuration, a server names only
-        // the peers that it knows from gossip. The members are read again, because one can have joined between the requests.
-        ObservedPeer[] known = Unlisted((await TryAsync(agent.RaftConfigurationAsync(stale: true, cancellationToken))).Answer, members);
-        return known.Length > 0 && Unlisted(known, (await agent.MembersAsync(wan: false, cancellationToken)).Members).Length > 0;
+        // A peer can also be missing because it is gone, or because the agent has just started. In its own copy of the
+        // configuration, a server names only the peers that it knows from gossip. The members are read again, because
+        // one can have joined between the requests.
+        ObservedPeer[] known = Unlisted(
+            (await TryAsync(agent.RaftConfigurationAsync(stale: true, cancellationToken))).Answer,
+            members
+        );
+        return known.Length > 0
+            && Unlisted(known, (await agent.MembersAsync(wan: false, cancellationToken)).Members).Length > 0;
 
         static ObservedPeer[] Unlisted(IReadOnlyList<ObservedPeer>? peers, IReadOnlyList<ObservedMember> members) =>
-            [.. (peers ?? []).Where(peer => peer.IsNamed && !members.Any(member => member.Name == peer.Name || member.NodeId == peer.Id))];
+            [
+                .. (peers ?? []).Where(peer =>
+                    peer.IsNamed && !members.Any(member => member.Name == peer.Name || member.NodeId == peer.Id)
+                ),
+            ];
     }
 
-    // A server that was never bootstrapped rejects even a stale read of the configuration (seen on 1.8.7). But it reports that it has no addresses.
-    private static async Task<IReadOnlyList<ObservedPeer>> LeaderlessPeersAsync(ConsulClient agent, CancellationToken cancellationToken) =>
-        (await agent.RaftAddressesAsync(cancellationToken)).Count == 0 ? [] : await agent.RaftConfigurationAsync(stale: true, cancellationToken);
+    // A server that was never bootstrapped rejects even a stale read of the configuration (seen on 1.8.7). But it
+    // reports that it has no addresses.
+    private static async Task<IReadOnlyList<ObservedPeer>> LeaderlessPeersAsync(
+        ConsulClient agent,
+        CancellationToken cancellationToken
+    ) =>
+        (await agent.RaftAddressesAsync(cancellationToken)).Count == 0
+            ? []
+            : await agent.RaftConfigurationAsync(stale: true, cancellationToken);
 
     // Without a leader or a permission, the members are still useful. So the problem is returned and not thrown.
     private static async Task<Part<T>> TryAsync<T>(Task<IReadOnlyList<T>> call, bool toleratesUnreachable = true)
@@ -174,9 +221,19 @@ internal static class ConsulObserver
                 || (toleratesUnreachable && exception.ErrorId == ErrorId.PodUnreachable)
             )
         {
-            return new Part<T>(null, exception.Message, exception.ErrorId == ErrorId.ConsulPermissionDenied, exception.ErrorId == ErrorId.TokenNotYetValid);
+            return new Part<T>(
+                null,
+                exception.Message,
+                exception.ErrorId == ErrorId.ConsulPermissionDenied,
+                exception.ErrorId == ErrorId.TokenNotYetValid
+            );
         }
     }
 
-    private sealed record Part<T>(IReadOnlyList<T>? Answer, string? Problem, bool IsDenied, bool IsTokenUnknown = false);
+    private sealed record Part<T>(
+        IReadOnlyList<T>? Answer,
+        string? Problem,
+        bool IsDenied,
+        bool IsTokenUnknown = false
+    );
 }

@@ -51,7 +51,10 @@ internal static class ConsulRoles
             return points == 0 ? ConsulRole.None : ConsulRole.Unclear;
         }
 
-        HashSet<string> used = [.. ConsulContainer.ConfigMaps(podSpec).Select(static reference => reference.Text("name"))];
+        HashSet<string> used =
+        [
+            .. ConsulContainer.ConfigMaps(podSpec).Select(static reference => reference.Text("name")),
+        ];
         if (
             ConsulSigns.IsServer(container)
             || configMaps
@@ -75,9 +78,12 @@ internal static class ConsulRoles
             return ConsulRole.Client;
         }
 
-        return isMain && kind == PetSetKind.StatefulSet && ConsulContainer.Declares(container, ConsulSigns.ServerPort) ? ConsulRole.Server : ConsulRole.Agent;
+        return isMain && kind == PetSetKind.StatefulSet && ConsulContainer.Declares(container, ConsulSigns.ServerPort)
+            ? ConsulRole.Server
+            : ConsulRole.Agent;
     }
 
     private static bool HasComponent(Dictionary<string, string> labels, string component) =>
-        labels.GetValueOrDefault("component") == component || labels.GetValueOrDefault(PetSetLabels.Component) == component;
+        labels.GetValueOrDefault("component") == component
+        || labels.GetValueOrDefault(PetSetLabels.Component) == component;
 }

@@ -4,8 +4,8 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>
-/// The signs by which a container or a label shows that Consul runs. The name of the image is only one of them, because registries rename images, and a typing
-/// mistake must not hide a set.
+/// The signs by which a container or a label shows that Consul runs. The name of the image is only one of them, because
+/// registries rename images, and a typing mistake must not hide a set.
 /// </summary>
 internal static partial class ConsulSigns
 {
@@ -17,7 +17,8 @@ internal static partial class ConsulSigns
 
     private static readonly int[] Ports = [ServerPort, 8301, 8302, 8600];
 
-    // The entry points of the official image and of Bitnami's read them. Other programs have CONSUL_HTTP_ADDR and similar ones.
+    // The entry points of the official image and of Bitnami's read them. Other programs have CONSUL_HTTP_ADDR and
+    // similar ones.
     private static readonly string[] Variables =
     [
         "CONSUL_LOCAL_CONFIG",
@@ -34,26 +35,41 @@ internal static partial class ConsulSigns
     [
         (Proof, static container => ImageReference.Parse(container.Text("image")).IsConsul),
         (Proof, static container => Program().IsMatch(container.CommandLine())),
-        (Proof, static container => container.Items("env").Any(static variable => Variables.Contains(variable.Text("name")))),
+        (Proof, static container =>
+            container.Items("env").Any(static variable => Variables.Contains(variable.Text("name")))
+        ),
         (1, static container => Name().IsMatch(ImageReference.Parse(container.Text("image")).Name)),
         (1, static container => Name().IsMatch(container.Text("name"))),
         (1, static container => HasServerOption(container.CommandLine())),
-        (1, static container => Agent().IsMatch(container.CommandLine()) && ConsulOption().IsMatch(container.CommandLine())),
-        (1, static container => container.Items("ports").Any(static port => Ports.Contains(port.Count("containerPort")))),
-        (1, static container => container.Items("volumeMounts").Any(static mount => mount.Text("mountPath").StartsWith("/consul/", StringComparison.Ordinal))),
+        (1, static container =>
+            Agent().IsMatch(container.CommandLine()) && ConsulOption().IsMatch(container.CommandLine())
+        ),
+        (1, static container =>
+            container.Items("ports").Any(static port => Ports.Contains(port.Count("containerPort")))
+        ),
+        (1, static container =>
+            container
+                .Items("volumeMounts")
+                .Any(static mount => mount.Text("mountPath").StartsWith("/consul/", StringComparison.Ordinal))
+        ),
     ];
 
     /// <summary>Returns how clearly a container shows that it runs Consul.</summary>
-    public static int Points(JsonElement container) => Signs.Where(sign => sign.Applies(container)).Sum(static sign => sign.Points);
+    public static int Points(JsonElement container) =>
+        Signs.Where(sign => sign.Applies(container)).Sum(static sign => sign.Points);
 
     /// <summary>Returns the Consul program of a container, with its path if the command line has one.</summary>
-    public static string ProgramOf(JsonElement container) => ProgramPath().Match(container.CommandLine()) is { Success: true } path ? path.Value : "consul";
+    public static string ProgramOf(JsonElement container) =>
+        ProgramPath().Match(container.CommandLine()) is { Success: true } path ? path.Value : "consul";
 
     /// <summary>Returns whether the image or the container is named after Consul.</summary>
     public static bool IsNamed(JsonElement container) =>
         Name().IsMatch(ImageReference.Parse(container.Text("image")).Name) || Name().IsMatch(container.Text("name"));
 
-    /// <summary>Returns whether labels name Consul as the application. Helm charts of HashiCorp and Bitnami and most manifests do.</summary>
+    /// <summary>
+    /// Returns whether labels name Consul as the application. Helm charts of HashiCorp and Bitnami and most manifests
+    /// do.
+    /// </summary>
     public static bool IsNamed(IReadOnlyDictionary<string, string> labels) =>
         ((string[])["app.kubernetes.io/name", "app", "k8s-app", "name", "chart"]).Any(key =>
             labels.GetValueOrDefault(key) is "consul" or "consul-server" or "consul-helm"
@@ -74,22 +90,29 @@ internal static partial class ConsulSigns
             _ => Setting().IsMatch(text) || HasServerOption(text),
         };
 
-    /// <summary>Returns whether Consul keeps its data only in memory. That is the default of the official image.</summary>
+    /// <summary>
+    /// Returns whether Consul keeps its data only in memory. That is the default of the official image.
+    /// </summary>
     public static bool IsDevelopment(JsonElement container) =>
         container.CommandLine() is { Length: > 0 } line
             ? DevelopmentOption().IsMatch(line)
             : ImageReference.Parse(container.Text("image")).IsConsul && !IsBitnami(container);
 
     public static bool IsClient(JsonElement container) =>
-        container.Items("env").Any(static variable => variable.Text("name") == "CONSUL_AGENT_MODE" && variable.Text("value") == "client");
+        container
+            .Items("env")
+            .Any(static variable => variable.Text("name") == "CONSUL_AGENT_MODE" && variable.Text("value") == "client");
 
     // Its entry point starts a server by default.
     public static bool IsBitnami(JsonElement container) =>
-        ImageReference.Parse(container.Text("image")) is { IsConsul: true } image && image.Repository.Contains("bitnami", StringComparison.Ordinal);
+        ImageReference.Parse(container.Text("image")) is { IsConsul: true } image
+        && image.Repository.Contains("bitnami", StringComparison.Ordinal);
 
-    private static bool HasServerOption(string commandLine) => Agent().IsMatch(commandLine) && ServerOption().IsMatch(commandLine);
+    private static bool HasServerOption(string commandLine) =>
+        Agent().IsMatch(commandLine) && ServerOption().IsMatch(commandLine);
 
-    // Matches consul, my-consul, and consul-server, but not consul-template, consul-dataplane, or consul-k8s-control-plane.
+    // Matches consul, my-consul, and consul-server, but not consul-template, consul-dataplane, or
+    // consul-k8s-control-plane.
     [GeneratedRegex("""(?:^|[-_.])consul(?:[-_.](?:server|agent|enterprise|ent))*$""", RegexOptions.CultureInvariant)]
     private static partial Regex Name();
 

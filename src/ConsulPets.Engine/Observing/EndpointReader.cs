@@ -8,21 +8,39 @@ internal sealed class EndpointReader(KubernetesApi api)
     private const string ServiceNameLabel = "kubernetes.io/service-name";
 
     /// <summary>Returns the addresses, ready or not; none if the set has no headless Service.</summary>
-    public async Task<IReadOnlyList<ConsulPetEndpoint>> ReadAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<ConsulPetEndpoint>> ReadAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
         if (await HeadlessServiceAsync(workload, cancellationToken) is not { } service)
         {
             return [];
         }
 
-        IReadOnlyList<JsonElement> pods = await api.ListAsync(KubernetesResource.Pods, workload.Namespace, workload.Selector, null, cancellationToken);
-        Dictionary<string, ObservedPod> podByName = pods.Select(WorkloadReader.Pod).ToDictionary(static pod => pod.Name, StringComparer.Ordinal);
+        IReadOnlyList<JsonElement> pods = await api.ListAsync(
+            KubernetesResource.Pods,
+            workload.Namespace,
+            workload.Selector,
+            null,
+            cancellationToken
+        );
+        Dictionary<string, ObservedPod> podByName = pods.Select(WorkloadReader.Pod)
+            .ToDictionary(static pod => pod.Name, StringComparer.Ordinal);
         IReadOnlyList<string> discovery = await api.ServedVersionsAsync("discovery.k8s.io", cancellationToken);
         IEnumerable<Address> addresses = discovery.Contains("v1")
-            ? (await api.ListAsync(KubernetesResource.EndpointSlices, workload.Namespace, $"{ServiceNameLabel}={service}", null, cancellationToken)).SelectMany(
-                FromSlice
-            )
-            : FromEndpoints(await api.FindAsync(KubernetesResource.Endpoints, workload.Namespace, service, cancellationToken));
+            ? (
+                await api.ListAsync(
+                    KubernetesResource.EndpointSlices,
+                    workload.Namespace,
+                    $"{ServiceNameLabel}={service}",
+                    null,
+                    cancellationToken
+                )
+            ).SelectMany(FromSlice)
+            : FromEndpoints(
+                await api.FindAsync(KubernetesResource.Endpoints, workload.Namespace, service, cancellationToken)
+            );
         return
         [
             .. addresses
@@ -35,19 +53,25 @@ internal sealed class EndpointReader(KubernetesApi api)
                     Context = api.Connection.Context,
                     KubeConfig = api.Connection.Choice.KubeConfig,
                     Service = service,
-                    DnsName = address.HostName is null ? null : $"{address.HostName}.{service}.{workload.Namespace}.svc",
+                    DnsName = address.HostName is null
+                        ? null
+                        : $"{address.HostName}.{service}.{workload.Namespace}.svc",
                     IP = address.IP,
                     Ports = address.Ports,
 
                     // A Service that publishes addresses before they are ready reports all as ready.
-                    Ready = address.Pod is not null && podByName.TryGetValue(address.Pod, out ObservedPod? pod) ? pod.Ready : address.IsReady,
+                    Ready =
+                        address.Pod is not null && podByName.TryGetValue(address.Pod, out ObservedPod? pod)
+                            ? pod.Ready
+                            : address.IsReady,
                     Node = address.Node,
                 }),
         ];
     }
 
     /// <summary>
-    /// Returns the headless Service, which a StatefulSet names. A DaemonSet uses the one whose selector matches its Pods. Null if there is none.
+    /// Returns the headless Service, which a StatefulSet names. A DaemonSet uses the one whose selector matches its
+    /// Pods. Null if there is none.
     /// </summary>
     public async Task<string?> HeadlessServiceAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
@@ -56,7 +80,13 @@ internal sealed class EndpointReader(KubernetesApi api)
             return named;
         }
 
-        IReadOnlyList<JsonElement> services = await api.ListAsync(KubernetesResource.Services, workload.Namespace, null, null, cancellationToken);
+        IReadOnlyList<JsonElement> services = await api.ListAsync(
+            KubernetesResource.Services,
+            workload.Namespace,
+            null,
+            null,
+            cancellationToken
+        );
         return services
             .Where(static service => service.Text("spec", "clusterIP") == "None")
             .Where(service =>

@@ -4,7 +4,9 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>What a GitOps controller is told to ignore in an object. A rule that is not understood exempts nothing.</summary>
+/// <summary>
+/// What a GitOps controller is told to ignore in an object. A rule that is not understood exempts nothing.
+/// </summary>
 /// <param name="paths">JSON pointers, expressions of jq, and field managers.</param>
 internal sealed partial class GitOpsExemptions(IReadOnlyList<string> paths)
 {
@@ -13,7 +15,10 @@ internal sealed partial class GitOpsExemptions(IReadOnlyList<string> paths)
     /// <summary>The exempt parts, in the words of <see cref="GitOpsRules"/>.</summary>
     public IReadOnlyList<string> Writes => [.. paths.Select(WriteOf).OfType<string>().Distinct()];
 
-    /// <summary>Argo CD matches the group and the kind with wildcards. An empty group is that of Kubernetes itself, which has no workloads.</summary>
+    /// <summary>
+    /// Argo CD matches the group and the kind with wildcards. An empty group is that of Kubernetes itself, which has no
+    /// workloads.
+    /// </summary>
     public static GitOpsExemptions OfArgo(IEnumerable<JsonElement> rules, string kind, JsonElement item) =>
         Of(
             rules.Where(rule =>
@@ -61,7 +66,12 @@ internal sealed partial class GitOpsExemptions(IReadOnlyList<string> paths)
     {
         try
         {
-            return pattern.Length == 0 || Regex.IsMatch(value, $"^(?:{pattern})$", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
+            return pattern.Length == 0
+                || Regex.IsMatch(
+                    value,
+                    $"^(?:{pattern})$",
+                    RegexOptions.NonBacktracking | RegexOptions.CultureInvariant
+                );
         }
         catch (Exception exception) when (exception is ArgumentException or NotSupportedException)
         {
@@ -81,6 +91,9 @@ internal sealed partial class GitOpsExemptions(IReadOnlyList<string> paths)
                 }
             );
 
-    [GeneratedRegex(@"^\.spec\.template(\.spec(\.containers(\.\d+|\[\d*\]\??|.*\.image)?)?)?$", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        @"^\.spec\.template(\.spec(\.containers(\.\d+|\[\d*\]\??|.*\.image)?)?)?$",
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
+    )]
     private static partial Regex TemplateOrImage();
 }

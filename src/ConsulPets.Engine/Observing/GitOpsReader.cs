@@ -3,7 +3,10 @@ using System.Text.Json;
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>Finds the controller that applies an object from Git, and whether it reverts changes.</summary>
-/// <remarks>The time of an edit comes from managedFields, and covers all fields of that owner. So a change of only the labels can cause one rollout.</remarks>
+/// <remarks>
+/// The time of an edit comes from managedFields, and covers all fields of that owner. So a change of only the labels
+/// can cause one rollout.
+/// </remarks>
 internal sealed class GitOpsReader(KubernetesApi api)
 {
     private const string ArgoNamespace = "argocd";
@@ -16,11 +19,14 @@ internal sealed class GitOpsReader(KubernetesApi api)
         Dictionary<string, string> labels = item.Labels();
         string[] managers = [.. item.Items("metadata", "managedFields").Select(static entry => entry.Text("manager"))];
 
-        // Argo CD tracks objects by an annotation or by a label. Both start with "namespace_" for an Application outside its own namespace.
-        string? tracking = item.Annotations().GetValueOrDefault("argocd.argoproj.io/tracking-id") ?? labels.GetValueOrDefault("argocd.argoproj.io/instance");
+        // Argo CD tracks objects by an annotation or by a label. Both start with "namespace_" for an Application
+        // outside its own namespace.
+        string? tracking = item.Annotations().GetValueOrDefault("argocd.argoproj.io/tracking-id")
+            ?? labels.GetValueOrDefault("argocd.argoproj.io/instance");
         string[]? application = tracking?.Split(':')[0].Split('_', 2);
         return labels.ContainsKey($"{HelmGroup}/name") ? Flux(GitOpsController.HelmRelease, HelmGroup)
-            : labels.ContainsKey($"{KustomizeGroup}/name") || managers.Contains("kustomize-controller") ? Flux(GitOpsController.Kustomization, KustomizeGroup)
+            : labels.ContainsKey($"{KustomizeGroup}/name") || managers.Contains("kustomize-controller")
+                ? Flux(GitOpsController.Kustomization, KustomizeGroup)
             : application is not null || managers.Any(IsArgo)
                 ? new(GitOpsController.Application, application is [var space, _] ? space : null, application?[^1])
             : HasMark(item) ? new(GitOpsController.Unnamed, null, null)
@@ -31,13 +37,21 @@ internal sealed class GitOpsReader(KubernetesApi api)
     }
 
     /// <summary>Returns the controller of a set.</summary>
-    public async Task<Fact<GitOpsController>> FindAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>
-        await api.FindAsync(KubernetesResource.Of(workload.Kind), workload.Namespace, workload.Name, cancellationToken) is { } item
+    public async Task<Fact<GitOpsController>> FindAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    ) =>
+        await api.FindAsync(KubernetesResource.Of(workload.Kind), workload.Namespace, workload.Name, cancellationToken)
+            is { } item
             ? await FindAsync($"{workload.Kind}", item, cancellationToken)
             : new(null, null);
 
     /// <returns>The controller, if there is one. With a failure, it is only what the object itself shows.</returns>
-    public async Task<Fact<GitOpsController>> FindAsync(string kind, JsonElement item, CancellationToken cancellationToken)
+    public async Task<Fact<GitOpsController>> FindAsync(
+        string kind,
+        JsonElement item,
+        CancellationToken cancellationToken
+    )
     {
         GitOpsController? marked = Marked(item) is { } found ? found with { IsHidden = HasMark(item) } : null;
         try
@@ -55,22 +69,35 @@ internal sealed class GitOpsReader(KubernetesApi api)
         }
     }
 
-    /// <summary>Returns when a controller last changed a configuration file of a set whose Pods wait for a rollout. Null if it never did.</summary>
+    /// <summary>
+    /// Returns when a controller last changed a configuration file of a set whose Pods wait for a rollout. Null if it
+    /// never did.
+    /// </summary>
     public async Task<ConfigMapChange?> SettingsAsync(JsonElement workload, CancellationToken cancellationToken)
     {
-        IEnumerable<string> names = PlacementReader.Update(workload).IsOnDelete ? new TemplateReferences(workload).ConfigMaps : [];
+        IEnumerable<string> names = PlacementReader.Update(workload).IsOnDelete
+            ? new TemplateReferences(workload).ConfigMaps
+            : [];
         JsonElement?[] maps = await Task.WhenAll(
-            names.Select(name => api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace(), name, cancellationToken))
+            names.Select(name =>
+                api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace(), name, cancellationToken)
+            )
         );
         return maps.OfType<JsonElement>().SelectMany(Changes).MaxBy(static change => change.Time);
     }
 
-    // A file keeps an owner until another one changes it. So if this module or a person still owns it, the controller has only confirmed their content.
+    // A file keeps an owner until another one changes it. So if this module or a person still owns it, the controller
+    // has only confirmed their content.
     private static IEnumerable<ConfigMapChange> Changes(JsonElement map) =>
         from file in map.Map("data").Keys
         where Path.GetExtension(file) is ".json" or ".hcl"
-        let owners = map.Items("metadata", "managedFields").Where(entry => entry.Find("fieldsV1", "f:data", $"f:{file}") is not null).ToArray()
-        where owners.All(static entry => entry.Text("manager") is "kustomize-controller" or "helm-controller" || IsArgo(entry.Text("manager")))
+        let owners = map.Items("metadata", "managedFields")
+            .Where(entry => entry.Find("fieldsV1", "f:data", $"f:{file}") is not null)
+            .ToArray()
+        where
+            owners.All(static entry =>
+                entry.Text("manager") is "kustomize-controller" or "helm-controller" || IsArgo(entry.Text("manager"))
+            )
         let time = owners.Min(static entry => entry.Time("time"))
         where time is not null
         select new ConfigMapChange(map.Name(), time.Value);
@@ -80,9 +107,17 @@ internal sealed class GitOpsReader(KubernetesApi api)
     public static bool IsArgo(string manager) => manager.StartsWith("argocd", StringComparison.Ordinal);
 
     // Argo CD does not mark an object that already equals Git, so only its Application shows it.
-    private async Task<GitOpsController?> ArgoAsync(GitOpsController? marked, string kind, JsonElement item, CancellationToken cancellationToken)
+    private async Task<GitOpsController?> ArgoAsync(
+        GitOpsController? marked,
+        string kind,
+        JsonElement item,
+        CancellationToken cancellationToken
+    )
     {
-        if (await api.ServedAsync("argoproj.io/v1alpha1", GitOpsController.Application, cancellationToken) is not { } resource)
+        if (
+            await api.ServedAsync("argoproj.io/v1alpha1", GitOpsController.Application, cancellationToken)
+            is not { } resource
+        )
         {
             return null;
         }
@@ -95,14 +130,23 @@ internal sealed class GitOpsReader(KubernetesApi api)
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
-            applications = await api.ListAsync(resource, marked?.Namespace ?? ArgoNamespace, null, selector, cancellationToken);
+            applications = await api.ListAsync(
+                resource,
+                marked?.Namespace ?? ArgoNamespace,
+                null,
+                selector,
+                cancellationToken
+            );
         }
 
         return (
             from application in applications
             where selector is not null || IsLocal(application.Find("spec", "destination") ?? default)
             from entry in application.Items("status", "resources")
-            where (entry.Text("kind"), entry.Text("namespace"), entry.Text("name")) == (kind, item.Namespace(), item.Name()) && !entry.Is("requiresPruning")
+            where
+                (entry.Text("kind"), entry.Text("namespace"), entry.Text("name"))
+                    == (kind, item.Namespace(), item.Name())
+                && !entry.Is("requiresPruning")
             select Own(
                 GitOpsController.Application,
                 application,
@@ -134,14 +178,20 @@ internal sealed class GitOpsReader(KubernetesApi api)
             : SyncMode.AtNextSync;
     }
 
-    private async Task<GitOpsController> FluxAsync(GitOpsController marked, string kind, JsonElement item, CancellationToken cancellationToken)
+    private async Task<GitOpsController> FluxAsync(
+        GitOpsController marked,
+        string kind,
+        JsonElement item,
+        CancellationToken cancellationToken
+    )
     {
         bool isRelease = marked.Kind == GitOpsController.HelmRelease;
         (string group, string plural) = isRelease ? (HelmGroup, "helmreleases") : (KustomizeGroup, "kustomizations");
         if (
             marked is not { Namespace: { } space, Name: { } name }
             || await api.ServedVersionsAsync(group, cancellationToken) is not [var version, ..]
-            || await api.FindAsync(new(group, version, plural, marked.Kind), space, name, cancellationToken) is not { } own
+            || await api.FindAsync(new(group, version, plural, marked.Kind), space, name, cancellationToken)
+                is not { } own
         )
         {
             return marked;
@@ -149,12 +199,23 @@ internal sealed class GitOpsReader(KubernetesApi api)
 
         JsonElement spec = own.Find("spec") ?? default;
         bool Has(string key, string value) =>
-            item.Labels().Concat(item.Annotations()).Any(mark => mark.Key == $"{group}/{key}" && mark.Value.Equals(value, StringComparison.OrdinalIgnoreCase));
+            item.Labels()
+                .Concat(item.Annotations())
+                .Any(mark =>
+                    mark.Key == $"{group}/{key}" && mark.Value.Equals(value, StringComparison.OrdinalIgnoreCase)
+                );
         SyncMode mode =
-            spec.Is("suspend") || Has("reconcile", "disabled") || Has("ssa", "Ignore") || Has("ssa", "IfNotPresent") ? SyncMode.Paused
-            : isRelease && (spec.Text("driftDetection", "mode") != "enabled" || Has("driftDetection", "disabled")) ? SyncMode.AtNextSync
+            spec.Is("suspend") || Has("reconcile", "disabled") || Has("ssa", "Ignore") || Has("ssa", "IfNotPresent")
+                ? SyncMode.Paused
+            : isRelease && (spec.Text("driftDetection", "mode") != "enabled" || Has("driftDetection", "disabled"))
+                ? SyncMode.AtNextSync
             : SyncMode.ByItself;
-        return Own(marked.Kind, own, mode, GitOpsExemptions.OfFlux(spec.Items("ignore").Concat(spec.Items("driftDetection", "ignore")), kind, item));
+        return Own(
+            marked.Kind,
+            own,
+            mode,
+            GitOpsExemptions.OfFlux(spec.Items("ignore").Concat(spec.Items("driftDetection", "ignore")), kind, item)
+        );
     }
 
     // With label tracking, a parent Application leaves only the label for the instance.

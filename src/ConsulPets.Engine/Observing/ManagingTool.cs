@@ -2,7 +2,9 @@ using System.Text.Json;
 
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>A tool that repeatedly applies an object from its own source, for example Helm. It overwrites what others change.</summary>
+/// <summary>
+/// A tool that repeatedly applies an object from its own source, for example Helm. It overwrites what others change.
+/// </summary>
 /// <param name="Name">The name in messages, for example <c>the Helm release 'consul'</c>.</param>
 /// <param name="Effect">When the tool overwrites changes.</param>
 internal sealed record ManagingTool(string Name, string Effect)
@@ -17,7 +19,8 @@ internal sealed record ManagingTool(string Name, string Effect)
         "kubectl.kubernetes.io/",
     ];
 
-    public static ManagingTool Of(GitOpsController controller) => new(controller.Tool, $"{controller.Tool} overwrites changes when it synchronizes");
+    public static ManagingTool Of(GitOpsController controller) =>
+        new(controller.Tool, $"{controller.Tool} overwrites changes when it synchronizes");
 
     /// <summary>Returns the tool that manages an object.</summary>
     public static ManagingTool? Of(JsonElement item)
@@ -38,21 +41,32 @@ internal sealed record ManagingTool(string Name, string Effect)
         JsonElement owner = item.Owners().FirstOrDefault(static owner => owner.Is("controller"));
         if (owner.ValueKind == JsonValueKind.Object)
         {
-            return new ManagingTool($"the {owner.Text("kind")} '{owner.Text("name")}'", "its controller overwrites changes");
+            return new ManagingTool(
+                $"the {owner.Text("kind")} '{owner.Text("name")}'",
+                "its controller overwrites changes"
+            );
         }
 
-        if (labels.GetValueOrDefault(PetSetLabels.ManagedBy) != "Helm" && labels.GetValueOrDefault("heritage") is not ("Helm" or "Tiller"))
+        if (
+            labels.GetValueOrDefault(PetSetLabels.ManagedBy) != "Helm"
+            && labels.GetValueOrDefault("heritage") is not ("Helm" or "Tiller")
+        )
         {
             return null;
         }
 
-        string? release = annotations.GetValueOrDefault("meta.helm.sh/release-name") ?? labels.GetValueOrDefault("release");
-        return new ManagingTool(release is null ? "Helm" : $"the Helm release '{release}'", "the next 'helm upgrade' overwrites changes");
+        string? release = annotations.GetValueOrDefault("meta.helm.sh/release-name")
+            ?? labels.GetValueOrDefault("release");
+        return new ManagingTool(
+            release is null ? "Helm" : $"the Helm release '{release}'",
+            "the next 'helm upgrade' overwrites changes"
+        );
     }
 
     /// <summary>
-    /// Returns whether a label or annotation is one by which a tool recognizes its objects. A copy of the object must not have it: Argo CD can delete objects
-    /// that have its label and are not in its source. Those of this module are kept, because its commands need them.
+    /// Returns whether a label or annotation is one by which a tool recognizes its objects. A copy of the object must
+    /// not have it: Argo CD can delete objects that have its label and are not in its source. Those of this module are
+    /// kept, because its commands need them.
     /// </summary>
     public static bool IsTrackingMetadata(string key, string? value) =>
         MetadataPrefixes.Any(prefix => key.StartsWith(prefix, StringComparison.Ordinal))

@@ -27,10 +27,15 @@ internal static class OperationAnnotation
 
     /// <param name="target">The workload as <c>namespace/name</c>, for the error.</param>
     /// <returns>The state; null if no operation is in progress.</returns>
-    public static OperationState? Read(IReadOnlyDictionary<string, string> annotations, PetSetKind kind, string target) =>
-        Read<OperationState>(Name, annotations.GetValueOrDefault(Name), kind, target);
+    public static OperationState? Read(
+        IReadOnlyDictionary<string, string> annotations,
+        PetSetKind kind,
+        string target
+    ) => Read<OperationState>(Name, annotations.GetValueOrDefault(Name), kind, target);
 
-    /// <returns>The state; null if there is none, or if another version of the module wrote it in another form.</returns>
+    /// <returns>
+    /// The state; null if there is none, or if another version of the module wrote it in another form.
+    /// </returns>
     public static T? TryRead<T>(string? text)
         where T : class
     {
@@ -94,7 +99,11 @@ internal static class OperationAnnotation
         {
             case JsonValueKind.Object:
                 writer.WriteStartObject();
-                foreach (JsonProperty field in element.EnumerateObject().OrderBy(static field => field.Name, StringComparer.Ordinal))
+                foreach (
+                    JsonProperty field in element
+                        .EnumerateObject()
+                        .OrderBy(static field => field.Name, StringComparer.Ordinal)
+                )
                 {
                     writer.WritePropertyName(field.Name);
                     Canonical(field.Value, writer);

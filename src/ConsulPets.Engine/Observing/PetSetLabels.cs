@@ -3,7 +3,9 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>The labels of a set's objects: those that Kubernetes recommends, so that other tools understand them.</summary>
+/// <summary>
+/// The labels of a set's objects: those that Kubernetes recommends, so that other tools understand them.
+/// </summary>
 internal static class PetSetLabels
 {
     public const string ManagedBy = "app.kubernetes.io/managed-by";
@@ -34,16 +36,20 @@ internal static class PetSetLabels
         };
 
     /// <summary>Returns the labels of every object of a set.</summary>
-    public static Dictionary<string, string> All(string set) => new(Selector(set), StringComparer.Ordinal) { [ManagedBy] = Manager };
+    public static Dictionary<string, string> All(string set) =>
+        new(Selector(set), StringComparer.Ordinal) { [ManagedBy] = Manager };
 
     /// <summary>Returns the selector as a query parameter of the API.</summary>
-    public static string SelectorText(string set) => string.Join(',', Selector(set).Select(static label => $"{label.Key}={label.Value}"));
+    public static string SelectorText(string set) =>
+        string.Join(',', Selector(set).Select(static label => $"{label.Key}={label.Value}"));
 
     /// <summary>Returns labels as JSON.</summary>
     public static JsonObject Json(IEnumerable<KeyValuePair<string, string>> labels) =>
         new(labels.Select(static label => KeyValuePair.Create(label.Key, (JsonNode?)label.Value)));
 
     /// <summary>Returns labels as JSON. Required labels replace the user's.</summary>
-    public static JsonObject Json(IEnumerable<KeyValuePair<string, string>> labels, Dictionary<string, string> required) =>
-        Json(labels.Where(label => !required.ContainsKey(label.Key)).Concat(required));
+    public static JsonObject Json(
+        IEnumerable<KeyValuePair<string, string>> labels,
+        Dictionary<string, string> required
+    ) => Json(labels.Where(label => !required.ContainsKey(label.Key)).Concat(required));
 }

@@ -1,8 +1,8 @@
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>
-/// Repeats a check that fails for a reason that can pass by itself (<see cref="WaitRules.CanRecoverSoon"/>), so that a busy cluster does not fail a
-/// command. A check that succeeds runs once.
+/// Repeats a check that fails for a reason that can pass by itself (<see cref="WaitRules.CanRecoverSoon"/>), so that a
+/// busy cluster does not fail a command. A check that succeeds runs once.
 /// </summary>
 internal sealed partial class PetSetObserver
 {
@@ -41,7 +41,9 @@ internal sealed partial class PetSetObserver
         }
 
         ReadAhead.End();
-        cluster.OnRepeat?.Invoke("Consul reports an unhealthy server or no leader. Checking again for up to 10 seconds");
+        cluster.OnRepeat?.Invoke(
+            "Consul reports an unhealthy server or no leader. Checking again for up to 10 seconds"
+        );
         long started = cluster.Clock.GetTimestamp();
         while (canPass(result) && cluster.Clock.GetElapsedTime(started) < LongestRecovery)
         {

@@ -3,38 +3,59 @@ using System.Text.Json;
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>
-/// Observes pet sets. An observation needs the same number of requests for any size: the workload, its Pods, its PersistentVolumeClaims, and four to one Consul
-/// agent.
+/// Observes pet sets. An observation needs the same number of requests for any size: the workload, its Pods, its
+/// PersistentVolumeClaims, and four to one Consul agent.
 /// </summary>
 internal sealed partial class PetSetObserver(ClusterConnection cluster)
 {
     /// <summary>Returns the StatefulSets and DaemonSets that run Consul servers.</summary>
-    public async Task<IReadOnlyList<ObservedWorkload>> FindWorkloadsAsync(string? namespaceName, string? name, CancellationToken cancellationToken) =>
+    public async Task<IReadOnlyList<ObservedWorkload>> FindWorkloadsAsync(
+        string? namespaceName,
+        string? name,
+        CancellationToken cancellationToken
+    ) =>
         [
-            .. (await new WorkloadFinder(cluster.Api, cluster.OnDetail).FindAsync(namespaceName, name, cancellationToken))
+            .. (
+                await new WorkloadFinder(cluster.Api, cluster.OnDetail).FindAsync(
+                    namespaceName,
+                    name,
+                    cancellationToken
+                )
+            )
                 .Where(static found => found.Role == ConsulRole.Server)
                 .Select(static found => found.Workload),
         ];
 
     /// <summary>Returns the StatefulSet or DaemonSet with a name. The StatefulSet takes precedence.</summary>
-    public async Task<ObservedWorkload> GetWorkloadAsync(string namespaceName, string name, CancellationToken cancellationToken) =>
-        (await FindWorkloadsAsync(namespaceName, name, cancellationToken)).FirstOrDefault() ?? throw await MissingAsync(namespaceName, name, cancellationToken);
+    public async Task<ObservedWorkload> GetWorkloadAsync(
+        string namespaceName,
+        string name,
+        CancellationToken cancellationToken
+    ) =>
+        (await FindWorkloadsAsync(namespaceName, name, cancellationToken)).FirstOrDefault()
+        ?? throw await MissingAsync(namespaceName, name, cancellationToken);
 
     /// <summary>Returns the error for a set that was not found. A workload with this name can exist.</summary>
-    public async Task<ConsulPetsException> MissingAsync(string? namespaceName, string name, CancellationToken cancellationToken)
+    public async Task<ConsulPetsException> MissingAsync(
+        string? namespaceName,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
-        IReadOnlyList<(ObservedWorkload Workload, ConsulRole Role)> found = await new WorkloadFinder(cluster.Api, cluster.OnDetail).FindAsync(
-            namespaceName,
-            name,
-            cancellationToken
-        );
-        IReadOnlyList<ObservedWorkload> others = found.Count == 0 ? await FindWorkloadsAsync(namespaceName, null, cancellationToken) : [];
+        IReadOnlyList<(ObservedWorkload Workload, ConsulRole Role)> found = await new WorkloadFinder(
+            cluster.Api,
+            cluster.OnDetail
+        ).FindAsync(namespaceName, name, cancellationToken);
+        IReadOnlyList<ObservedWorkload> others =
+            found.Count == 0 ? await FindWorkloadsAsync(namespaceName, null, cancellationToken) : [];
         if (others.FirstOrDefault(set => set.Release == name) is { } released)
         {
             return new(
                 ErrorId.PetSetNotFound,
                 $"'{name}' is a Helm release. The name of its pet set is '{released.Name}'.",
-                Advice.Run("Specify this name. To show the set", $"Get-ConsulPetSet {released.Name}").In(released.Scope),
+                Advice
+                    .Run("Specify this name. To show the set", $"Get-ConsulPetSet {released.Name}")
+                    .In(released.Scope),
                 $"{released.Namespace}/{name}"
             );
         }
@@ -45,7 +66,8 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
                 ? new(
                     ErrorId.PetSetNotFound,
                     $"'{name}' is a server of the pet set '{owner.Name}'. The command needs a whole pet set.",
-                    "For one server, use Get-ConsulPet, Restart-ConsulPet, Reset-ConsulPet, Move-ConsulLeader -To, or Test-ConsulQuorum -Without.",
+                    "For one server, use Get-ConsulPet, Restart-ConsulPet, Reset-ConsulPet, "
+                        + "Move-ConsulLeader -To, or Test-ConsulQuorum -Without.",
                     $"{owner.Namespace}/{name}"
                 )
             : NotFound(namespaceName, name, others.Select(static set => set.Name));
@@ -59,22 +81,36 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     }
 
     /// <summary>Returns the names of the Pods of one set, or of all sets in a namespace.</summary>
-    public async Task<IReadOnlyList<string>> PetNamesAsync(string namespaceName, string? set, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<string>> PetNamesAsync(
+        string namespaceName,
+        string? set,
+        CancellationToken cancellationToken
+    )
     {
         IReadOnlyList<ObservedWorkload> workloads = await FindWorkloadsAsync(namespaceName, set, cancellationToken);
-        IReadOnlyList<ObservedPod>[] pods = await Task.WhenAll(workloads.Select(workload => PodsAsync(workload, cancellationToken)));
+        IReadOnlyList<ObservedPod>[] pods = await Task.WhenAll(
+            workloads.Select(workload => PodsAsync(workload, cancellationToken))
+        );
         return [.. pods.SelectMany(static list => list).Select(static pod => pod.Name)];
     }
 
     public async Task<ObservedWorkload> ReadAgainAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
-        JsonElement found = await cluster.Api.FindAsync(KubernetesResource.Of(workload.Kind), workload.Namespace, workload.Name, cancellationToken)
-            ?? throw NotFound(workload.Namespace, workload.Name);
+        JsonElement found = await cluster.Api.FindAsync(
+            KubernetesResource.Of(workload.Kind),
+            workload.Namespace,
+            workload.Name,
+            cancellationToken
+        ) ?? throw NotFound(workload.Namespace, workload.Name);
         return WorkloadReader.Workload(found, workload.Kind) with { Scope = workload.Scope };
     }
 
     /// <summary>Observes a workload that was just read.</summary>
-    public async Task<PetSetObservation> ObserveAsync(ObservedWorkload workload, ConsulQuestions questions, CancellationToken cancellationToken)
+    public async Task<PetSetObservation> ObserveAsync(
+        ObservedWorkload workload,
+        ConsulQuestions questions,
+        CancellationToken cancellationToken
+    )
     {
         cluster.OnUsed?.Invoke(workload);
         Task<(IReadOnlyList<ObservedClaim> Claims, ConsulPetsException? Refusal)> claims = TolerantAsync(
@@ -83,25 +119,35 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             questions
         );
         IReadOnlyList<ObservedPod> pods = await PodsAsync(workload, cancellationToken);
-        Task<((ObservedConsul? View, ConsulPetsException? Failure) Answer, ConsulPetsException? Refusal)> consul = TolerantAsync(
-            ConsulObserver.AskAnyAsync(AskingOrder(pods).Select(pod => cluster.Agent(workload, pod)), questions, cluster.OnDetail, cancellationToken),
-            default,
-            questions
-        );
+        Task<((ObservedConsul? View, ConsulPetsException? Failure) Answer, ConsulPetsException? Refusal)> consul =
+            TolerantAsync(
+                ConsulObserver.AskAnyAsync(
+                    AskingOrder(pods).Select(pod => cluster.Agent(workload, pod)),
+                    questions,
+                    cluster.OnDetail,
+                    cancellationToken
+                ),
+                default,
+                questions
+            );
         await Task.WhenAll(claims, consul);
         (IReadOnlyList<ObservedClaim> known, ConsulPetsException? claimsRefusal) = await claims;
         ((ObservedConsul? view, ConsulPetsException? failure), ConsulPetsException? consulRefusal) = await consul;
 
-        // A server that is not alive for the others can be alone, and then only it knows that. So its own view does not count here.
+        // A server that is not alive for the others can be alone, and then only it knows that. So its own view does not
+        // count here.
         bool canBeAlone =
             questions.Leader
             && view is not null
             && pods.Any(pod =>
-                pod is { Running: true, Deleting: false } && ServerMatcher.MemberFor(pod, view.Members) is not { Status: ConsulMemberStatus.Alive }
+                pod is { Running: true, Deleting: false }
+                && ServerMatcher.MemberFor(pod, view.Members) is not { Status: ConsulMemberStatus.Alive }
             );
         if (view is not null && questions.EveryAgent)
         {
-            IEnumerable<ConsulClient> others = AskingOrder(pods).Where(pod => pod.Name != view.AnsweredBy).Select(pod => cluster.Agent(workload, pod));
+            IEnumerable<ConsulClient> others = AskingOrder(pods)
+                .Where(pod => pod.Name != view.AnsweredBy)
+                .Select(pod => cluster.Agent(workload, pod));
             view = await ConsulObserver.AddOthersAsync(view, others, questions, cluster.OnDetail, cancellationToken);
         }
 
@@ -111,7 +157,9 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         }
 
         IReadOnlyList<ObservedServer> servers =
-            questions.EveryServer || canBeAlone || view is not { HasLeader: true } ? await ServersAsync(workload, pods, cancellationToken) : [];
+            questions.EveryServer || canBeAlone || view is not { HasLeader: true }
+                ? await ServersAsync(workload, pods, cancellationToken)
+                : [];
         string? tokenProblem = cluster.Route?.TokenProblemOf(workload);
         view = UnknownToken.Explain(view, servers, pods, tokenProblem, cluster.Clock.GetUtcNow());
         string noConsul = pods.Count == 0 ? "there are no Pods" : "no Consul server runs yet";
@@ -122,7 +170,8 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             KubeConfig = cluster.Api.Connection.Choice.KubeConfig,
             Workload = workload,
             Pods = view is null ? pods : await IdentifyAsync(workload, pods, view, cancellationToken),
-            Claims = workload.ClaimTemplates.Count > 0 ? known : await NamedClaimsAsync(workload, pods, cancellationToken),
+            Claims =
+                workload.ClaimTemplates.Count > 0 ? known : await NamedClaimsAsync(workload, pods, cancellationToken),
             ClaimsRefusal = FailureOf(claimsRefusal),
             Consul = view,
             Servers = servers,
@@ -135,12 +184,21 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         };
     }
 
-    public async Task<PetSetObservation> ObserveAgainAsync(ObservedWorkload workload, ConsulQuestions questions, CancellationToken cancellationToken) =>
-        await ObserveAsync(await ReadAgainAsync(workload, cancellationToken), questions, cancellationToken);
+    public async Task<PetSetObservation> ObserveAgainAsync(
+        ObservedWorkload workload,
+        ConsulQuestions questions,
+        CancellationToken cancellationToken
+    ) => await ObserveAsync(await ReadAgainAsync(workload, cancellationToken), questions, cancellationToken);
 
-    /// <summary>Returns the Pods that run, with the ready ones first, then the oldest, because an agent knows only what happened since its start.</summary>
+    /// <summary>
+    /// Returns the Pods that run, with the ready ones first, then the oldest, because an agent knows only what happened
+    /// since its start.
+    /// </summary>
     public static IEnumerable<ObservedPod> AskingOrder(IReadOnlyList<ObservedPod> pods) =>
-        pods.Where(static pod => pod.Running).OrderByDescending(static pod => pod.Ready).ThenBy(static pod => pod.Deleting).ThenBy(static pod => pod.Started);
+        pods.Where(static pod => pod.Running)
+            .OrderByDescending(static pod => pod.Ready)
+            .ThenBy(static pod => pod.Deleting)
+            .ThenBy(static pod => pod.Started);
 
     public async Task<IReadOnlyList<ObservedServer>> ServersAsync(
         ObservedWorkload workload,
@@ -150,7 +208,9 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     {
         ObservedServer?[] servers = await Task.WhenAll(
             pods.Where(static pod => pod is { Running: true, Deleting: false })
-                .Select(pod => cluster.TryAsync(pod.Name, () => cluster.Agent(workload, pod).ServerAsync(cancellationToken)))
+                .Select(pod =>
+                    cluster.TryAsync(pod.Name, () => cluster.Agent(workload, pod).ServerAsync(cancellationToken))
+                )
         );
         return [.. servers.OfType<ObservedServer>()];
     }
@@ -162,7 +222,9 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        ObservedPod? pod = pods.FirstOrDefault(pod => pod.Running && ServerMatcher.MemberFor(pod, view.Members)?.NodeId == view.Leader?.Id);
+        ObservedPod? pod = pods.FirstOrDefault(pod =>
+            pod.Running && ServerMatcher.MemberFor(pod, view.Members)?.NodeId == view.Leader?.Id
+        );
         if (view.Leader is null || pod is null)
         {
             return [];
@@ -171,19 +233,42 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         IReadOnlyList<ObservedMember>? members =
             pod.Name == view.AnsweredBy
                 ? view.Members
-                : await cluster.TryAsync(pod.Name, async () => (await cluster.Agent(workload, pod).MembersAsync(wan: false, cancellationToken)).Members);
-        return [.. (members ?? []).Where(static member => member.Status == ConsulMemberStatus.Leaving).Select(static member => member.Name)];
+                : await cluster.TryAsync(pod.Name, async () =>
+                    (await cluster.Agent(workload, pod).MembersAsync(wan: false, cancellationToken)).Members
+                );
+        return
+        [
+            .. (members ?? [])
+                .Where(static member => member.Status == ConsulMemberStatus.Leaving)
+                .Select(static member => member.Name),
+        ];
     }
 
-    public async Task<IReadOnlyList<ObservedPod>> PodsAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<ObservedPod>> PodsAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
-        IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(KubernetesResource.Pods, workload.Namespace, workload.Selector, null, cancellationToken);
+        IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(
+            KubernetesResource.Pods,
+            workload.Namespace,
+            workload.Selector,
+            null,
+            cancellationToken
+        );
         return await Task.WhenAll(
-            pods.Where(pod => WorkloadReader.OwnerUid(pod) is { } owner ? owner == workload.Uid : IsAdopted(pod, workload))
+            pods.Where(pod =>
+                    WorkloadReader.OwnerUid(pod) is { } owner ? owner == workload.Uid : IsAdopted(pod, workload)
+                )
                 .OrderBy(KubernetesJson.Name, PetNameOrder.Instance)
                 .Select(async pod =>
                 {
-                    ApiPorts ports = await ApiPorts.ReadAsync(cluster, workload.Namespace, pod.Find("spec") ?? default, cancellationToken);
+                    ApiPorts ports = await ApiPorts.ReadAsync(
+                        cluster,
+                        workload.Namespace,
+                        pod.Find("spec") ?? default,
+                        cancellationToken
+                    );
                     return WorkloadReader.Pod(pod) with { ConsulPort = ports.Port, TlsPort = ports.Tls };
                 })
         );
@@ -193,16 +278,29 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     private static bool IsAdopted(JsonElement pod, ObservedWorkload workload) =>
         workload.Kind == PetSetKind.StatefulSet && PetName.Ordinal(pod.Name(), workload.Name) is not null;
 
-    // The controller gives the labels of the set's selector to the claims that it creates. Those that a person created may have none, so the names that are
-    // missing are looked up, and the next one. A list of all claims would be slow in a large namespace.
-    private async Task<IReadOnlyList<ObservedClaim>> ClaimsAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    // The controller gives the labels of the set's selector to the claims that it creates. Those that a person created
+    // may have none, so the names that are missing are looked up, and the next one. A list of all claims would be slow
+    // in a large namespace.
+    private async Task<IReadOnlyList<ObservedClaim>> ClaimsAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
         if (workload.ClaimTemplates.Count == 0)
         {
             return [];
         }
 
-        List<JsonElement> claims = [.. await cluster.Api.ListAsync(KubernetesResource.Claims, workload.Namespace, workload.Selector, null, cancellationToken)];
+        List<JsonElement> claims =
+        [
+            .. await cluster.Api.ListAsync(
+                KubernetesResource.Claims,
+                workload.Namespace,
+                workload.Selector,
+                null,
+                cancellationToken
+            ),
+        ];
         HashSet<string> known = [.. claims.Select(static claim => claim.Name())];
         foreach (string template in workload.ClaimTemplates)
         {
@@ -214,7 +312,15 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
                     continue;
                 }
 
-                if (await cluster.Api.FindInListAsync(KubernetesResource.Claims, workload.Namespace, name, cancellationToken) is { } claim)
+                if (
+                    await cluster.Api.FindInListAsync(
+                        KubernetesResource.Claims,
+                        workload.Namespace,
+                        name,
+                        cancellationToken
+                    ) is
+                    { } claim
+                )
                 {
                     claims.Add(claim);
                 }
@@ -234,7 +340,8 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         ];
     }
 
-    // A set of one server can name its claim in the Pod template. Such a set works without the permission to read claims.
+    // A set of one server can name its claim in the Pod template. Such a set works without the permission to read
+    // claims.
     private async Task<IReadOnlyList<ObservedClaim>> NamedClaimsAsync(
         ObservedWorkload workload,
         IReadOnlyList<ObservedPod> pods,
@@ -246,7 +353,8 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         {
             JsonElement? claim = await cluster.TryAsync(
                 $"cannot read the claim {name}",
-                () => cluster.Api.FindInListAsync(KubernetesResource.Claims, workload.Namespace, name, cancellationToken),
+                () =>
+                    cluster.Api.FindInListAsync(KubernetesResource.Claims, workload.Namespace, name, cancellationToken),
                 ErrorId.KubernetesForbidden
             );
             if (claim is { } found)
@@ -258,8 +366,9 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         return claims;
     }
 
-    // A Pod is matched to its member by name or address. In two cases, only the Pod's own agent knows its member. First, neither matches, because the agent has
-    // another node name and advertises another address. Second, the member has another address, because the Pod was just replaced.
+    // A Pod is matched to its member by name or address. In two cases, only the Pod's own agent knows its member.
+    // First, neither matches, because the agent has another node name and advertises another address. Second, the
+    // member has another address, because the Pod was just replaced.
     private async Task<IReadOnlyList<ObservedPod>> IdentifyAsync(
         ObservedWorkload workload,
         IReadOnlyList<ObservedPod> pods,
@@ -268,14 +377,26 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     )
     {
         bool hasUnmatchedMember = view.Members.Any(member =>
-            member is { IsServer: true, Status: ConsulMemberStatus.Alive } && !pods.Any(pod => ServerMatcher.MemberFor(pod, view.Members) == member)
+            member is { IsServer: true, Status: ConsulMemberStatus.Alive }
+            && !pods.Any(pod => ServerMatcher.MemberFor(pod, view.Members) == member)
         );
         bool isUnclear(ObservedPod pod) =>
-            pod.Running && (ServerMatcher.MemberFor(pod, view.Members) is { } member ? ServerMatcher.NeedsConfirmation(pod, member) : hasUnmatchedMember);
-        return await Task.WhenAll(pods.Select(async pod => isUnclear(pod) ? await IdentifyAsync(workload, pod, cancellationToken) : pod));
+            pod.Running
+            && (
+                ServerMatcher.MemberFor(pod, view.Members) is { } member
+                    ? ServerMatcher.NeedsConfirmation(pod, member)
+                    : hasUnmatchedMember
+            );
+        return await Task.WhenAll(
+            pods.Select(async pod => isUnclear(pod) ? await IdentifyAsync(workload, pod, cancellationToken) : pod)
+        );
     }
 
-    private async Task<ObservedPod> IdentifyAsync(ObservedWorkload workload, ObservedPod pod, CancellationToken cancellationToken)
+    private async Task<ObservedPod> IdentifyAsync(
+        ObservedWorkload workload,
+        ObservedPod pod,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -291,13 +412,18 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         }
     }
 
-    private static async Task<(T Answer, ConsulPetsException? Refusal)> TolerantAsync<T>(Task<T> call, T without, ConsulQuestions questions)
+    private static async Task<(T Answer, ConsulPetsException? Refusal)> TolerantAsync<T>(
+        Task<T> call,
+        T without,
+        ConsulQuestions questions
+    )
     {
         try
         {
             return (await call, null);
         }
-        catch (ConsulPetsException refusal) when (questions.ToleratesRefusal && refusal is { Kind: ErrorKind.PermissionDenied, EndsCommand: false })
+        catch (ConsulPetsException refusal)
+            when (questions.ToleratesRefusal && refusal is { Kind: ErrorKind.PermissionDenied, EndsCommand: false })
         {
             return (without, refusal);
         }
@@ -307,10 +433,15 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     public static ObservedFailure? FailureOf(ConsulPetsException? failure) =>
         failure is null ? null : new ObservedFailure(failure.ErrorId, failure.Message, failure.Advice);
 
-    public static ConsulPetsException NotFound(string? namespaceName, string name, IEnumerable<string>? others = null) =>
+    public static ConsulPetsException NotFound(
+        string? namespaceName,
+        string name,
+        IEnumerable<string>? others = null
+    ) =>
         new(
             ErrorId.PetSetNotFound,
-            $"{(namespaceName is null ? "The cluster" : $"Namespace '{namespaceName}'")} has no StatefulSet or DaemonSet '{name}' that runs Consul servers."
+            $"{(namespaceName is null ? "The cluster" : $"Namespace '{namespaceName}'")} has no StatefulSet or "
+                + $"DaemonSet '{name}' that runs Consul servers."
                 + Spelling.DidYouMean(name, others ?? []),
             Advice.Run("To list all pet sets", $"Get-ConsulPetSet -AllNamespaces"),
             namespaceName is null ? name : $"{namespaceName}/{name}"

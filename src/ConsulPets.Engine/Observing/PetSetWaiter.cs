@@ -1,8 +1,10 @@
+using System.Globalization;
+
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>
-/// Waits until a set satisfies a condition. Observes again after each Kubernetes event. Consul has no events for gossip and Raft, so it is asked again after
-/// 100 ms at first, and later every second.
+/// Waits until a set satisfies a condition. Observes again after each Kubernetes event. Consul has no events for gossip
+/// and Raft, so it is asked again after 100 ms at first, and later every second.
 /// </summary>
 internal sealed class PetSetWaiter(ClusterConnection cluster)
 {
@@ -12,10 +14,17 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
     private static readonly TimeSpan ControllerTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Waits until the controller has processed the latest specification.</summary>
-    public Task<PetSetObservation> WaitForControllerAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>
+    public Task<PetSetObservation> WaitForControllerAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    ) =>
         WaitAsync(
             workload,
-            static current => new WaitVerdict(current.Workload.ControllerIsCurrent, "the controller has not seen the newest specification", false),
+            static current => new WaitVerdict(
+                current.Workload.ControllerIsCurrent,
+                "the controller has not seen the newest specification",
+                false
+            ),
             "was not processed by its controller",
             ControllerTimeout,
             cancellationToken
@@ -61,14 +70,23 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
             {
                 try
                 {
-                    var questions = new ConsulQuestions(Leader: condition is not null && observation is not null && WaitRules.OnlyGossipCanLag(observation));
+                    var questions = new ConsulQuestions(
+                        Leader: condition is not null
+                            && observation is not null
+                            && WaitRules.OnlyGossipCanLag(observation)
+                    );
                     observation = await cluster.Observer.ObserveAgainAsync(workload, questions, cancellationToken);
                     WaitVerdict verdict = judge(observation);
-                    isOnlyConsul = verdict.OnlyConsul || WaitRules.LooksStuck(observation) || WaitRules.LacksPods(observation);
+                    isOnlyConsul =
+                        verdict.OnlyConsul || WaitRules.LooksStuck(observation) || WaitRules.LacksPods(observation);
                     if (!verdict.IsMet && condition is not null && WaitRules.FinalAnswer(observation) is { } answer)
                     {
-                        string message = $"'{workload.FullName}' {problem}, and waiting does not help. {answer.Message}";
-                        throw new ConsulPetsException(ErrorId.WaitTimedOut, message, answer.Advice, workload.FullName) { HasCause = true };
+                        string message =
+                            $"'{workload.FullName}' {problem}, and waiting does not help. {answer.Message}";
+                        throw new ConsulPetsException(ErrorId.WaitTimedOut, message, answer.Advice, workload.FullName)
+                        {
+                            HasCause = true,
+                        };
                     }
 
                     if (
@@ -82,7 +100,10 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
                     }
 
                     // The wait continues, because somebody can raise the quota.
-                    rejection = WaitRules.LacksPods(observation) && causes.Latest is { Kind: CauseKind.PodRejected } latest ? latest : null;
+                    rejection =
+                        WaitRules.LacksPods(observation) && causes.Latest is { Kind: CauseKind.PodRejected } latest
+                            ? latest
+                            : null;
                     leaving = condition is null ? null : WaitRules.Leaving(observation);
                     return verdict.IsMet ? null : rejection?.Detail.TrimEnd('.') ?? leaving?.Problem ?? verdict.Missing;
                 }
@@ -94,10 +115,18 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
             },
             missing =>
                 rejection is not null
-                    ? CauseWatch.Error(rejection, workload, FormattableString.Invariant($"{problem} within {timeout.TotalSeconds:0} seconds"))
+                    ? CauseWatch.Error(
+                        rejection,
+                        workload,
+                        FormattableString.Invariant($"{problem} within {timeout.TotalSeconds:0} seconds")
+                    )
                     : new ConsulPetsException(
                         ErrorId.WaitTimedOut,
-                        FormattableString.Invariant($"'{workload.FullName}' {problem} within {timeout.TotalSeconds:0} seconds: {missing.TrimEnd('.')}."),
+                        string.Create(
+                            CultureInfo.InvariantCulture,
+                            $"'{workload.FullName}' {problem} within {timeout.TotalSeconds:0} seconds: "
+                                + $"{missing.TrimEnd('.')}."
+                        ),
                         leaving?.Cure ?? Advice.Run("To find the cause", $"Test-ConsulPetSet {workload.Name}"),
                         workload.FullName
                     )

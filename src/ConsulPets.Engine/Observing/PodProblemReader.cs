@@ -3,7 +3,10 @@ using static System.FormattableString;
 
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>Finds the status that <c>kubectl get pods</c> shows. Unlike the phase, it covers evictions, init containers, and sidecars.</summary>
+/// <summary>
+/// Finds the status that <c>kubectl get pods</c> shows. Unlike the phase, it covers evictions, init containers, and
+/// sidecars.
+/// </summary>
 internal static class PodProblemReader
 {
     /// <summary>Returns null if neither the Pod nor a container reports a problem.</summary>
@@ -16,21 +19,29 @@ internal static class PodProblemReader
 
         // A sidecar is an init container that keeps running.
         JsonElement[] init = [.. pod.Items("status", "initContainerStatuses")];
-        int pending = Array.FindIndex(init, static status => status.Number("state", "terminated", "exitCode") != 0 && !status.Is("ready"));
+        int pending = Array.FindIndex(init, static status =>
+            status.Number("state", "terminated", "exitCode") != 0 && !status.Is("ready")
+        );
         if (pending < 0)
         {
-            return pod.Items("status", "containerStatuses").Select(Of).FirstOrDefault(static found => found is not null);
+            return pod.Items("status", "containerStatuses")
+                .Select(Of)
+                .FirstOrDefault(static found => found is not null);
         }
 
         return Of(init[pending]) is { Status: not "PodInitializing" } problem
             ? new($"Init:{problem.Status}", problem.Message)
-            : new(Invariant($"Init:{pending}/{init.Length}"), $"The init container '{init[pending].Text("name")}' has not finished.");
+            : new(
+                Invariant($"Init:{pending}/{init.Length}"),
+                $"The init container '{init[pending].Text("name")}' has not finished."
+            );
     }
 
     public static IEnumerable<ObservedContainer> Containers(JsonElement pod) =>
         from kind in (string[])["initContainer", "container"]
         from container in pod.Items("spec", $"{kind}s")
-        let status = pod.Items("status", $"{kind}Statuses").FirstOrDefault(status => status.Text("name") == container.Text("name"))
+        let status = pod.Items("status", $"{kind}Statuses")
+            .FirstOrDefault(status => status.Text("name") == container.Text("name"))
         let end = End(status.Find("state", "terminated") ?? status.Find("lastState", "terminated") ?? default)
         select new ObservedContainer(
             container.Text("name"),
@@ -69,6 +80,9 @@ internal static class PodProblemReader
 
         // The message of an ended container can be the end of its log, which can contain secrets.
         string detail = ended is null && state.TextOrNull("message") is { } message ? $": {message}" : ".";
-        return new(state.TextOrNull("reason") ?? (ended is null ? "Waiting" : "Error"), $"The container '{status.Text("name")}' {history}{detail}");
+        return new(
+            state.TextOrNull("reason") ?? (ended is null ? "Waiting" : "Error"),
+            $"The container '{status.Text("name")}' {history}{detail}"
+        );
     }
 }

@@ -6,9 +6,10 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>
-/// The ConfigMaps with the configuration of a set's servers. An update of the configuration creates a new one, named after its content. If it changed the
-/// current one, a server that restarts early would read the new configuration, and an undo of the Pod template would not restore the old one. Only
-/// <see cref="BootstrapSettings"/> are changed in place, and the name does not depend on them.
+/// The ConfigMaps with the configuration of a set's servers. An update of the configuration creates a new one, named
+/// after its content. If it changed the current one, a server that restarts early would read the new configuration, and
+/// an undo of the Pod template would not restore the old one. Only <see cref="BootstrapSettings"/> are changed in
+/// place, and the name does not depend on them.
 /// </summary>
 internal sealed class ServerConfigMaps(KubernetesApi api)
 {
@@ -20,7 +21,9 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
 
     private const int HashLength = 8;
 
-    /// <summary>Returns the ConfigMap for a changed configuration, or only the name of the current one if nothing changes.</summary>
+    /// <summary>
+    /// Returns the ConfigMap for a changed configuration, or only the name of the current one if nothing changes.
+    /// </summary>
     public static JsonObject Change(JsonElement current, ObservedWorkload workload, string settings) =>
         Replace(current, workload, ServerConfiguration.Change(current.Text("data", File), settings));
 
@@ -43,7 +46,9 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
             {
                 ["name"] = $"{NameOf(workload.Name)}-{Hash(data)}",
                 ["namespace"] = workload.Namespace,
-                ["labels"] = PetSetLabels.Json(current.Labels().OrderBy(static label => label.Key, StringComparer.Ordinal)),
+                ["labels"] = PetSetLabels.Json(
+                    current.Labels().OrderBy(static label => label.Key, StringComparer.Ordinal)
+                ),
             },
             ["data"] = data,
         };
@@ -65,7 +70,10 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
     }
 
     /// <summary>Returns the set's Pod templates, current and previous, from its ControllerRevisions.</summary>
-    public async Task<IReadOnlyList<JsonElement>> RevisionsAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<JsonElement>> RevisionsAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
         IReadOnlyList<JsonElement> all = await api.ListAsync(
             KubernetesResource.ControllerRevisions,
@@ -78,36 +86,73 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
     }
 
     /// <summary>Returns <c>bootstrap_expect</c> from these ConfigMaps and from the servers' command line.</summary>
-    public async Task<ObservedBootstrap> BootstrapAsync(ObservedWorkload workload, JsonElement json, CancellationToken cancellationToken)
+    public async Task<ObservedBootstrap> BootstrapAsync(
+        ObservedWorkload workload,
+        JsonElement json,
+        CancellationToken cancellationToken
+    )
     {
         IReadOnlyList<JsonElement> maps = await FindAsync(workload, cancellationToken);
         int? argument = BootstrapSettings.ReadArgument(ConsulContainer.Find(json.PodSpec()));
-        return new ObservedBootstrap([.. Values(maps.Where(CanChange))], argument ?? Values(maps.Where(static map => !CanChange(map))).Cast<int?>().Min());
+        return new ObservedBootstrap(
+            [.. Values(maps.Where(CanChange))],
+            argument ?? Values(maps.Where(static map => !CanChange(map))).Cast<int?>().Min()
+        );
     }
 
-    /// <summary>Returns the files in the ConfigMaps of a Pod template. If an update has not created one yet, the earlier ones stand in for it.</summary>
-    public async Task<IEnumerable<string>> FilesAsync(ObservedWorkload workload, JsonElement template, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns the files in the ConfigMaps of a Pod template. If an update has not created one yet, the earlier ones
+    /// stand in for it.
+    /// </summary>
+    public async Task<IEnumerable<string>> FilesAsync(
+        ObservedWorkload workload,
+        JsonElement template,
+        CancellationToken cancellationToken
+    )
     {
         var maps = new List<JsonElement>();
-        foreach (string name in new TemplateReferences(JsonSerializer.SerializeToElement(new { spec = new { template } })).ConfigMaps)
+        foreach (
+            string name in new TemplateReferences(
+                JsonSerializer.SerializeToElement(new { spec = new { template } })
+            ).ConfigMaps
+        )
         {
-            JsonElement? map = await api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, cancellationToken);
+            JsonElement? map = await api.FindAsync(
+                KubernetesResource.ConfigMaps,
+                workload.Namespace,
+                name,
+                cancellationToken
+            );
             maps.AddRange(map is null ? await FindAsync(workload, cancellationToken) : [map.Value]);
         }
 
         return maps.SelectMany(static map => map.Map("data").Values);
     }
 
-    /// <summary>Returns when anyone but this module last changed a configuration file that a Pod template mounts. Null if nothing shows it.</summary>
-    public async Task<DateTimeOffset?> LastForeignChangeAsync(ObservedWorkload workload, JsonElement template, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns when anyone but this module last changed a configuration file that a Pod template mounts. Null if
+    /// nothing shows it.
+    /// </summary>
+    public async Task<DateTimeOffset?> LastForeignChangeAsync(
+        ObservedWorkload workload,
+        JsonElement template,
+        CancellationToken cancellationToken
+    )
     {
-        IEnumerable<string> names = ConsulContainer.ConfigMaps(template.GetProperty("spec")).Select(static map => map.Text("name")).Distinct();
+        IEnumerable<string> names = ConsulContainer
+            .ConfigMaps(template.GetProperty("spec"))
+            .Select(static map => map.Text("name"))
+            .Distinct();
         JsonElement?[] maps = await Task.WhenAll(
-            names.Select(name => api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, cancellationToken))
+            names.Select(name =>
+                api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, cancellationToken)
+            )
         );
         return maps.OfType<JsonElement>()
             .SelectMany(static map => map.Items("metadata", "managedFields"))
-            .Where(static entry => entry.Text("manager") != KubernetesApi.FieldManager && entry.Find("fieldsV1", "f:data") is not null)
+            .Where(static entry =>
+                entry.Text("manager") != KubernetesApi.FieldManager && entry.Find("fieldsV1", "f:data") is not null
+            )
             .Max(static entry => entry.Time("time"));
     }
 
@@ -120,21 +165,36 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
 
     private static string Hash(JsonObject data)
     {
-        string text = string.Join('\n', data.Select(static file => $"{file.Key}\n{BootstrapSettings.Change((string)file.Value!, 0)}"));
+        string text = string.Join(
+            '\n',
+            data.Select(static file => $"{file.Key}\n{BootstrapSettings.Change((string)file.Value!, 0)}")
+        );
         return Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(text)), 0, HashLength / 2).ToLowerInvariant();
     }
 
     /// <summary>Returns the ConfigMaps of all revisions.</summary>
-    public async Task<IReadOnlyList<JsonElement>> FindAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<JsonElement>> FindAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
         IReadOnlyList<JsonElement> revisions = await RevisionsAsync(workload, cancellationToken);
         var maps = new List<JsonElement>();
-        foreach (string name in revisions.SelectMany(static revision => new TemplateReferences(revision.GetProperty("data")).ConfigMaps).Distinct())
+        foreach (
+            string name in revisions
+                .SelectMany(static revision => new TemplateReferences(revision.GetProperty("data")).ConfigMaps)
+                .Distinct()
+        )
         {
             if (
                 (
                     await api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, cancellationToken)
-                    ?? await api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name + CopySuffix, cancellationToken)
+                    ?? await api.FindAsync(
+                        KubernetesResource.ConfigMaps,
+                        workload.Namespace,
+                        name + CopySuffix,
+                        cancellationToken
+                    )
                 ) is
                 { } map
             )

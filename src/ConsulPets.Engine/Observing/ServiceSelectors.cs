@@ -15,8 +15,13 @@ internal static class ServiceSelectors
         }
 
         // Git can have taken over the Service since, and an export for Git selects the label permanently.
-        string[] keys = ManagingTool.Of(service) is null ? [TemporarySelector.PodNameLabel, ServiceLabel.Name] : [TemporarySelector.PodNameLabel];
-        Dictionary<string, string> labels = service.Map("spec", "selector").Where(label => keys.Contains(label.Key)).ToDictionary();
+        string[] keys = ManagingTool.Of(service) is null
+            ? [TemporarySelector.PodNameLabel, ServiceLabel.Name]
+            : [TemporarySelector.PodNameLabel];
+        Dictionary<string, string> labels = service
+            .Map("spec", "selector")
+            .Where(label => keys.Contains(label.Key))
+            .ToDictionary();
         return labels.Count == 0 ? null : new(service.Name(), labels);
     }
 

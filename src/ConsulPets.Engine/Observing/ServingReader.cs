@@ -1,6 +1,9 @@
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>Finds out whether each server answers ordinary reads. A server that has answered is asked again only after it has changed.</summary>
+/// <summary>
+/// Finds out whether each server answers ordinary reads. A server that has answered is asked again only after it has
+/// changed.
+/// </summary>
 internal sealed class ServingReader(ClusterConnection cluster)
 {
     private static readonly TimeSpan Noticeable = TimeSpan.FromMilliseconds(500);
@@ -18,7 +21,9 @@ internal sealed class ServingReader(ClusterConnection cluster)
 
     /// <summary>Returns the latest results, by the UID of each Pod.</summary>
     public IReadOnlyDictionary<string, ObservedReads> For(PetSetObservation set) =>
-        set.Pods.Where(pod => known.ContainsKey(Identity.Of(pod))).ToDictionary(static pod => pod.Uid, pod => known[Identity.Of(pod)].Reads);
+        set
+            .Pods.Where(pod => known.ContainsKey(Identity.Of(pod)))
+            .ToDictionary(static pod => pod.Uid, pod => known[Identity.Of(pod)].Reads);
 
     /// <returns>True if that took so long that the observation is outdated.</returns>
     public async Task<bool> AskAsync(PetSetObservation set, CancellationToken cancellationToken)
@@ -26,7 +31,9 @@ internal sealed class ServingReader(ClusterConnection cluster)
         DateTimeOffset start = cluster.Clock.GetUtcNow();
         ObservedPod[] pods =
         [
-            .. set.Pods.Where(pod => pod is { Running: true, Deleting: false } && !(known.GetValueOrDefault(Identity.Of(pod))?.Next > start)),
+            .. set.Pods.Where(pod =>
+                pod is { Running: true, Deleting: false } && !(known.GetValueOrDefault(Identity.Of(pod))?.Next > start)
+            ),
         ];
         Attempt[] attempts = await Task.WhenAll(pods.Select(pod => AskAsync(set, pod, start, cancellationToken)));
         foreach ((ObservedPod pod, Attempt attempt) in pods.Zip(attempts))
@@ -37,7 +44,12 @@ internal sealed class ServingReader(ClusterConnection cluster)
         return cluster.Clock.GetUtcNow() - start > Noticeable;
     }
 
-    private async Task<Attempt> AskAsync(PetSetObservation set, ObservedPod pod, DateTimeOffset start, CancellationToken cancellationToken)
+    private async Task<Attempt> AskAsync(
+        PetSetObservation set,
+        ObservedPod pod,
+        DateTimeOffset start,
+        CancellationToken cancellationToken
+    )
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Attempt? last = known.GetValueOrDefault(Identity.Of(pod));
@@ -47,16 +59,26 @@ internal sealed class ServingReader(ClusterConnection cluster)
         ObservedReads reads;
         try
         {
-            reads = await cluster.Agent(set.Workload, pod).OrdinaryReadsAsync(stale: set.Consul is not { HasLeader: true }, limit.Token);
+            reads = await cluster
+                .Agent(set.Workload, pod)
+                .OrdinaryReadsAsync(stale: set.Consul is not { HasLeader: true }, limit.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             reads = new(ReadResult.Silent, "no response");
         }
 
-        if (TriesConnections && reads.Result == ReadResult.Answered && await ConnectionProbe.RefusedAsync(cluster, set, pod, cancellationToken) is { } other)
+        if (
+            TriesConnections
+            && reads.Result == ReadResult.Answered
+            && await ConnectionProbe.RefusedAsync(cluster, set, pod, cancellationToken) is { } other
+        )
         {
-            reads = reads with { Result = ReadResult.Throttled, Message = $"it closes each new connection from {other}" };
+            reads = reads with
+            {
+                Result = ReadResult.Throttled,
+                Message = $"it closes each new connection from {other}",
+            };
         }
 
         DateTimeOffset now = cluster.Clock.GetUtcNow();
@@ -64,7 +86,8 @@ internal sealed class ServingReader(ClusterConnection cluster)
         DateTimeOffset next = reads.Result switch
         {
             ReadResult.Answered => DateTimeOffset.MaxValue,
-            ReadResult.Silent when now - start > Noticeable => now + (last is null ? PauseAfterSilence : 3 * PauseAfterSilence),
+            ReadResult.Silent when now - start > Noticeable => now
+                + (last is null ? PauseAfterSilence : 3 * PauseAfterSilence),
             _ => now,
         };
         return new(reads with { Lasting = now - since }, since, next);
@@ -75,8 +98,16 @@ internal sealed class ServingReader(ClusterConnection cluster)
     private sealed record Attempt(ObservedReads Reads, DateTimeOffset Since, DateTimeOffset Next);
 
     // What changes with each step that can affect a server.
-    private sealed record Identity(string Uid, string Container, string? Revision, string? ChangedBy, bool? IsComplete, bool Ready)
+    private sealed record Identity(
+        string Uid,
+        string Container,
+        string? Revision,
+        string? ChangedBy,
+        bool? IsComplete,
+        bool Ready
+    )
     {
-        public static Identity Of(ObservedPod pod) => new(pod.Uid, pod.ContainerId, pod.Revision, pod.Changed?.By, pod.Changed?.IsComplete, pod.Ready);
+        public static Identity Of(ObservedPod pod) =>
+            new(pod.Uid, pod.ContainerId, pod.Revision, pod.Changed?.By, pod.Changed?.IsComplete, pod.Ready);
     }
 }

@@ -3,8 +3,9 @@ using System.Text.Json;
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>
-/// Finds workloads, and what they run. Normally, this needs one request for each kind. Only for a workload that could run Consul servers and does not show it,
-/// the ConfigMaps and earlier templates are read too. An account without this permission does not see such a set.
+/// Finds workloads, and what they run. Normally, this needs one request for each kind. Only for a workload that could
+/// run Consul servers and does not show it, the ConfigMaps and earlier templates are read too. An account without this
+/// permission does not see such a set.
 /// </summary>
 internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail)
 {
@@ -38,13 +39,17 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
             ? PetSetObserver.NotFound(workload.Namespace, workload.Name)
             : new ConsulPetsException(
                 ErrorId.PetSetNotFound,
-                $"The {kind} '{workload.FullName}' {(role == ConsulRole.Agent ? "runs" : "may run")} Consul, but nothing shows that it runs Consul servers.",
+                $"The {kind} '{workload.FullName}' {(role == ConsulRole.Agent ? "runs" : "may run")} Consul, "
+                    + "but nothing shows that it runs Consul servers.",
                 $"If it runs servers, label it. This does not restart them. Run: {mark}",
                 workload.FullName
             );
     }
 
-    /// <summary>Returns the error for a Deployment that runs Consul. Null if there is none, or if it cannot be read, as with the module's own roles.</summary>
+    /// <summary>
+    /// Returns the error for a Deployment that runs Consul. Null if there is none, or if it cannot be read, as with the
+    /// module's own roles.
+    /// </summary>
     public static async Task<ConsulPetsException?> DeploymentAsync(
         ClusterConnection cluster,
         string namespaceName,
@@ -68,7 +73,9 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
         return new ConsulPetsException(
             ErrorId.PetSetNotFound,
             $"'{name}' is a Deployment, which ConsulPets does not manage.{risk}",
-            Advice.Run("To create servers with volumes", $"New-ConsulPetSet {name}-pets").In(cluster.Api.Connection.ScopeOf(namespaceName)),
+            Advice
+                .Run("To create servers with volumes", $"New-ConsulPetSet {name}-pets")
+                .In(cluster.Api.Connection.ScopeOf(namespaceName)),
             $"{namespaceName}/{name}"
         );
     }
@@ -81,13 +88,20 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
     )
     {
         string? selector = name is null ? null : $"metadata.name={name}";
-        IReadOnlyList<JsonElement> items = await api.ListAsync(KubernetesResource.Of(kind), namespaceName, null, selector, cancellationToken);
+        IReadOnlyList<JsonElement> items = await api.ListAsync(
+            KubernetesResource.Of(kind),
+            namespaceName,
+            null,
+            selector,
+            cancellationToken
+        );
         return await Task.WhenAll(
             items.Select(async item =>
             {
                 ObservedWorkload workload = WorkloadReader.Workload(item, kind);
                 ConsulRole role = ConsulRoles.Of(item, kind, []);
-                bool isClear = role is ConsulRole.Server or ConsulRole.Client || (role == ConsulRole.None && name is null);
+                bool isClear =
+                    role is ConsulRole.Server or ConsulRole.Client || (role == ConsulRole.None && name is null);
                 return (
                     workload with
                     {
@@ -99,7 +113,11 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
         );
     }
 
-    private async Task<ConsulRole> ReadRoleAsync(JsonElement item, ObservedWorkload workload, CancellationToken cancellationToken)
+    private async Task<ConsulRole> ReadRoleAsync(
+        JsonElement item,
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
         Task<IReadOnlyList<JsonElement>> configMaps = AllowedAsync(
             async () =>
@@ -109,7 +127,9 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
                     references
                         .Select(static reference => reference.Text("name"))
                         .Distinct()
-                        .Select(name => api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, cancellationToken))
+                        .Select(name =>
+                            api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, cancellationToken)
+                        )
                 );
                 return [.. found.OfType<JsonElement>()];
             },
@@ -121,16 +141,22 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
             ? Task.FromResult<IReadOnlyList<JsonElement>>([])
             : AllowedAsync(() => new ServerConfigMaps(api).RevisionsAsync(workload, cancellationToken), workload);
         IReadOnlyList<JsonElement> known = await configMaps;
-        IEnumerable<JsonElement> templates = (await revisions).Select(static revision => revision.GetProperty("data")).Prepend(item);
+        IEnumerable<JsonElement> templates = (await revisions)
+            .Select(static revision => revision.GetProperty("data"))
+            .Prepend(item);
         return templates.Max(template => ConsulRoles.Of(template, workload.Kind, known));
     }
 
     private static bool IsRolledOut(JsonElement item, ObservedWorkload workload) =>
         workload.Kind == PetSetKind.StatefulSet
             ? item.Text("status", "currentRevision") == item.Text("status", "updateRevision")
-            : item.Count("status", "updatedNumberScheduled") == workload.Replicas && item.Count("status", "numberReady") == workload.Replicas;
+            : item.Count("status", "updatedNumberScheduled") == workload.Replicas
+                && item.Count("status", "numberReady") == workload.Replicas;
 
-    private async Task<IReadOnlyList<JsonElement>> AllowedAsync(Func<Task<IReadOnlyList<JsonElement>>> read, ObservedWorkload workload)
+    private async Task<IReadOnlyList<JsonElement>> AllowedAsync(
+        Func<Task<IReadOnlyList<JsonElement>>> read,
+        ObservedWorkload workload
+    )
     {
         try
         {

@@ -8,9 +8,19 @@ internal static class WorkloadReader
     /// <summary>The time that new sets give a server to become a voter, for rollouts without this module.</summary>
     public const int MinReadySeconds = 15;
 
-    private static readonly string[] Temporary = ["emptyDir", "ephemeral", "configMap", "secret", "downwardAPI", "projected"];
+    private static readonly string[] Temporary =
+    [
+        "emptyDir",
+        "ephemeral",
+        "configMap",
+        "secret",
+        "downwardAPI",
+        "projected",
+    ];
 
-    /// <param name="workload">A workload that runs Consul servers. <see cref="ConsulRoles"/> decides whether it does.</param>
+    /// <param name="workload">
+    /// A workload that runs Consul servers. <see cref="ConsulRoles"/> decides whether it does.
+    /// </param>
     public static ObservedWorkload Workload(JsonElement workload, PetSetKind kind)
     {
         JsonElement podSpec = workload.PodSpec();
@@ -23,18 +33,25 @@ internal static class WorkloadReader
             Namespace = workload.Namespace(),
             Uid = workload.Uid(),
             Kind = kind,
-            Replicas = isStatefulSet ? (int)(workload.Number("spec", "replicas") ?? 1) : workload.Count("status", "desiredNumberScheduled"),
+            Replicas = isStatefulSet
+                ? (int)(workload.Number("spec", "replicas") ?? 1)
+                : workload.Count("status", "desiredNumberScheduled"),
             FirstOrdinal = workload.Count("spec", "ordinals", "start"),
             UpdateRevision = isStatefulSet ? workload.TextOrNull("status", "updateRevision") : null,
             CompletedRevision = workload.TextOrNull("status", "currentRevision"),
             UpdatedPods = isStatefulSet ? null : workload.Count("status", "updatedNumberScheduled"),
             Partition = workload.Count("spec", "updateStrategy", "rollingUpdate", "partition"),
-            ControllerIsCurrent = workload.Number("status", "observedGeneration") >= workload.Number("metadata", "generation"),
-            IsRolledOut = workload.TextOrNull("status", "currentRevision") is { } current && current == workload.Text("status", "updateRevision"),
+            ControllerIsCurrent =
+                workload.Number("status", "observedGeneration") >= workload.Number("metadata", "generation"),
+            IsRolledOut =
+                workload.TextOrNull("status", "currentRevision") is { } current
+                && current == workload.Text("status", "updateRevision"),
             // A set from the output of "helm template" has Helm's labels too.
             Tool = workload
                 .Items("metadata", "managedFields")
-                .Any(static entry => (entry.Text("manager"), entry.Text("operation")) == (KubernetesApi.FieldManager, "Apply"))
+                .Any(static entry =>
+                    (entry.Text("manager"), entry.Text("operation")) == (KubernetesApi.FieldManager, "Apply")
+                )
                 ? controller?.Tool
                 : ManagingTool.Of(workload)?.Name,
             Controller = controller,
@@ -52,19 +69,25 @@ internal static class WorkloadReader
             StartsInOrder = isStatefulSet && workload.Text("spec", "podManagementPolicy") == "OrderedReady",
             ServiceName = workload.TextOrNull("spec", "serviceName"),
             ClaimTemplates = [.. workload.Items("spec", "volumeClaimTemplates").Select(static claim => claim.Name())],
-            DeletesClaimsWhenScaled = workload.TextOrNull("spec", "persistentVolumeClaimRetentionPolicy", "whenScaled") == "Delete",
+            DeletesClaimsWhenScaled =
+                workload.TextOrNull("spec", "persistentVolumeClaimRetentionPolicy", "whenScaled") == "Delete",
             Selector = Selector(workload),
             TemplateLabels = workload.Template().Labels(),
             Credentials = CredentialLocator.Locate(workload),
             TokenSecret = workload.Annotations().GetValueOrDefault(SecretNames.TokenAnnotation),
             CAConfigMap = SecretNames.CAConfigMap(workload.Annotations()),
             Protection = Protection(workload),
-            Protecting = ProtectionGoal.Parse(workload.TextOrNull("metadata", "annotations", ProtectionGoal.AnnotationName)),
-            UpgradeSnapshot = workload.TextOrNull("metadata", "annotations", UpgradeSnapshot.AnnotationName) is { } saved
+            Protecting = ProtectionGoal.Parse(
+                workload.TextOrNull("metadata", "annotations", ProtectionGoal.AnnotationName)
+            ),
+            UpgradeSnapshot = workload.TextOrNull("metadata", "annotations", UpgradeSnapshot.AnnotationName)
+                is { } saved
                 ? OperationAnnotation.TryRead<UpgradeSnapshot>(saved)
                 : null,
             Restore = workload.Annotations().GetValueOrDefault(UnfinishedOperation.RestoreAnnotation),
-            Operation = OperationAnnotation.TryRead<OperationState>(workload.Annotations().GetValueOrDefault(OperationAnnotation.Name)),
+            Operation = OperationAnnotation.TryRead<OperationState>(
+                workload.Annotations().GetValueOrDefault(OperationAnnotation.Name)
+            ),
             HasOperation = workload.Annotations().ContainsKey(OperationAnnotation.Name),
             Repaired = workload.Annotations().GetValueOrDefault(UnfinishedOperation.RepairAnnotation),
             IsOurs = PetSetLabels.IsOurs(workload),
@@ -82,7 +105,9 @@ internal static class WorkloadReader
 
     /// <param name="owner">A workload, or the data of a revision.</param>
     public static ProtectionStages? Protection(JsonElement owner) =>
-        ProtectionStages.Parse(owner.TextOrNull("spec", "template", "metadata", "annotations", ProtectionStages.AnnotationName));
+        ProtectionStages.Parse(
+            owner.TextOrNull("spec", "template", "metadata", "annotations", ProtectionStages.AnnotationName)
+        );
 
     public static ObservedPod Pod(JsonElement pod) => Pod(pod, ConsulContainer.Find(pod.GetProperty("spec")));
 
@@ -101,7 +126,8 @@ internal static class WorkloadReader
         (string phase, string? detail) = Phase(pod, status, deleting);
         (string? dataFolder, string? dataClaim) = DataVolume(pod, container);
         var ports = ApiPorts.Of(container);
-        JsonElement ready = pod.Items("status", "conditions").FirstOrDefault(static condition => condition.Text("type") == "Ready");
+        JsonElement ready = pod.Items("status", "conditions")
+            .FirstOrDefault(static condition => condition.Text("type") == "Ready");
         return new ObservedPod
         {
             Name = pod.Name(),
@@ -121,8 +147,12 @@ internal static class WorkloadReader
             LastStopped = status?.Time("lastState", "terminated", "finishedAt"),
             ContainerId = status?.Text("containerID") ?? string.Empty,
             StartedImage = $"{status?.Text("image")} {status?.Text("imageID")}",
-            Restarted = OperationAnnotation.TryRead<InPlaceRestart>(pod.TextOrNull("metadata", "annotations", InPlaceRestart.AnnotationName)),
-            Changed = OperationAnnotation.TryRead<InPlaceChange>(pod.TextOrNull("metadata", "annotations", InPlaceChange.AnnotationName)),
+            Restarted = OperationAnnotation.TryRead<InPlaceRestart>(
+                pod.TextOrNull("metadata", "annotations", InPlaceRestart.AnnotationName)
+            ),
+            Changed = OperationAnnotation.TryRead<InPlaceChange>(
+                pod.TextOrNull("metadata", "annotations", InPlaceChange.AnnotationName)
+            ),
             ResourcesChanged = pod.Items("metadata", "managedFields")
                 .Where(static entry => entry.Text("subresource") == "resize")
                 .Max(static entry => entry.Time("time")),
@@ -138,9 +168,16 @@ internal static class WorkloadReader
             KeepsData = container.ValueKind != JsonValueKind.Object || KeepsData(pod, container),
             HasTemporaryFolder = HasTemporaryFolder(pod, container),
             Revision = pod.Labels().GetValueOrDefault("controller-revision-hash"),
-            IsLabeledInside = pod.Labels().GetValueOrDefault(ServiceLabel.Name) is { } label ? label == ServiceLabel.Inside : null,
+            IsLabeledInside = pod.Labels().GetValueOrDefault(ServiceLabel.Name) is { } label
+                ? label == ServiceLabel.Inside
+                : null,
             IsOutsideService = pod.Annotations().ContainsKey(ServiceLabel.OutsideAnnotation),
-            Claims = [.. pod.Items("spec", "volumes").Select(static volume => volume.TextOrNull("persistentVolumeClaim", "claimName")).OfType<string>()],
+            Claims =
+            [
+                .. pod.Items("spec", "volumes")
+                    .Select(static volume => volume.TextOrNull("persistentVolumeClaim", "claimName"))
+                    .OfType<string>(),
+            ],
             Waiting = [.. Waiting(pod, "initContainerStatuses"), .. Waiting(pod, "containerStatuses")],
             ConsulPort = ports.Port,
             TlsPort = ports.Tls,
@@ -148,14 +185,17 @@ internal static class WorkloadReader
         };
     }
 
-    public static ObservedClaim Claim(JsonElement claim, ObservedWorkload workload) => Claim(claim, workload.Name, workload.ClaimTemplates);
+    public static ObservedClaim Claim(JsonElement claim, ObservedWorkload workload) =>
+        Claim(claim, workload.Name, workload.ClaimTemplates);
 
     public static ObservedClaim Claim(JsonElement claim, string set, IReadOnlyList<string> templates)
     {
         string name = claim.Name();
         return new ObservedClaim(
             name,
-            templates.Select(template => PetName.ClaimOrdinal(name, template, set)).FirstOrDefault(static ordinal => ordinal is not null),
+            templates
+                .Select(template => PetName.ClaimOrdinal(name, template, set))
+                .FirstOrDefault(static ordinal => ordinal is not null),
             claim.Text("status", "phase"),
             claim.IsDeleting(),
             claim.Uid()
@@ -163,7 +203,9 @@ internal static class WorkloadReader
         {
             StorageClass = claim.TextOrNull("spec", "storageClassName"),
             Created = claim.Created(),
-            IsGrowing = claim.Items("status", "conditions").Any(static condition => condition.Text("type") is "Resizing" or "FileSystemResizePending"),
+            IsGrowing = claim
+                .Items("status", "conditions")
+                .Any(static condition => condition.Text("type") is "Resizing" or "FileSystemResizePending"),
             IsOwnedByPod = claim.Owners().Any() && claim.Owners().All(static owner => owner.Text("kind") == "Pod"),
         };
     }
@@ -172,7 +214,10 @@ internal static class WorkloadReader
     public static bool IsTemporary(JsonElement volume) => Temporary.Any(kind => volume.Find(kind) is not null);
 
     public static string? OwnerUid(JsonElement item) =>
-        item.Owners().Where(static owner => owner.Is("controller")).Select(static owner => owner.TextOrNull("uid")).FirstOrDefault();
+        item.Owners()
+            .Where(static owner => owner.Is("controller"))
+            .Select(static owner => owner.TextOrNull("uid"))
+            .FirstOrDefault();
 
     // The Pod does not show a folder from a configuration file. Then the first mounted claim has the data.
     private static (string? Folder, string? Claim) DataVolume(JsonElement pod, JsonElement container)
@@ -199,7 +244,8 @@ internal static class WorkloadReader
             select volume
         ).Any(static volume => !IsTemporary(volume));
 
-    // Another image than Consul's can take the folder from a configuration file, which the Pod does not show. The Raft folder can have a volume of its own.
+    // Another image than Consul's can take the folder from a configuration file, which the Pod does not show. The Raft
+    // folder can have a volume of its own.
     private static bool HasTemporaryFolder(JsonElement pod, JsonElement container)
     {
         if (!ImageReference.Parse(container.Text("image")).IsConsul || DataFolder.Of(container, []) is not { } folder)
@@ -208,7 +254,8 @@ internal static class WorkloadReader
         }
 
         string? name = DataFolder.Mount(container, $"{folder}/raft")?.Text("name");
-        return name is null || pod.Items("spec", "volumes").Any(volume => volume.Text("name") == name && IsTemporary(volume));
+        return name is null
+            || pod.Items("spec", "volumes").Any(volume => volume.Text("name") == name && IsTemporary(volume));
     }
 
     // Returns the image of the specification, because the node can report another name in the status.
@@ -244,11 +291,18 @@ internal static class WorkloadReader
             string message = status.Value.TextOrNull("state", "waiting", "message") ?? waiting;
             long? exitCode = status.Value.Number("lastState", "terminated", "exitCode");
             string rest = waiting == "CrashLoopBackOff" ? string.Empty : $", {message}";
-            return (waiting, exitCode is null ? message : FormattableString.Invariant($"the container exited with code {exitCode}{rest}"));
+            return (
+                waiting,
+                exitCode is null
+                    ? message
+                    : FormattableString.Invariant($"the container exited with code {exitCode}{rest}")
+            );
         }
 
         JsonElement unscheduled = pod.Items("status", "conditions")
-            .FirstOrDefault(static condition => condition.Text("type") == "PodScheduled" && condition.Text("status") == "False");
+            .FirstOrDefault(static condition =>
+                condition.Text("type") == "PodScheduled" && condition.Text("status") == "False"
+            );
         return unscheduled.ValueKind == JsonValueKind.Object
             ? (unscheduled.TextOrNull("reason") ?? "Unschedulable", unscheduled.TextOrNull("message"))
             : (pod.TextOrNull("status", "phase") ?? "Unknown", null);
@@ -265,7 +319,9 @@ internal static class WorkloadReader
 
     private static string Selector(JsonElement workload)
     {
-        IEnumerable<string> labels = workload.Map("spec", "selector", "matchLabels").Select(static label => $"{label.Key}={label.Value}");
+        IEnumerable<string> labels = workload
+            .Map("spec", "selector", "matchLabels")
+            .Select(static label => $"{label.Key}={label.Value}");
         IEnumerable<string> expressions = workload
             .Items("spec", "selector", "matchExpressions")
             .Select(static expression =>

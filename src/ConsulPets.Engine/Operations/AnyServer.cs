@@ -1,6 +1,8 @@
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Sends writes that concern the whole cluster. During a rollout, only some servers may accept our address.</summary>
+/// <summary>
+/// Sends writes that concern the whole cluster. During a rollout, only some servers may accept our address.
+/// </summary>
 internal sealed class AnyServer(ClusterConnection cluster, PetSetObservation set)
 {
     public async Task<bool> WriteAsync(Func<ConsulClient, Task<bool>> write)
@@ -13,7 +15,8 @@ internal sealed class AnyServer(ClusterConnection cluster, PetSetObservation set
             {
                 return await write(cluster.Agent(set.Workload, remaining.Dequeue()));
             }
-            catch (ConsulPetsException exception) when (exception.InnerException is RestrictedWriteException && remaining.Count > 0)
+            catch (ConsulPetsException exception)
+                when (exception.InnerException is RestrictedWriteException && remaining.Count > 0)
             {
                 cluster.OnDetail?.Invoke(exception.Message);
             }
@@ -36,7 +39,12 @@ internal sealed class AnyServer(ClusterConnection cluster, PetSetObservation set
         catch (ConsulPetsException exception) when (exception.InnerException is RestrictedWriteException)
         {
             cluster.OnRemark?.Invoke($"The leader stops without a transfer of leadership. {exception.Message}");
-            throw new ConsulPetsException(ErrorId.LeaderTransferUnsupported, exception.Message, exception.Advice, exception.Target);
+            throw new ConsulPetsException(
+                ErrorId.LeaderTransferUnsupported,
+                exception.Message,
+                exception.Advice,
+                exception.Target
+            );
         }
     }
 }

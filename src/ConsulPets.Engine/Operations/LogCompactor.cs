@@ -2,7 +2,9 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Makes servers take a snapshot just before they stop, so that they have almost no log to apply when they start.</summary>
+/// <summary>
+/// Makes servers take a snapshot just before they stop, so that they have almost no log to apply when they start.
+/// </summary>
 internal sealed class LogCompactor(ClusterConnection cluster)
 {
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(3);
@@ -13,12 +15,19 @@ internal sealed class LogCompactor(ClusterConnection cluster)
     /// <returns>Whether it took so long that the observation is outdated.</returns>
     public async Task<bool> CompactAsync(OperationStep step, PetSetObservation set, CancellationToken cancellationToken)
     {
-        ObservedPod[] pods = [.. set.Pods.Where(pod => step.SnapshotsFirst.Contains(pod.Name) && !slow.Contains((pod.Uid, pod.ContainerId)))];
+        ObservedPod[] pods =
+        [
+            .. set.Pods.Where(pod =>
+                step.SnapshotsFirst.Contains(pod.Name) && !slow.Contains((pod.Uid, pod.ContainerId))
+            ),
+        ];
         long start = cluster.Clock.GetTimestamp();
         await Task.WhenAll(
             pods.Select(pod =>
                 cluster.TryAsync($"{pod.Name} cannot take a snapshot before it stops", () =>
-                    cluster.Agent(set.Workload, pod).SaveSnapshotAsync(stale: true, target: null, null, cancellationToken)
+                    cluster
+                        .Agent(set.Workload, pod)
+                        .SaveSnapshotAsync(stale: true, target: null, null, cancellationToken)
                 )
             )
         );

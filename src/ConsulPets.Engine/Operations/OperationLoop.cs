@@ -3,7 +3,8 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>
-/// Repeats the steps of an operation: observe, decide, write. The state is in the cluster, so an interrupted operation continues when it is run again.
+/// Repeats the steps of an operation: observe, decide, write. The state is in the cluster, so an interrupted operation
+/// continues when it is run again.
 /// </summary>
 /// <param name="patience">The longest time without a step.</param>
 internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout rollout, TimeSpan patience)
@@ -15,7 +16,11 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
 
     private readonly ObservedWorkload workload = rollout.Workload;
     private readonly OperationRequest operation = rollout.Operation;
-    private readonly OperationWriter writer = new(cluster, rollout.Template) { Saver = rollout.Checks.Saver, InPlace = rollout.InPlace };
+    private readonly OperationWriter writer = new(cluster, rollout.Template)
+    {
+        Saver = rollout.Checks.Saver,
+        InPlace = rollout.InPlace,
+    };
     private readonly OperationObserver observer = OperationObserver.For(
         cluster,
         rollout.Operation,
@@ -53,7 +58,9 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
             LossMessage =
                 $"The operation on '{rollout.Workload.Name}' lost its lock, "
                 + "because the API server did not respond, this computer slept, or another command took over.",
-            Advice = "Fix the reported problem, then run the command again to continue. " + HarmfulChange.Return(rollout.Workload, rollout.Operation),
+            Advice =
+                "Fix the reported problem, then run the command again to continue. "
+                + HarmfulChange.Return(rollout.Workload, rollout.Operation),
         };
 
     /// <param name="running">Ends with the Lease, which the caller holds, or with Ctrl-C.</param>
@@ -102,7 +109,12 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     private async Task<StepResult> NextAsync(CancellationToken cancellationToken)
     {
         (OperationObservation observation, string version) = await observer.ObserveAsync(workload, cancellationToken);
-        observation = observation with { CanTransferLeadership = canTransfer, Outcomes = [.. outcomes], Services = rollout.Observation.Services };
+        observation = observation with
+        {
+            CanTransferLeadership = canTransfer,
+            Outcomes = [.. outcomes],
+            Services = rollout.Observation.Services,
+        };
         OperationDecision decision = Decision = OperationPlanner.Decide(operation, observation);
         OnObserved?.Invoke(observation, decision);
         UpdateWarning(observation);
@@ -133,19 +145,36 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         firstView ??= view;
 
         // They form one warning, because the first warning can end the script.
-        string?[] warnings = [SameData.Warning(observation), EmptyReturn.Warning(firstView, view), .. ServiceExit.Warnings(observation)];
+        string?[] warnings =
+        [
+            SameData.Warning(observation),
+            EmptyReturn.Warning(firstView, view),
+            .. ServiceExit.Warnings(observation),
+        ];
         string text = string.Join(' ', warnings.OfType<string>());
         Warning = text.Length == 0 ? null : text;
     }
 
-    private async Task<StepResult> WaitAsync(OperationDecision hold, OperationObservation observation, CancellationToken cancellationToken)
+    private async Task<StepResult> WaitAsync(
+        OperationDecision hold,
+        OperationObservation observation,
+        CancellationToken cancellationToken
+    )
     {
-        // A large server loads its data for many seconds. One request shows the end of that, and an observation needs twenty.
+        // A large server loads its data for many seconds. One request shows the end of that, and an observation needs
+        // twenty.
         if (InPlaceReturn.Loading(observation) is { } loading)
         {
-            await new ClusterWaiter(cluster.Clock, LongestBlindWait) { Pause = static () => TimeSpan.FromMilliseconds(200) }.TryWaitAsync(
+            await new ClusterWaiter(cluster.Clock, LongestBlindWait)
+            {
+                Pause = static () => TimeSpan.FromMilliseconds(200),
+            }.TryWaitAsync(
                 async () =>
-                    await cluster.ReadOptionalAsync(limit => cluster.Agent(workload, loading).RaftAddressesAsync(limit), cancellationToken) is null
+                    await cluster.ReadOptionalAsync(
+                        limit => cluster.Agent(workload, loading).RaftAddressesAsync(limit),
+                        cancellationToken
+                    )
+                        is null
                         ? hold.Message
                         : null,
                 cancellationToken
@@ -158,7 +187,12 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         };
     }
 
-    private async Task<StepResult> WriteAsync(OperationStep step, OperationObservation observation, string version, CancellationToken cancellationToken)
+    private async Task<StepResult> WriteAsync(
+        OperationStep step,
+        OperationObservation observation,
+        string version,
+        CancellationToken cancellationToken
+    )
     {
         if (step.Kind == OperationStepKind.ReleaseOperation && BeforeRelease is not null && !isReadyForRelease)
         {
@@ -187,7 +221,8 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
 
             cluster.OnWritten?.Invoke($"{step.Kind} {step.Target}");
         }
-        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.DisruptionBudgetExceeded && WaitsForBudget(observation.Set))
+        catch (ConsulPetsException exception)
+            when (exception.ErrorId == ErrorId.DisruptionBudgetExceeded && WaitsForBudget(observation.Set))
         {
             return StepResult.Wait(exception.Message);
         }
@@ -223,13 +258,17 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
 
     private async Task EndIfPreventedAsync(OperationObservation observation, CancellationToken cancellationToken)
     {
-        if (await causes.LastingAsync(observation.Set, cancellationToken) is { } cause && new OperationView(operation, observation).IsPreventedBy(cause))
+        if (
+            await causes.LastingAsync(observation.Set, cancellationToken) is { } cause
+            && new OperationView(operation, observation).IsPreventedBy(cause)
+        )
         {
             throw CauseWatch.Error(cause, workload, "cannot complete the operation");
         }
     }
 
-    // Restores Autopilot's setting, or removes the state of a refused restart that would block the command that fixes the problem.
+    // Restores Autopilot's setting, or removes the state of a refused restart that would block the command that fixes
+    // the problem.
     private async Task CancelAsync(CancellationToken cancellationToken)
     {
         if (operation.Pets is not { Count: > 0 } && !operation.InPlace)
@@ -242,7 +281,10 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
             var plain = new OperationObserver(cluster, operation.Kind);
             for (int attempt = 0; attempt < MostLastSteps; attempt++)
             {
-                (OperationObservation observation, string version) = await plain.ObserveAsync(workload, cancellationToken);
+                (OperationObservation observation, string version) = await plain.ObserveAsync(
+                    workload,
+                    cancellationToken
+                );
                 observation = observation with { Outcomes = [.. outcomes] };
                 if (OperationPlanner.Cancellation(operation, observation) is not { } step)
                 {
@@ -259,11 +301,19 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         }
     }
 
-    private async Task WriteCancellationAsync(OperationStep step, OperationObservation observation, string version, CancellationToken cancellationToken)
+    private async Task WriteCancellationAsync(
+        OperationStep step,
+        OperationObservation observation,
+        string version,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
-            if (await writer.BeginAsync(step, observation, version, cancellationToken) && await writer.CompleteAsync(step, observation, cancellationToken))
+            if (
+                await writer.BeginAsync(step, observation, version, cancellationToken)
+                && await writer.CompleteAsync(step, observation, cancellationToken)
+            )
             {
                 cluster.OnWritten?.Invoke($"{step.Kind} {step.Target}");
             }
@@ -276,7 +326,8 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     }
 
     private bool CanPass(PlanRefusal refusal, PetSetObservation set) =>
-        WaitRules.CanPassSoon(refusal, set) && cluster.Clock.GetElapsedTime(refused!.Value) < PetSetObserver.LongestRecovery;
+        WaitRules.CanPassSoon(refusal, set)
+        && cluster.Clock.GetElapsedTime(refused!.Value) < PetSetObserver.LongestRecovery;
 
     // A short timeout shortens the wait, because scripts expect DisruptionBudgetExceeded and not WaitTimedOut.
     private bool WaitsForBudget(PetSetObservation set)
@@ -286,12 +337,14 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         return WaitRules.BudgetCanLag(set) && waited < WaitRules.LongestBudgetLag && waited < patience / 2;
     }
 
-    // Returns whether a retry can succeed. A disruption budget fails a restart by name, because the budget can be waiting for that very server.
+    // Returns whether a retry can succeed. A disruption budget fails a restart by name, because the budget can be
+    // waiting for that very server.
     private bool IsTemporary(ConsulPetsException exception) =>
         exception.IsTemporary
         || exception.ErrorId is ErrorId.KubernetesConflict or ErrorId.KubernetesNotFound
         || (exception.ErrorId == ErrorId.DisruptionBudgetExceeded && operation.Pets is not { Count: > 0 });
 
     private static bool IsSame(OperationStep step, OperationStep last) =>
-        (step.Kind, step.Target, step.Id, step.Uid, step.Number) == (last.Kind, last.Target, last.Id, last.Uid, last.Number);
+        (step.Kind, step.Target, step.Id, step.Uid, step.Number)
+        == (last.Kind, last.Target, last.Id, last.Uid, last.Number);
 }

@@ -3,10 +3,13 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Observes what the planner of an operation needs: the set, Autopilot's settings, and the operation's state.</summary>
+/// <summary>
+/// Observes what the planner of an operation needs: the set, Autopilot's settings, and the operation's state.
+/// </summary>
 internal sealed class OperationObserver(ClusterConnection cluster, OperationKind kind, DataComparer? shared = null)
 {
-    // A server needs 6 to 15 s to leave (hashicorp/consul, agent/consul/server.go, Leave). If its Pod is killed before, it has not left.
+    // A server needs 6 to 15 s to leave (hashicorp/consul, agent/consul/server.go, Leave). If its Pod is killed before,
+    // it has not left.
     private const int ShortestGracePeriod = 15;
 
     // Operations that remove dead servers need the view of every agent.
@@ -36,7 +39,9 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
     private ServingReader? Serving { get; init; }
 
     /// <summary>Returns the observer with everything that the planner needs to continue an operation.</summary>
-    /// <param name="planned">The requests of the plan, for its run. Only a run finds out whether the servers serve.</param>
+    /// <param name="planned">
+    /// The requests of the plan, for its run. Only a run finds out whether the servers serve.
+    /// </param>
     public static OperationObserver For(
         ClusterConnection cluster,
         OperationRequest operation,
@@ -47,15 +52,24 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
     ) =>
         new(cluster, operation.Kind, comparer)
         {
-            Returns = new ReturnReader(cluster, operation, template?.Template) { CreatedConfigMap = template?.ConfigMap?.Name() },
+            Returns = new ReturnReader(cluster, operation, template?.Template)
+            {
+                CreatedConfigMap = template?.ConfigMap?.Name(),
+            },
             InPlace = operation.InPlace ? inPlace : null,
             Operation = operation,
             History = planned ?? new(),
-            Serving = planned is not null && ServingGate.IsNeeded(operation) ? new(cluster) { TriesConnections = operation.LimitsConnections } : null,
+            Serving =
+                planned is not null && ServingGate.IsNeeded(operation)
+                    ? new(cluster) { TriesConnections = operation.LimitsConnections }
+                    : null,
         };
 
     /// <returns>The observation, and the workload's <c>resourceVersion</c>, which a write must specify.</returns>
-    public async Task<(OperationObservation Observation, string Version)> ObserveAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    public async Task<(OperationObservation Observation, string Version)> ObserveAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
         (OperationObservation observation, string version) = await ReadAsync(workload, cancellationToken);
         bool compares = Operation is not null && SameData.IsNeeded(new OperationView(Operation, observation));
@@ -63,7 +77,8 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
             compares ? comparer.CompareAsync(observation.Set, cancellationToken) : Task.FromResult(false),
             Serving?.AskAsync(observation.Set, cancellationToken) ?? Task.FromResult(false)
         );
-        bool writesTookLong = Serving is not null && await writes.TryAsync(new(Operation!, WithServing(observation)), cancellationToken);
+        bool writesTookLong =
+            Serving is not null && await writes.TryAsync(new(Operation!, WithServing(observation)), cancellationToken);
         if (tookLong.Contains(true) || writesTookLong)
         {
             (observation, version) = await ReadAsync(workload, cancellationToken);
@@ -83,10 +98,15 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         return observation with { Reads = Serving.For(observation.Set), WriteTrials = writes.For(view) };
     }
 
-    private async Task<(OperationObservation Observation, string Version)> ReadAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    private async Task<(OperationObservation Observation, string Version)> ReadAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
         // This can take long, so it comes before everything that must be fresh.
-        IReadOnlyDictionary<string, ServerUpdate>? updates = InPlace is null ? null : await UpdatesAsync(InPlace, workload, cancellationToken);
+        IReadOnlyDictionary<string, ServerUpdate>? updates = InPlace is null
+            ? null
+            : await UpdatesAsync(InPlace, workload, cancellationToken);
         using var ahead = new ReadAhead(History, cancellationToken);
         Task<TemporarySelector?> selector = new ClientServices(cluster, workload).TemporaryAsync(cancellationToken);
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
@@ -103,11 +123,22 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         }
 
         ConsulQuestions questions =
-            now.Kind == PetSetKind.DaemonSet || kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume or OperationKind.Reset
+            now.Kind == PetSetKind.DaemonSet
+            || kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume or OperationKind.Reset
                 ? EveryAgent
                 : AndLeader;
-        bool isRestarting = InPlace is not null && earlier.LastOrDefault() is { } last && last.Pods.Any(pod => pod.WasSignaledLately(last.Taken));
-        PetSetObservation set = await ObserveSetAsync(now, questions with { EveryServer = isRestarting }, cancellationToken);
+        bool isRestarting =
+            InPlace is not null
+            && earlier.LastOrDefault() is { } last
+            && last.Pods.Any(pod => pod.WasSignaledLately(last.Taken));
+        PetSetObservation set = await ObserveSetAsync(
+            now,
+            questions with
+            {
+                EveryServer = isRestarting,
+            },
+            cancellationToken
+        );
         set = await neighbors.AddAsync(set, cancellationToken);
         var observation = new OperationObservation
         {
@@ -115,16 +146,25 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
             Earlier = Remember(set),
             Updates = updates,
             Selector = await selector,
-            Following = InPlaceReturn.Following(earlier.LastOrDefault(candidate => set.Taken - candidate.Taken >= InPlaceReturn.Interval), set),
+            Following = InPlaceReturn.Following(
+                earlier.LastOrDefault(candidate => set.Taken - candidate.Taken >= InPlaceReturn.Interval),
+                set
+            ),
             CountedAsUpdated = json.Count("status", "updatedReplicas"),
             TemplateHash = OperationAnnotation.HashOf(json.GetProperty("spec").GetProperty("template")),
             OnDelete = PlacementReader.Update(json).IsOnDelete,
             PartitionBeforePause = RolloutPause.PreviousPartition(json),
             Autopilot = await AutopilotAsync(set, cancellationToken),
             State = OperationAnnotation.Read(json.Annotations(), workload.Kind, target),
-            Bootstrap = kind == OperationKind.Resize ? await new ServerConfigMaps(cluster.Api).BootstrapAsync(now, json, cancellationToken) : new([], null),
+            Bootstrap =
+                kind == OperationKind.Resize
+                    ? await new ServerConfigMaps(cluster.Api).BootstrapAsync(now, json, cancellationToken)
+                    : new([], null),
             LeavesOnTerminate =
-                kind is OperationKind.Resize or OperationKind.Suspend || now.Replicas == 2 || comparer.LacksMemory || comparer.MeshIsChanging
+                kind is OperationKind.Resize or OperationKind.Suspend
+                || now.Replicas == 2
+                || comparer.LacksMemory
+                || comparer.MeshIsChanging
                     ? await LeavesOnTerminateAsync(set, json, cancellationToken)
                     : null,
             ReloadedConfigMap = reloadedMap,
@@ -133,15 +173,26 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         return (observation, json.ResourceVersion());
     }
 
-    private async Task<PetSetObservation> ObserveSetAsync(ObservedWorkload workload, ConsulQuestions questions, CancellationToken cancellationToken)
+    private async Task<PetSetObservation> ObserveSetAsync(
+        ObservedWorkload workload,
+        ConsulQuestions questions,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
             return await cluster.Observer.ObserveAsync(workload, questions, cancellationToken);
         }
-        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ConsulPermissionDenied && CanBeLoadingTokens(workload))
+        catch (ConsulPetsException exception)
+            when (exception.ErrorId == ErrorId.ConsulPermissionDenied && CanBeLoadingTokens(workload))
         {
-            throw new ConsulPetsException(ErrorId.TokenNotYetValid, exception.Message, exception.Advice, exception.Target, exception);
+            throw new ConsulPetsException(
+                ErrorId.TokenNotYetValid,
+                exception.Message,
+                exception.Advice,
+                exception.Target,
+                exception
+            );
         }
     }
 
@@ -175,7 +226,9 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
     private PetSetObservation? Remember(PetSetObservation set)
     {
         earlier.Add(set);
-        PetSetObservation? second = earlier.LastOrDefault(candidate => set.Taken - candidate.Taken >= OperationPlanner.ConfirmationInterval);
+        PetSetObservation? second = earlier.LastOrDefault(candidate =>
+            set.Taken - candidate.Taken >= OperationPlanner.ConfirmationInterval
+        );
         if (second is not null)
         {
             earlier.RemoveRange(0, earlier.IndexOf(second));
@@ -184,8 +237,13 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         return second;
     }
 
-    // Each agent is asked once, because servers can have different configurations during an update. Returns null if an agent does not respond.
-    private async Task<bool?> LeavesOnTerminateAsync(PetSetObservation set, JsonElement live, CancellationToken cancellationToken)
+    // Each agent is asked once, because servers can have different configurations during an update. Returns null if an
+    // agent does not respond.
+    private async Task<bool?> LeavesOnTerminateAsync(
+        PetSetObservation set,
+        JsonElement live,
+        CancellationToken cancellationToken
+    )
     {
         // The next observation does not need these requests.
         ReadAhead.End();
@@ -206,7 +264,9 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         {
             if (!leaves.TryGetValue(pod.Uid, out bool? isLeaving))
             {
-                isLeaving = pod.Running ? await cluster.TryAsync(pod.Name, () => LeavesAsync(set.Workload, live, pod, cancellationToken)) : null;
+                isLeaving = pod.Running
+                    ? await cluster.TryAsync(pod.Name, () => LeavesAsync(set.Workload, live, pod, cancellationToken))
+                    : null;
                 if (isLeaving is not null)
                 {
                     leaves[pod.Uid] = isLeaving;
@@ -224,20 +284,47 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         return isKnown ? true : null;
     }
 
-    // After a reload, a server reports the value in its files, but keeps the one from its start (hashicorp/consul#18681). A manual reload is not detected.
-    private async Task<bool?> LeavesAsync(ObservedWorkload workload, JsonElement live, ObservedPod pod, CancellationToken cancellationToken)
+    // After a reload, a server reports the value in its files, but keeps the one from its start
+    // (hashicorp/consul#18681). A manual reload is not detected.
+    private async Task<bool?> LeavesAsync(
+        ObservedWorkload workload,
+        JsonElement live,
+        ObservedPod pod,
+        CancellationToken cancellationToken
+    )
     {
-        (bool? leavesOnTerminate, bool reloads) = await cluster.Agent(workload, pod).LeavingAndReloadingAsync(cancellationToken);
-        if (!reloads || await cluster.Api.FindInListAsync(KubernetesResource.Pods, workload.Namespace, pod.Name, cancellationToken) is not { } json)
+        (bool? leavesOnTerminate, bool reloads) = await cluster
+            .Agent(workload, pod)
+            .LeavingAndReloadingAsync(cancellationToken);
+        if (
+            !reloads
+            || await cluster.Api.FindInListAsync(
+                KubernetesResource.Pods,
+                workload.Namespace,
+                pod.Name,
+                cancellationToken
+            )
+                is not { } json
+        )
         {
             return leavesOnTerminate;
         }
 
-        MountedFiles files = await MountedFiles.ReadAsync(cluster, workload, live.Template(), [json], null, cancellationToken);
+        MountedFiles files = await MountedFiles.ReadAsync(
+            cluster,
+            workload,
+            live.Template(),
+            [json],
+            null,
+            cancellationToken
+        );
         if (files.MapThatMayHaveChanged(json, "leave_on_terminate") is { } map)
         {
             reloadedMap = map;
-            cluster.OnDetail?.Invoke($"{pod.Name} might have reloaded its files, so the value of 'leave_on_terminate' that it reports may not be in effect.");
+            cluster.OnDetail?.Invoke(
+                $"{pod.Name} might have reloaded its files, so the value of 'leave_on_terminate' that it "
+                    + "reports may not be in effect."
+            );
             return null;
         }
 

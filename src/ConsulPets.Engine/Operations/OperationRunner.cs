@@ -4,13 +4,18 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Runs a confirmed operation under the set's Lease. If a server rejects a reload or a resize, or is harmed by it, the change is taken back.</summary>
+/// <summary>
+/// Runs a confirmed operation under the set's Lease. If a server rejects a reload or a resize, or is harmed by it, the
+/// change is taken back.
+/// </summary>
 internal sealed class OperationRunner(ClusterConnection cluster)
 {
     /// <summary>Called before each step.</summary>
     public Action<OperationStep>? OnStep { get; init; }
 
-    /// <summary>Called with each observation and its decision, for example to count the servers that are done.</summary>
+    /// <summary>
+    /// Called with each observation and its decision, for example to count the servers that are done.
+    /// </summary>
     public Action<OperationObservation, OperationDecision>? OnObserved { get; init; }
 
     /// <param name="patience">The longest time without a step.</param>
@@ -50,7 +55,9 @@ internal sealed class OperationRunner(ClusterConnection cluster)
                 await loop.RunAsync(running, cancellationToken);
             }
             catch (ConsulPetsException failure)
-                when (loop.Decision is { TakeBack: { } back } last && failure.ErrorId == (last.Refusal?.ErrorId ?? ErrorId.WaitTimedOut))
+                when (loop.Decision is { TakeBack: { } back } last
+                    && failure.ErrorId == (last.Refusal?.ErrorId ?? ErrorId.WaitTimedOut)
+                )
             {
                 throw await TakeBackAsync(current, back, failure, patience, running, cancellationToken);
             }
@@ -85,10 +92,16 @@ internal sealed class OperationRunner(ClusterConnection cluster)
             result = $"The command could not take all of the change back: {problem.Message}";
             advice =
                 problem.ErrorId == ErrorId.ChangeRejected
-                    ? Advice.Run("To complete the rollback with a new Pod", $"Undo-ConsulPetSet {failed.Workload.Name} -ReplacePods")
+                    ? Advice.Run(
+                        "To complete the rollback with a new Pod",
+                        $"Undo-ConsulPetSet {failed.Workload.Name} -ReplacePods"
+                    )
                     : Advice.Run("To complete the rollback", new Suggestion.Undo().For(failed.Workload.Name));
         }
 
-        return new ConsulPetsException(failure.ErrorId, $"{failure.Message} {result}", advice, failure.Target, failure) { HasCause = true };
+        return new ConsulPetsException(failure.ErrorId, $"{failure.Message} {result}", advice, failure.Target, failure)
+        {
+            HasCause = true,
+        };
     }
 }

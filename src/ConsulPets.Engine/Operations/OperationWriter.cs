@@ -47,7 +47,12 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
 
     /// <summary>Writes the part of a step that is in the workload. <see cref="CompleteAsync"/> follows.</summary>
     /// <returns>False if the set has changed since the observation. Then nothing was written.</returns>
-    public async Task<bool> BeginAsync(OperationStep step, OperationObservation observation, string version, CancellationToken cancellationToken)
+    public async Task<bool> BeginAsync(
+        OperationStep step,
+        OperationObservation observation,
+        string version,
+        CancellationToken cancellationToken
+    )
     {
         if (Saver is not null && await Saver.RenewAsync(step, observation.Set, cancellationToken))
         {
@@ -58,12 +63,19 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         switch (step.Kind)
         {
             case OperationStepKind.ReleaseOperation
-                when observation.State?.Kind == OperationKind.Reset && !await CorrectCatalogAsync(observation, cancellationToken):
-            case OperationStepKind.SetReplicas or OperationStepKind.SetPartition when await compactor.CompactAsync(step, observation.Set, cancellationToken):
+                when observation.State?.Kind == OperationKind.Reset
+                    && !await CorrectCatalogAsync(observation, cancellationToken):
+            case OperationStepKind.SetReplicas
+            or OperationStepKind.SetPartition
+                when await compactor.CompactAsync(step, observation.Set, cancellationToken):
             case OperationStepKind.WriteTemplate when await RecordResourcesAsync(observation, cancellationToken):
                 return false;
             case OperationStepKind.WriteTemplate when template!.ConfigMap is { } configMap:
-                await new ServerConfigWriter(cluster.Api).CreateAsync(observation.Set.Workload, configMap, cancellationToken);
+                await new ServerConfigWriter(cluster.Api).CreateAsync(
+                    observation.Set.Workload,
+                    configMap,
+                    cancellationToken
+                );
                 break;
             case OperationStepKind.AcceptVolumes:
                 await AcceptVolumesAsync(step, observation, cancellationToken);
@@ -78,32 +90,59 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
 
     /// <summary>Writes the rest of a step.</summary>
     /// <returns>False if the observation is outdated.</returns>
-    public async Task<bool> CompleteAsync(OperationStep step, OperationObservation observation, CancellationToken cancellationToken)
+    public async Task<bool> CompleteAsync(
+        OperationStep step,
+        OperationObservation observation,
+        CancellationToken cancellationToken
+    )
     {
         switch (step.Kind)
         {
-            case OperationStepKind.DeletePod or OperationStepKind.RestartInPlace when await compactor.CompactAsync(step, observation.Set, cancellationToken):
+            case OperationStepKind.DeletePod
+            or OperationStepKind.RestartInPlace
+                when await compactor.CompactAsync(step, observation.Set, cancellationToken):
                 return false;
             case OperationStepKind.DeletePod:
                 return await DeletePodAsync(step, observation.Set, cancellationToken);
-            case OperationStepKind.UpdateRunning or OperationStepKind.PrepareRestart or OperationStepKind.RestartInPlace:
+            case OperationStepKind.UpdateRunning
+            or OperationStepKind.PrepareRestart
+            or OperationStepKind.RestartInPlace:
                 return await ChangeInPlaceAsync(step, observation, cancellationToken);
             case OperationStepKind.LeaveService or OperationStepKind.ReturnToService:
                 services ??= new ClientServices(cluster, observation.Set.Workload);
                 return step.Kind == OperationStepKind.LeaveService
                     ? await services.LeaveAsync(step, observation.Services!.Leavable, cancellationToken)
-                    : await services.ReturnAsync(step, observation.Set.Pods.First(pod => pod.Uid == step.Uid), cancellationToken);
+                    : await services.ReturnAsync(
+                        step,
+                        observation.Set.Pods.First(pod => pod.Uid == step.Uid),
+                        cancellationToken
+                    );
             case OperationStepKind.RestoreSelector:
-                return await new ClientServices(cluster, observation.Set.Workload).RestoreAsync(observation.Selector!, cancellationToken);
+                return await new ClientServices(cluster, observation.Set.Workload).RestoreAsync(
+                    observation.Selector!,
+                    cancellationToken
+                );
             case OperationStepKind.DeleteClaim:
                 // Otherwise, a disruption budget could prevent the restart after the volume is deleted.
                 ObservedPod? server = observation.Set.Pods.FirstOrDefault(pod => pod.DataClaim == step.Target);
                 if (server is { Running: true } && !step.IgnoresDisruptionBudget)
                 {
-                    await EvictAsync(server.Name, server.Uid, observation.Set.Workload.Namespace, dryRun: true, cancellationToken);
+                    await EvictAsync(
+                        server.Name,
+                        server.Uid,
+                        observation.Set.Workload.Namespace,
+                        dryRun: true,
+                        cancellationToken
+                    );
                 }
 
-                return await cluster.Api.DeleteAsync(KubernetesResource.Claims, observation.Set.Workload.Namespace, step.Target, step.Uid, cancellationToken);
+                return await cluster.Api.DeleteAsync(
+                    KubernetesResource.Claims,
+                    observation.Set.Workload.Namespace,
+                    step.Target,
+                    step.Uid,
+                    cancellationToken
+                );
             case OperationStepKind.TransferLeadership:
                 await new AnyServer(cluster, observation.Set).TransferLeaderAsync(step.Id!, cancellationToken);
                 return true;
@@ -116,21 +155,39 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
                 return await StaleRemover.ForceLeaveAsync(cluster, observation.Set, step.Target, cancellationToken);
             case OperationStepKind.RemoveRaftPeer:
                 return await cluster.Agent(observation.Set).RemoveRaftPeerAsync(step.Id!, cancellationToken);
-            case OperationStepKind.SetMinQuorum or OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup or OperationStepKind.SetUpgradeMigration:
+            case OperationStepKind.SetMinQuorum
+            or OperationStepKind.PauseCleanup
+            or OperationStepKind.ResumeCleanup
+            or OperationStepKind.SetUpgradeMigration:
                 ConsulClient agent = cluster.Agent(observation.Set);
-                AutopilotConfiguration settings = await agent.AutopilotConfigurationAsync(stale: false, cancellationToken);
+                AutopilotConfiguration settings = await agent.AutopilotConfigurationAsync(
+                    stale: false,
+                    cancellationToken
+                );
                 settings = step.Kind switch
                 {
                     OperationStepKind.SetMinQuorum => settings with { MinQuorum = step.Number!.Value },
-                    OperationStepKind.SetUpgradeMigration => settings with { DisableUpgradeMigration = step.Number == 0 },
+                    OperationStepKind.SetUpgradeMigration => settings with
+                    {
+                        DisableUpgradeMigration = step.Number == 0,
+                    },
                     _ => settings with { CleanupDeadServers = step.Kind == OperationStepKind.ResumeCleanup },
                 };
-                return await new AnyServer(cluster, observation.Set).WriteAsync(server => server.SetAutopilotConfigurationAsync(settings, cancellationToken));
+                return await new AnyServer(cluster, observation.Set).WriteAsync(server =>
+                    server.SetAutopilotConfigurationAsync(settings, cancellationToken)
+                );
             case OperationStepKind.SetBootstrapExpect:
-                return await new ServerConfigWriter(cluster.Api).SetBootstrapExpectAsync(observation.Set.Workload, step.Number!.Value, cancellationToken);
+                return await new ServerConfigWriter(cluster.Api).SetBootstrapExpectAsync(
+                    observation.Set.Workload,
+                    step.Number!.Value,
+                    cancellationToken
+                );
             case OperationStepKind.WriteTemplate or OperationStepKind.AcceptVolumes or OperationStepKind.SetReplicas:
             case OperationStepKind.AnnotateOperation or OperationStepKind.ReleaseOperation:
-            case OperationStepKind.FreezePartition or OperationStepKind.SetPartition or OperationStepKind.LowerPartition or OperationStepKind.SetOnDelete:
+            case OperationStepKind.FreezePartition
+            or OperationStepKind.SetPartition
+            or OperationStepKind.LowerPartition
+            or OperationStepKind.SetOnDelete:
                 return true;
             default:
                 throw new InvalidOperationException($"The step {step.Kind} is not implemented.");
@@ -138,7 +195,8 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
     }
 
     /// <summary>
-    /// Deletes unused server configurations. This needs the set's Lease, because no template refers yet to the new configuration of another command.
+    /// Deletes unused server configurations. This needs the set's Lease, because no template refers yet to the new
+    /// configuration of another command.
     /// </summary>
     public async Task CleanUpAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
@@ -158,7 +216,11 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         }
     }
 
-    private async Task<bool> ChangeInPlaceAsync(OperationStep step, OperationObservation observation, CancellationToken cancellationToken)
+    private async Task<bool> ChangeInPlaceAsync(
+        OperationStep step,
+        OperationObservation observation,
+        CancellationToken cancellationToken
+    )
     {
         ObservedPod pod = observation.Set.Pods.First(one => one.Uid == step.Uid);
         var writer = new InPlaceWriter(cluster, observation.Set.Workload, pod, InPlace!.ChangeOf(pod));
@@ -166,8 +228,16 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         {
             return step.Kind switch
             {
-                OperationStepKind.UpdateRunning => await writer.UpdateAsync(observation.State!, step, cancellationToken),
-                OperationStepKind.PrepareRestart => await writer.PrepareAsync(observation.State!, step.Change!, cancellationToken),
+                OperationStepKind.UpdateRunning => await writer.UpdateAsync(
+                    observation.State!,
+                    step,
+                    cancellationToken
+                ),
+                OperationStepKind.PrepareRestart => await writer.PrepareAsync(
+                    observation.State!,
+                    step.Change!,
+                    cancellationToken
+                ),
                 _ => await writer.RestartAsync(observation.State!, step.Change!, cancellationToken),
             };
         }
@@ -180,7 +250,10 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
 
     private async Task<bool> RecordResourcesAsync(OperationObservation observation, CancellationToken cancellationToken)
     {
-        IReadOnlyList<ObservedPod> recorded = await new UnrecordedResources(cluster, observation.Set).RecordAsync(observation.State!.Run, cancellationToken);
+        IReadOnlyList<ObservedPod> recorded = await new UnrecordedResources(cluster, observation.Set).RecordAsync(
+            observation.State!.Run,
+            cancellationToken
+        );
         foreach (ObservedPod pod in recorded)
         {
             InPlace?.Forget(pod);
@@ -202,7 +275,8 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         }
     }
 
-    // Before the first step, because any later one can start a server with the image, and the command can be killed at any time.
+    // Before the first step, because any later one can start a server with the image, and the command can be killed at
+    // any time.
     private async Task RecordImageAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
         if (!isImageRecorded && (template is not null || workload.Replicas == 0))
@@ -214,7 +288,12 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         isImageRecorded = true;
     }
 
-    private Task<bool> PatchAsync(OperationStep step, OperationObservation observation, string version, CancellationToken cancellationToken)
+    private Task<bool> PatchAsync(
+        OperationStep step,
+        OperationObservation observation,
+        string version,
+        CancellationToken cancellationToken
+    )
     {
         PetSetObservation set = observation.Set;
         ObservedWorkload workload = set.Workload;
@@ -222,7 +301,8 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         IReadOnlyList<string> incomplete = RevisionHistory.IncompleteAfterChange(set);
         if (step.Kind == OperationStepKind.WriteTemplate && !incomplete.SequenceEqual(workload.IncompleteRevisions))
         {
-            patch["metadata"]!["annotations"]![ObservedWorkload.IncompleteAnnotation] = incomplete.Count == 0 ? null : string.Join(',', incomplete);
+            patch["metadata"]!["annotations"]![ObservedWorkload.IncompleteAnnotation] =
+                incomplete.Count == 0 ? null : string.Join(',', incomplete);
         }
 
         // The state of the update has taken over the previous strategy.
@@ -240,7 +320,11 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         return new WorkloadWriter(cluster, workload).PatchAsync(patch, plannedHash, cancellationToken);
     }
 
-    private async Task AcceptVolumesAsync(OperationStep step, OperationObservation observation, CancellationToken cancellationToken)
+    private async Task AcceptVolumesAsync(
+        OperationStep step,
+        OperationObservation observation,
+        CancellationToken cancellationToken
+    )
     {
         ObservedWorkload workload = observation.Set.Workload;
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
@@ -254,8 +338,10 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
     }
 
     // Consul can keep the entry of the server that had the old volume.
-    private async Task<bool> CorrectCatalogAsync(OperationObservation observation, CancellationToken cancellationToken) =>
-        (await new CatalogCorrector(cluster, observation.Set.Workload).NextAsync(cancellationToken)).IsDone;
+    private async Task<bool> CorrectCatalogAsync(
+        OperationObservation observation,
+        CancellationToken cancellationToken
+    ) => (await new CatalogCorrector(cluster, observation.Set.Workload).NextAsync(cancellationToken)).IsDone;
 
     /// <summary>Returns the patch that changes the workload and stores the operation's state in one request.</summary>
     internal JsonObject Patch(OperationStep step, PetSetKind kind, string version)
@@ -265,7 +351,10 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
             ["metadata"] = new JsonObject
             {
                 ["resourceVersion"] = version,
-                ["annotations"] = new JsonObject { [OperationAnnotation.Name] = step.State is null ? null : OperationAnnotation.Write(step.State) },
+                ["annotations"] = new JsonObject
+                {
+                    [OperationAnnotation.Name] = step.State is null ? null : OperationAnnotation.Write(step.State),
+                },
             },
         };
 
@@ -283,10 +372,8 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
             {
                 ["updateStrategy"] = new JsonObject { ["type"] = "RollingUpdate" },
             },
-            OperationStepKind.FreezePartition or OperationStepKind.LowerPartition or OperationStepKind.SetPartition => new JsonObject
-            {
-                ["updateStrategy"] = UpdateStrategy.Partition(step.Number!.Value),
-            },
+            OperationStepKind.FreezePartition or OperationStepKind.LowerPartition or OperationStepKind.SetPartition =>
+                new JsonObject { ["updateStrategy"] = UpdateStrategy.Partition(step.Number!.Value) },
             OperationStepKind.SetOnDelete => new JsonObject { ["updateStrategy"] = UpdateStrategy.OnDelete() },
             OperationStepKind.SetReplicas => new JsonObject { ["replicas"] = step.Number },
             _ => null,
@@ -299,34 +386,71 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         return patch;
     }
 
-    // Before Kubernetes 1.27, a disruption budget can forbid evicting a Pod that does not run (KEP 3017). So such a Pod is deleted.
-    private async Task<bool> DeletePodAsync(OperationStep step, PetSetObservation observation, CancellationToken cancellationToken)
+    // Before Kubernetes 1.27, a disruption budget can forbid evicting a Pod that does not run (KEP 3017). So such a Pod
+    // is deleted.
+    private async Task<bool> DeletePodAsync(
+        OperationStep step,
+        PetSetObservation observation,
+        CancellationToken cancellationToken
+    )
     {
         string place = observation.Workload.Namespace;
-        if (step.IgnoresDisruptionBudget || observation.Pods.FirstOrDefault(pod => pod.Name == step.Target) is not { Running: true } || step.Uid is null)
+        if (
+            step.IgnoresDisruptionBudget
+            || observation.Pods.FirstOrDefault(pod => pod.Name == step.Target) is not { Running: true }
+            || step.Uid is null
+        )
         {
-            return await cluster.Api.DeleteAsync(KubernetesResource.Pods, place, step.Target, step.Uid, cancellationToken);
+            return await cluster.Api.DeleteAsync(
+                KubernetesResource.Pods,
+                place,
+                step.Target,
+                step.Uid,
+                cancellationToken
+            );
         }
 
         await EvictAsync(step.Target, step.Uid, place, dryRun: false, cancellationToken);
         return true;
     }
 
-    private async Task EvictAsync(string pod, string uid, string namespaceName, bool dryRun, CancellationToken cancellationToken)
+    private async Task EvictAsync(
+        string pod,
+        string uid,
+        string namespaceName,
+        bool dryRun,
+        CancellationToken cancellationToken
+    )
     {
-        // Kubernetes 1.21 serves policy/v1 only for disruption budgets. Every cluster that serves v1beta1 accepts it for evictions.
+        // Kubernetes 1.21 serves policy/v1 only for disruption budgets. Every cluster that serves v1beta1 accepts it
+        // for evictions.
         IReadOnlyList<string> versions = await cluster.Api.ServedVersionsAsync("policy", cancellationToken);
-        await cluster.Api.EvictAsync(namespaceName, pod, uid, versions.Contains("v1beta1") ? "v1beta1" : "v1", dryRun, cancellationToken);
+        await cluster.Api.EvictAsync(
+            namespaceName,
+            pod,
+            uid,
+            versions.Contains("v1beta1") ? "v1beta1" : "v1",
+            dryRun,
+            cancellationToken
+        );
     }
 
-    // Joins through the members that can list the server as leaving. So the server learns their message, and announces itself with a newer one.
-    private async Task<bool> JoinGossipAsync(string server, PetSetObservation observation, CancellationToken cancellationToken)
+    // Joins through the members that can list the server as leaving. So the server learns their message, and announces
+    // itself with a newer one.
+    private async Task<bool> JoinGossipAsync(
+        string server,
+        PetSetObservation observation,
+        CancellationToken cancellationToken
+    )
     {
         ObservedMember[] members =
         [
             .. observation.Consul!.Members.Where(member =>
                 member.Name != server
-                && (member.NodeId == observation.Consul.Leader?.Id || new ServerMatcher(observation).Pod(member)?.Name == observation.Consul.AnsweredBy)
+                && (
+                    member.NodeId == observation.Consul.Leader?.Id
+                    || new ServerMatcher(observation).Pod(member)?.Name == observation.Consul.AnsweredBy
+                )
             ),
         ];
         if (observation.Pods.FirstOrDefault(pod => pod.Name == server) is not { } pod || members.Length == 0)

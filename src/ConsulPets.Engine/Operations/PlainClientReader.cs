@@ -21,28 +21,35 @@ internal sealed class PlainClientReader(ClusterConnection cluster, PetSetObserva
         List<string> lines = [Line("Client agents (their certificates and tokens are not visible)", agents)];
         if (stages.Gossip == ProtectionStage.Accepted)
         {
-            await AddAsync("Agents without a gossip key", () => cluster.Agent(set).MembersWithoutKeyAsync(cancellationToken));
+            await AddAsync("Agents without a gossip key", () =>
+                cluster.Agent(set).MembersWithoutKeyAsync(cancellationToken)
+            );
         }
 
         if (stages.Pending.Contains(SecurityFeature.Tls))
         {
             await AddAsync("Recent connections to port 8500 (including the connection of this command)", async () =>
-                (await Task.WhenAll(set.Pods.Where(static pod => pod.Running).Select(pod => CallersAsync(pod, cancellationToken)))).SelectMany(static all =>
-                    all
-                )
+                (
+                    await Task.WhenAll(
+                        set.Pods.Where(static pod => pod.Running).Select(pod => CallersAsync(pod, cancellationToken))
+                    )
+                ).SelectMany(static all => all)
             );
         }
 
         if (stages.Acl == ProtectionStage.Accepted)
         {
             await AddAsync("Accessor IDs of other management tokens", async () =>
-                (await cluster.Agent(set).ManagementAccessorsAsync(cancellationToken)).Except([await cluster.Agent(set).OwnAccessorAsync(cancellationToken)])
+                (await cluster.Agent(set).ManagementAccessorsAsync(cancellationToken)).Except([
+                    await cluster.Agent(set).OwnAccessorAsync(cancellationToken),
+                ])
             );
         }
 
         return [.. lines, "Clients without a token, and clients that rarely connect, can be missing from this list."];
 
-        async Task AddAsync(string title, Func<Task<IEnumerable<string>>> read) => lines.Add(Line(title, await cluster.TryAsync(title, read)));
+        async Task AddAsync(string title, Func<Task<IEnumerable<string>>> read) =>
+            lines.Add(Line(title, await cluster.TryAsync(title, read)));
     }
 
     /// <summary>Returns the addresses that are or just were connected to the plain HTTP port of a Pod.</summary>
@@ -54,7 +61,8 @@ internal sealed class PlainClientReader(ClusterConnection cluster, PetSetObserva
         foreach (string line in table.Split('\n'))
         {
             if (
-                line.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries) is [_, var local, HttpPort, var remote, _, not Listening, ..]
+                line.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries)
+                    is [_, var local, HttpPort, var remote, _, not Listening, ..]
                 && Address(local) == podIP
             )
             {
@@ -72,7 +80,9 @@ internal sealed class PlainClientReader(ClusterConnection cluster, PetSetObserva
 
     private async Task<IEnumerable<string>> CallersAsync(ObservedPod pod, CancellationToken cancellationToken)
     {
-        string output = await cluster.CommandIn(set.Workload, pod).ReadAsync(["/bin/sh", "-c", "cat /proc/net/tcp*"], cancellationToken);
+        string output = await cluster
+            .CommandIn(set.Workload, pod)
+            .ReadAsync(["/bin/sh", "-c", "cat /proc/net/tcp*"], cancellationToken);
         return Callers(output, pod.PodIP);
     }
 
@@ -81,7 +91,9 @@ internal sealed class PlainClientReader(ClusterConnection cluster, PetSetObserva
         {
             null => $"{title}: unknown (-Verbose shows why)",
             [] => $"{title}: none",
-            { Length: > MostNames } all => FormattableString.Invariant($"{title}: {string.Join(", ", all[..MostNames])}, and {all.Length - MostNames} more"),
+            { Length: > MostNames } all => FormattableString.Invariant(
+                $"{title}: {string.Join(", ", all[..MostNames])}, and {all.Length - MostNames} more"
+            ),
             var all => $"{title}: {string.Join(", ", all)}",
         };
 }

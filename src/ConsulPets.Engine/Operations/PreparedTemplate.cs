@@ -7,8 +7,15 @@ namespace ConsulPets.Engine.Operations;
 /// <param name="Patch">The merge patch that changes the current template to this one.</param>
 /// <param name="Hash">The hash of the template as the API server would store it.</param>
 /// <param name="ConfigMap">The ConfigMap to create first; null if the servers keep theirs.</param>
-/// <param name="PodRevision">The label <c>controller-revision-hash</c> of Pods that have this template already; null if there can be none.</param>
-internal sealed record PreparedTemplate(JsonObject Patch, string Hash, JsonObject? ConfigMap, string? PodRevision = null)
+/// <param name="PodRevision">
+/// The label <c>controller-revision-hash</c> of Pods that have this template already; null if there can be none.
+/// </param>
+internal sealed record PreparedTemplate(
+    JsonObject Patch,
+    string Hash,
+    JsonObject? ConfigMap,
+    string? PodRevision = null
+)
 {
     /// <summary>The template as the API server would store it.</summary>
     public JsonElement Template { get; init; }
@@ -30,7 +37,9 @@ internal sealed record PreparedTemplate(JsonObject Patch, string Hash, JsonObjec
 
     public string Image => ConsulContainer.Find(Template.GetProperty("spec")).Text("image");
 
-    /// <summary>Whether to add a recovery token first, because an earlier version of the module created the set without one.</summary>
+    /// <summary>
+    /// Whether to add a recovery token first, because an earlier version of the module created the set without one.
+    /// </summary>
     public bool AddsRecoveryToken { get; init; }
 
     /// <summary>Whether something must be written even if no server has to be replaced.</summary>

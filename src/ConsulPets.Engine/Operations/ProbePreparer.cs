@@ -9,7 +9,10 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>Creates the probe that waits for the vote, for an existing set.</summary>
 internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedWorkload workload)
 {
-    /// <summary>Returns the YAML patch that makes the Pods of another tool wait for their vote. Null if they have a probe that does.</summary>
+    /// <summary>
+    /// Returns the YAML patch that makes the Pods of another tool wait for their vote. Null if they have a probe that
+    /// does.
+    /// </summary>
     public async Task<string?> PatchAsync(CancellationToken cancellationToken)
     {
         JsonElement pod = (await cluster.GetAsync(workload, cancellationToken)).PodSpec();
@@ -24,7 +27,10 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
         return ManifestWriter.Write(ReadinessProbe.Patch(workload, container.Text("name"), ports.Port));
     }
 
-    /// <summary>Returns whether the probe can read the vote. Consul does not report whether it has a recovery token, so the mounted files decide.</summary>
+    /// <summary>
+    /// Returns whether the probe can read the vote. Consul does not report whether it has a recovery token, so the
+    /// mounted files decide.
+    /// </summary>
     public async Task<ProbeAccess> AccessAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         // The module gives its own sets the token together with their ACLs.
@@ -44,15 +50,27 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
     public async Task<JsonObject> ProbeAsync(JsonElement live, CancellationToken cancellationToken)
     {
         await CheckStartAsync(cancellationToken);
-        ConsulPort port = (await ApiPorts.ReadAsync(cluster, workload.Namespace, live.PodSpec(), cancellationToken)).Port;
+        ConsulPort port = (
+            await ApiPorts.ReadAsync(cluster, workload.Namespace, live.PodSpec(), cancellationToken)
+        ).Port;
         if (!ExpectedObjects.IsFromParameters(workload))
         {
             return ReadinessProbe.For(port);
         }
 
-        PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(workload, withSecrets: false, cancellationToken);
+        PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(
+            workload,
+            withSecrets: false,
+            cancellationToken
+        );
         PetSetSpecification own = ExpectedObjects.SpecificationOf(workload, objects);
-        return ReadinessProbe.For(own with { ReadyWhenVoting = true, Security = own.Security with { Tls = port.Scheme == Uri.UriSchemeHttps } });
+        return ReadinessProbe.For(
+            own with
+            {
+                ReadyWhenVoting = true,
+                Security = own.Security with { Tls = port.Scheme == Uri.UriSchemeHttps },
+            }
+        );
     }
 
     private async Task<bool> HasTokenAsync(CancellationToken cancellationToken)
@@ -84,12 +102,19 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
     {
         if (source.TextOrNull("configMap", "name") is { } map)
         {
-            return (await cluster.Api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, map, cancellationToken) ?? default).Map("data");
+            return (
+                await cluster.Api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, map, cancellationToken)
+                ?? default
+            ).Map("data");
         }
 
         string? name = source.TextOrNull("secret", "secretName") ?? source.TextOrNull("secret", "name");
-        JsonElement secret = name is null ? default : await new ServerSecret(cluster.Api, workload.Namespace, name).FindAsync(cancellationToken) ?? default;
-        return secret.Map("data").Keys.ToDictionary(static file => file, file => SecretData.Entry(secret, file) ?? string.Empty);
+        JsonElement secret = name is null
+            ? default
+            : await new ServerSecret(cluster.Api, workload.Namespace, name).FindAsync(cancellationToken) ?? default;
+        return secret
+            .Map("data")
+            .Keys.ToDictionary(static file => file, file => SecretData.Entry(secret, file) ?? string.Empty);
     }
 
     [GeneratedRegex("""agent_(master|recovery)" *: *"[^"]""", RegexOptions.CultureInvariant)]
@@ -99,12 +124,24 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
     private async Task CheckStartAsync(CancellationToken cancellationToken)
     {
         JsonElement? service = workload.ServiceName is { } name
-            ? await cluster.Api.FindInListAsync(KubernetesResource.Services, workload.Namespace, name, cancellationToken)
+            ? await cluster.Api.FindInListAsync(
+                KubernetesResource.Services,
+                workload.Namespace,
+                name,
+                cancellationToken
+            )
             : null;
         (string Problem, string Action)? obstacle =
-            workload.StartsInOrder ? ("Kubernetes starts its Pods only one after another", "Create the StatefulSet again with 'podManagementPolicy: Parallel'.")
+            workload.StartsInOrder
+                ? (
+                    "Kubernetes starts its Pods only one after another",
+                    "Create the StatefulSet again with 'podManagementPolicy: Parallel'."
+                )
             : service?.Is("spec", "publishNotReadyAddresses") == false
-                ? ($"its Service '{workload.ServiceName}' lists only ready Pods", "Set 'publishNotReadyAddresses: true' in that Service, then retry.")
+                ? (
+                    $"its Service '{workload.ServiceName}' lists only ready Pods",
+                    "Set 'publishNotReadyAddresses: true' in that Service, then retry."
+                )
             : null;
         if (obstacle is var (problem, action))
         {

@@ -5,16 +5,25 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>
-/// Checks whether the Secrets and ConfigMaps of a Pod template exist. Kubernetes accepts a Pod without them, but the kubelet does not start it.
+/// Checks whether the Secrets and ConfigMaps of a Pod template exist. Kubernetes accepts a Pod without them, but the
+/// kubelet does not start it.
 /// </summary>
 /// <param name="created">The name of a ConfigMap that the operation creates together with the template.</param>
 internal sealed class ReferenceChecker(ClusterConnection cluster, string? created)
 {
-    public async Task<PlanRefusal?> RefusalAsync(ObservedWorkload workload, JsonElement template, CancellationToken cancellationToken)
+    public async Task<PlanRefusal?> RefusalAsync(
+        ObservedWorkload workload,
+        JsonElement template,
+        CancellationToken cancellationToken
+    )
     {
         JsonObject owner = new() { ["spec"] = new JsonObject { ["template"] = JsonObject.Create(template) } };
-        IEnumerable<IGrouping<(KubernetesResource, string), RequiredEntry>> references = new TemplateReferences(JsonSerializer.SerializeToElement(owner))
-            .Required.Where(reference => reference.Resource != KubernetesResource.ConfigMaps || reference.Name != created)
+        IEnumerable<IGrouping<(KubernetesResource, string), RequiredEntry>> references = new TemplateReferences(
+            JsonSerializer.SerializeToElement(owner)
+        )
+            .Required.Where(reference =>
+                reference.Resource != KubernetesResource.ConfigMaps || reference.Name != created
+            )
             .GroupBy(static reference => (reference.Resource, reference.Name));
         foreach (IGrouping<(KubernetesResource Resource, string Name), RequiredEntry> reference in references)
         {
@@ -23,7 +32,10 @@ internal sealed class ReferenceChecker(ClusterConnection cluster, string? create
             {
                 JsonElement? found = await cluster.Api.FindAsync(resource, workload.Namespace, name, cancellationToken);
                 string[] entries = found is { } item ? [.. item.Map("data").Keys, .. item.Map("binaryData").Keys] : [];
-                string? missing = reference.Select(static one => one.Entry).OfType<string>().FirstOrDefault(entry => !entries.Contains(entry));
+                string? missing = reference
+                    .Select(static one => one.Entry)
+                    .OfType<string>()
+                    .FirstOrDefault(entry => !entries.Contains(entry));
                 if (found is null || missing is not null)
                 {
                     return PodRejection.OfMissing(workload, resource.Kind, name, found is null ? null : missing);
@@ -31,7 +43,9 @@ internal sealed class ReferenceChecker(ClusterConnection cluster, string? create
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
             {
-                cluster.OnDetail?.Invoke($"{workload.FullName}: cannot check the {resource.Kind} '{name}' of the Pods: {exception.Message}");
+                cluster.OnDetail?.Invoke(
+                    $"{workload.FullName}: cannot check the {resource.Kind} '{name}' of the Pods: {exception.Message}"
+                );
             }
         }
 

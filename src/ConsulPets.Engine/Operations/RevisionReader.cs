@@ -11,12 +11,14 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
     private readonly Dictionary<string, JsonObject?> configurations = new(StringComparer.Ordinal);
 
     /// <summary>Returns the revisions, with the oldest one first.</summary>
-    public async Task<IReadOnlyList<ConsulRevision>> ListAsync(IReadOnlyList<ObservedPod> pods, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<ConsulRevision>> ListAsync(
+        IReadOnlyList<ObservedPod> pods,
+        CancellationToken cancellationToken
+    )
     {
-        Dictionary<StoredRevision, ServerSetup> setups = (await ReadAsync(static _ => true, cancellationToken)).ToDictionary(
-            static one => Stored(one.Json),
-            static one => one.Setup
-        );
+        Dictionary<StoredRevision, ServerSetup> setups = (
+            await ReadAsync(static _ => true, cancellationToken)
+        ).ToDictionary(static one => Stored(one.Json), static one => one.Setup);
         StoredRevision[] revisions = [.. setups.Keys.OrderBy(static one => one.Number)];
         var history = new RevisionHistory(revisions);
         return
@@ -31,7 +33,10 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
                 Time = history.TimeOf(one).LocalDateTime,
                 Image = setups[one].Image,
                 Changes = Changes(history.At(one.Number - 1), one),
-                Servers = [.. pods.Where(pod => pod.Revision == one.Revision.PodRevision).Select(static pod => pod.Name)],
+                Servers =
+                [
+                    .. pods.Where(pod => pod.Revision == one.Revision.PodRevision).Select(static pod => pod.Name),
+                ],
                 IsCurrent = one == revisions[^1],
                 NeverCompleted = one != revisions[^1] && history.NeverCompleted(one, workload, pods),
                 FirstRevision = history.FirstNumberOf(one),
@@ -41,12 +46,18 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
         ];
 
         string[] Changes(StoredRevision? before, StoredRevision after) =>
-            before is null ? [] : [.. SetupDifference.Between(setups[before], setups[after]).Select(static change => $"{change}")];
+            before is null
+                ? []
+                : [.. SetupDifference.Between(setups[before], setups[after]).Select(static change => $"{change}")];
 
         static StoredRevision Stored(JsonElement json)
         {
             DateTimeOffset created = json.Created().GetValueOrDefault();
-            return new(TemplatePreparer.Revision(json), created, json.Items("metadata", "managedFields").Max(static entry => entry.Time("time")) ?? created);
+            return new(
+                TemplatePreparer.Revision(json),
+                created,
+                json.Items("metadata", "managedFields").Max(static entry => entry.Time("time")) ?? created
+            );
         }
     }
 
@@ -58,17 +69,29 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
     public async Task<bool> HasRunAsync(string image, CancellationToken cancellationToken)
     {
         // A template that returns gets a new number, but keeps its object.
-        ObservedPod[] others = [.. (await cluster.Observer.PodsAsync(workload, cancellationToken)).Where(pod => pod.Image != image)];
-        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(workload, cancellationToken);
+        ObservedPod[] others =
+        [
+            .. (await cluster.Observer.PodsAsync(workload, cancellationToken)).Where(pod => pod.Image != image),
+        ];
+        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(
+            workload,
+            cancellationToken
+        );
         DateTimeOffset? present = revisions
             .Where(one => others.Any(pod => pod.Revision == TemplatePreparer.Revision(one).PodRevision))
             .Max(static one => one.Created());
-        return revisions.Any(one => one.Created() <= present && ConsulContainer.Find(one.GetProperty("data").PodSpec()).Text("image") == image);
+        return revisions.Any(one =>
+            one.Created() <= present && ConsulContainer.Find(one.GetProperty("data").PodSpec()).Text("image") == image
+        );
     }
 
     /// <summary>Returns the change that gives all servers a template.</summary>
     /// <param name="template">Null for the present one.</param>
-    public async Task<RolloutChange> ChangeAsync(PetSetObservation set, PreparedTemplate? template, CancellationToken cancellationToken)
+    public async Task<RolloutChange> ChangeAsync(
+        PetSetObservation set,
+        PreparedTemplate? template,
+        CancellationToken cancellationToken
+    )
     {
         ObservedPod[] others = [.. set.Pods.Where(pod => PetSetHealth.IsUpToDate(set.Workload, pod) != true)];
         if (template is null && others.Length == 0)
@@ -78,12 +101,22 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
 
         if (template?.ConfigMap is { } created)
         {
-            configurations[created.Name()] = ServerConfiguration.TryParse((string)created["data"]![ServerConfigMaps.File]!);
+            configurations[created.Name()] = ServerConfiguration.TryParse(
+                (string)created["data"]![ServerConfigMaps.File]!
+            );
         }
 
-        ServerSetup present = await SetupAsync(TemplatePreparer.Template(await cluster.GetAsync(workload, cancellationToken)), cancellationToken);
+        ServerSetup present = await SetupAsync(
+            TemplatePreparer.Template(await cluster.GetAsync(workload, cancellationToken)),
+            cancellationToken
+        );
         IReadOnlyList<(JsonElement Json, ServerSetup Setup)> used =
-            others.Length == 0 ? [] : await ReadAsync(revision => others.Any(pod => pod.CompleteRevision == revision.PodRevision), cancellationToken);
+            others.Length == 0
+                ? []
+                : await ReadAsync(
+                    revision => others.Any(pod => pod.CompleteRevision == revision.PodRevision),
+                    cancellationToken
+                );
         return new RolloutChange(
             set.Pods.ToDictionary(static pod => pod.Name, pod => others.Contains(pod) ? SetupOf(pod) : present),
             present,
@@ -103,14 +136,19 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
     {
         var revisions = new List<(JsonElement, ServerSetup)>();
         foreach (
-            JsonElement revision in (await new ServerConfigMaps(cluster.Api).RevisionsAsync(workload, cancellationToken)).OrderBy(static one =>
-                one.Number("revision")
-            )
+            JsonElement revision in (
+                await new ServerConfigMaps(cluster.Api).RevisionsAsync(workload, cancellationToken)
+            ).OrderBy(static one => one.Number("revision"))
         )
         {
             if (selects(TemplatePreparer.Revision(revision)))
             {
-                revisions.Add((revision, await SetupAsync(TemplatePreparer.Template(revision.GetProperty("data")), cancellationToken)));
+                revisions.Add(
+                    (
+                        revision,
+                        await SetupAsync(TemplatePreparer.Template(revision.GetProperty("data")), cancellationToken)
+                    )
+                );
             }
         }
 
@@ -125,10 +163,20 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
             .FirstOrDefault(one => configurations.ContainsKey(one) || ServerConfigMaps.IsOwn(one, workload.Name));
         if (name is not null && !configurations.ContainsKey(name))
         {
-            JsonElement? map = await cluster.Api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, cancellationToken);
-            configurations[name] = map?.TextOrNull("data", ServerConfigMaps.File) is { } text ? ServerConfigText.ParseOrNull(text) : null;
+            JsonElement? map = await cluster.Api.FindAsync(
+                KubernetesResource.ConfigMaps,
+                workload.Namespace,
+                name,
+                cancellationToken
+            );
+            configurations[name] = map?.TextOrNull("data", ServerConfigMaps.File) is { } text
+                ? ServerConfigText.ParseOrNull(text)
+                : null;
         }
 
-        return TemplateSetup.Of(template, name is not null && configurations[name] is { } settings ? (name, settings) : null);
+        return TemplateSetup.Of(
+            template,
+            name is not null && configurations[name] is { } settings ? (name, settings) : null
+        );
     }
 }

@@ -9,32 +9,44 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>
-/// Creates the new template of an update or undo, and validates it with a dry run before anything changes. The same values always result in the same template,
-/// which identifies an interrupted operation.
+/// Creates the new template of an update or undo, and validates it with a dry run before anything changes. The same
+/// values always result in the same template, which identifies an interrupted operation.
 /// </summary>
 internal sealed class TemplatePreparer(ClusterConnection cluster)
 {
     private readonly KubernetesApi api = cluster.Api;
 
     /// <summary>Returns the template of an update.</summary>
-    public async Task<PreparedTemplate> ForUpdateAsync(ObservedWorkload workload, TemplateChange change, CancellationToken cancellationToken)
+    public async Task<PreparedTemplate> ForUpdateAsync(
+        ObservedWorkload workload,
+        TemplateChange change,
+        CancellationToken cancellationToken
+    )
     {
         JsonElement live = await LiveAsync(workload, cancellationToken);
         JsonObject template = Template(live);
         (string OldName, string NewName, JsonObject Map)? configMap = change.ServerConfigJson is { } serverConfig
             ? await ConfigMapAsync(workload, template, serverConfig, cancellationToken)
             : null;
-        JsonObject changed = PodTemplateEditor.Apply(template, change, configMap is { } names ? (names.OldName, names.NewName) : null);
+        JsonObject changed = PodTemplateEditor.Apply(
+            template,
+            change,
+            configMap is { } names ? (names.OldName, names.NewName) : null
+        );
         if (change.ReadyWhenVoting && !workload.IsReadyWhenVoting)
         {
-            PodTemplateEditor.OwnerOf(changed, PodSetting.Image)["readinessProbe"] = await new ProbePreparer(cluster, workload).ProbeAsync(
-                live,
-                cancellationToken
-            );
+            PodTemplateEditor.OwnerOf(changed, PodSetting.Image)["readinessProbe"] = await new ProbePreparer(
+                cluster,
+                workload
+            ).ProbeAsync(live, cancellationToken);
         }
 
         JsonObject? newMap = configMap?.OldName == configMap?.NewName ? null : configMap?.Map;
-        if (configMap is { Map: var map } && ServerPorts.AreIn(change.ServerConfigJson!) && ExpectedObjects.IsFromParameters(workload))
+        if (
+            configMap is { Map: var map }
+            && ServerPorts.AreIn(change.ServerConfigJson!)
+            && ExpectedObjects.IsFromParameters(workload)
+        )
         {
             ServerPorts.Follow(changed, (string)map["data"]![ServerConfigMaps.File]!);
         }
@@ -45,7 +57,9 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         }
 
         StartGuard.Complete(changed);
-        bool? hasGuard = await ScriptsExcludeGuardAsync(workload, live, change, cancellationToken) ? false : change.HasGuard;
+        bool? hasGuard = await ScriptsExcludeGuardAsync(workload, live, change, cancellationToken)
+            ? false
+            : change.HasGuard;
         if (hasGuard == true)
         {
             StartGuard.Enforce(changed);
@@ -56,7 +70,11 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         }
 
         // An update that changes nothing else must remain one.
-        if (ExpectedObjects.IsFromParameters(workload) && workload is { Tool: null, Controller: null } && !JsonNode.DeepEquals(changed, Template(live)))
+        if (
+            ExpectedObjects.IsFromParameters(workload)
+            && workload is { Tool: null, Controller: null }
+            && !JsonNode.DeepEquals(changed, Template(live))
+        )
         {
             PodTemplate.SetServiceLabel(changed, isPresent: true);
         }
@@ -86,14 +104,23 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         LiveObject current = ExpectedObjects.ConfigMap(objects)!;
         JsonObject configuration = ServerConfigText.Parse(current.Json.Text("data", ServerConfigMaps.File));
         ProtectionSettings.Apply(configuration, from, to);
-        JsonObject map = ServerConfigMaps.Replace(current.Json, workload, ServerConfiguration.Merge(configuration, settings: null));
+        JsonObject map = ServerConfigMaps.Replace(
+            current.Json,
+            workload,
+            ServerConfiguration.Merge(configuration, settings: null)
+        );
         string name = map.Name();
         JsonObject template = PodTemplateEditor.Apply(Template(live), new TemplateChange(), (current.Name, name));
         ProtectedObjects.ChangeTemplate(template, ExpectedObjects.SpecificationOf(workload, objects), from, to);
         return TryAsync(workload, live, template, name == current.Name ? null : map, cancellationToken);
     }
 
-    private async Task<bool> ScriptsExcludeGuardAsync(ObservedWorkload workload, JsonElement live, TemplateChange change, CancellationToken cancellationToken)
+    private async Task<bool> ScriptsExcludeGuardAsync(
+        ObservedWorkload workload,
+        JsonElement live,
+        TemplateChange change,
+        CancellationToken cancellationToken
+    )
     {
         bool addsScripts = ServerStart.RunsScripts(change.ServerConfigJson);
         if (change.IsGuardRequested || !(addsScripts || change.HasGuard == true))
@@ -101,7 +128,10 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             return false;
         }
 
-        List<string> settings = [.. ConsulContainer.Find(live.PodSpec()).EnumerateObject().Select(static field => field.Value.GetRawText())];
+        List<string> settings =
+        [
+            .. ConsulContainer.Find(live.PodSpec()).EnumerateObject().Select(static field => field.Value.GetRawText()),
+        ];
         foreach (string name in PodTemplateEditor.ConfigMaps(Template(live)))
         {
             settings.AddRange((await ConfigMapNamedAsync(workload, name, cancellationToken)).Map("data").Values);
@@ -121,10 +151,17 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
 
     /// <summary>Returns the template of an undo.</summary>
     /// <param name="revision">The number of the revision; null for the previous one.</param>
-    public async Task<PreparedTemplate> ForUndoAsync(ObservedWorkload workload, long? revision, CancellationToken cancellationToken)
+    public async Task<PreparedTemplate> ForUndoAsync(
+        ObservedWorkload workload,
+        long? revision,
+        CancellationToken cancellationToken
+    )
     {
         // The controller creates the newest revision. Before that, the previous revision looks like the newest.
-        PetSetObservation observation = await new PetSetWaiter(cluster).WaitForControllerAsync(workload, cancellationToken);
+        PetSetObservation observation = await new PetSetWaiter(cluster).WaitForControllerAsync(
+            workload,
+            cancellationToken
+        );
         JsonElement live = await LiveAsync(workload, cancellationToken);
         string target = workload.FullName;
         IReadOnlyList<JsonElement> kept = await new ServerConfigMaps(api).RevisionsAsync(workload, cancellationToken);
@@ -146,7 +183,13 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             where Revision(candidate).Number >= chosen.Number
             orderby Revision(candidate).Number
             select WorkloadReader.Protection(candidate.GetProperty("data"));
-        ProtectionPlanner.UndoRefusal(observation.Workload, [.. stages], observation.Pods.Any(pod => pod.Revision == chosen.PodRevision))?.Throw(target);
+        ProtectionPlanner
+            .UndoRefusal(
+                observation.Workload,
+                [.. stages],
+                observation.Pods.Any(pod => pod.Revision == chosen.PodRevision)
+            )
+            ?.Throw(target);
         JsonObject previous = Template(kept.First(candidate => candidate.Name() == chosen.Name).GetProperty("data"));
         previous.Remove("$patch");
         foreach (string name in PodTemplateEditor.ConfigMaps(previous))
@@ -179,14 +222,28 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             null,
             cancellationToken
         );
-        JsonElement[] earlier = [.. maps.Where(map => ServerConfigMaps.IsFromUpdate(map.Name(), workload.Name) && OwnObjects.BelongsTo(map, workload.Name))];
+        JsonElement[] earlier =
+        [
+            .. maps.Where(map =>
+                ServerConfigMaps.IsFromUpdate(map.Name(), workload.Name) && OwnObjects.BelongsTo(map, workload.Name)
+            ),
+        ];
         if (earlier.Length == 0)
         {
             return;
         }
 
-        IReadOnlyList<JsonElement> pods = await api.ListAsync(KubernetesResource.Pods, workload.Namespace, workload.Selector, null, cancellationToken);
-        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(api).RevisionsAsync(workload, cancellationToken);
+        IReadOnlyList<JsonElement> pods = await api.ListAsync(
+            KubernetesResource.Pods,
+            workload.Namespace,
+            workload.Selector,
+            null,
+            cancellationToken
+        );
+        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(api).RevisionsAsync(
+            workload,
+            cancellationToken
+        );
         JsonElement live = await LiveAsync(workload, cancellationToken);
         string[] users =
         [
@@ -194,9 +251,19 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             .. revisions.Select(static revision => revision.GetRawText()),
             .. pods.Select(static pod => pod.GetProperty("spec").GetRawText()),
         ];
-        foreach (JsonElement map in earlier.Where(map => !users.Any(user => user.Contains($"\"{map.Name()}\"", StringComparison.Ordinal))))
+        foreach (
+            JsonElement map in earlier.Where(map =>
+                !users.Any(user => user.Contains($"\"{map.Name()}\"", StringComparison.Ordinal))
+            )
+        )
         {
-            await api.DeleteAsync(KubernetesResource.ConfigMaps, workload.Namespace, map.Name(), map.Uid(), cancellationToken);
+            await api.DeleteAsync(
+                KubernetesResource.ConfigMaps,
+                workload.Namespace,
+                map.Name(),
+                map.Uid(),
+                cancellationToken
+            );
         }
     }
 
@@ -211,7 +278,9 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
     )
     {
         JsonObject patch = MergePatch.Between(Template(live), template);
-        TemplateMutation? mutation = writesNothing ? null : await new WorkloadWriter(cluster, workload).PreviewAsync(cancellationToken);
+        TemplateMutation? mutation = writesNothing
+            ? null
+            : await new WorkloadWriter(cluster, workload).PreviewAsync(cancellationToken);
         JsonElement stored =
             patch.Count == 0 && mutation is null
                 ? live
@@ -229,7 +298,11 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             Mutation = mutation,
             ChangesVolumes = !JsonNode.DeepEquals(Volumes(Template(live)), Volumes(Template(stored))),
             ReplacedHash = OperationAnnotation.HashOf(live.Template()),
-            Backups = await new BackupScheduler(cluster, workload).FollowAsync(live.Template(), result, cancellationToken),
+            Backups = await new BackupScheduler(cluster, workload).FollowAsync(
+                live.Template(),
+                result,
+                cancellationToken
+            ),
         };
 
         static JsonNode? Volumes(JsonObject template)
@@ -242,11 +315,17 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
     private async Task<JsonElement> LiveAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>
         await cluster.GetAsync(workload, cancellationToken);
 
-    internal static JsonObject Template(JsonElement owner) => JsonNode.Parse(owner.GetProperty("spec").GetProperty("template").GetRawText())!.AsObject();
+    internal static JsonObject Template(JsonElement owner) =>
+        JsonNode.Parse(owner.GetProperty("spec").GetProperty("template").GetRawText())!.AsObject();
 
-    // Pods of a StatefulSet have the name of the revision as a label. Pods of a DaemonSet have only its hash, which is also a label of the revision.
+    // Pods of a StatefulSet have the name of the revision as a label. Pods of a DaemonSet have only its hash, which is
+    // also a label of the revision.
     internal static ObservedRevision Revision(JsonElement revision) =>
-        new(revision.Name(), revision.Labels().GetValueOrDefault("controller-revision-hash") ?? revision.Name(), revision.Number("revision") ?? 0);
+        new(
+            revision.Name(),
+            revision.Labels().GetValueOrDefault("controller-revision-hash") ?? revision.Name(),
+            revision.Number("revision") ?? 0
+        );
 
     private async Task<(string OldName, string NewName, JsonObject Map)> ConfigMapAsync(
         ObservedWorkload workload,
@@ -269,7 +348,12 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
 
             if (PetSetLabels.IsOurs(map) && map.Find("data", ServerConfigMaps.File) is not null)
             {
-                ExpectedObjects.CheckSettings(workload, map.Text("data", ServerConfigMaps.File), serverConfig, cluster.OnRemark);
+                ExpectedObjects.CheckSettings(
+                    workload,
+                    map.Text("data", ServerConfigMaps.File),
+                    serverConfig,
+                    cluster.OnRemark
+                );
                 JsonObject changed = ServerConfigMaps.Change(map, workload, serverConfig);
                 return (name, changed.Name(), changed);
             }
@@ -284,7 +368,11 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         );
     }
 
-    private async Task<JsonElement> ConfigMapNamedAsync(ObservedWorkload workload, string name, CancellationToken cancellationToken) =>
+    private async Task<JsonElement> ConfigMapNamedAsync(
+        ObservedWorkload workload,
+        string name,
+        CancellationToken cancellationToken
+    ) =>
         await api.FindInListAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, cancellationToken)
         ?? throw new ConsulPetsException(
             ErrorId.ServerConfigNotFound,

@@ -5,7 +5,9 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Records on the claims of a set which image has written their data, because the claims outlive the set.</summary>
+/// <summary>
+/// Records on the claims of a set which image has written their data, because the claims outlive the set.
+/// </summary>
 internal sealed class VolumeImages(ClusterConnection cluster, string namespaceName, string set)
 {
     private const string Annotation = "consulpets.io/image";
@@ -16,15 +18,20 @@ internal sealed class VolumeImages(ClusterConnection cluster, string namespaceNa
     public Task RecordAsync(IReadOnlyList<string> claimTemplates, string image, CancellationToken cancellationToken) =>
         cluster.TryAsync("cannot record the image on the volumes", async () =>
         {
-            IReadOnlyList<JsonElement> all = claimTemplates.Count == 0 ? [] : await claims.ListAsync(claimTemplates, cancellationToken);
-            return await Task.WhenAll(all.Where(claim => Of(claim) != image).Select(claim => WriteAsync(claim.Name(), image, cancellationToken)));
+            IReadOnlyList<JsonElement> all =
+                claimTemplates.Count == 0 ? [] : await claims.ListAsync(claimTemplates, cancellationToken);
+            return await Task.WhenAll(
+                all.Where(claim => Of(claim) != image)
+                    .Select(claim => WriteAsync(claim.Name(), image, cancellationToken))
+            );
         });
 
     /// <summary>Records the image that the servers of a set run, or ran before it was suspended.</summary>
     public async Task RecordAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
         string? image = await cluster.TryAsync("cannot read the image of the servers", async () =>
-            StoppedData.ImageOf(await cluster.Observer.PodsAsync(workload, cancellationToken)) ?? await BeforeSuspensionAsync(workload, cancellationToken)
+            StoppedData.ImageOf(await cluster.Observer.PodsAsync(workload, cancellationToken))
+            ?? await BeforeSuspensionAsync(workload, cancellationToken)
         );
         if (image is not null)
         {
@@ -32,17 +39,27 @@ internal sealed class VolumeImages(ClusterConnection cluster, string namespaceNa
         }
     }
 
-    /// <summary>Returns the image of the Pods that still use the claims, or else the recorded one. Null if neither exists.</summary>
-    public async Task<(string? Image, bool IsRunning)> FindAsync(IReadOnlyList<string> claimTemplates, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns the image of the Pods that still use the claims, or else the recorded one. Null if neither exists.
+    /// </summary>
+    public async Task<(string? Image, bool IsRunning)> FindAsync(
+        IReadOnlyList<string> claimTemplates,
+        CancellationToken cancellationToken
+    )
     {
         IReadOnlyList<JsonElement> all = await claims.ListAsync(claimTemplates, cancellationToken);
-        IReadOnlyList<JsonElement> orphans = await claims.OrphansAsync([.. all.Select(KubernetesJson.Name)], cancellationToken);
+        IReadOnlyList<JsonElement> orphans = await claims.OrphansAsync(
+            [.. all.Select(KubernetesJson.Name)],
+            cancellationToken
+        );
         return StoppedData.ImageOf(orphans.Select(WorkloadReader.Pod)) is { } running
             ? (running, true)
             : (all.Select(Of).OfType<string>().MaxBy(static image => ImageReference.Parse(image).Version), false);
     }
 
-    /// <summary>Returns the image that a suspended set ran. Null if another tool has stopped it, or if the revision is gone.</summary>
+    /// <summary>
+    /// Returns the image that a suspended set ran. Null if another tool has stopped it, or if the revision is gone.
+    /// </summary>
     public async Task<string?> BeforeSuspensionAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
         if (workload.Operation is not { Kind: OperationKind.Suspend } state)
@@ -50,7 +67,10 @@ internal sealed class VolumeImages(ClusterConnection cluster, string namespaceNa
             return null;
         }
 
-        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(workload, cancellationToken);
+        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(
+            workload,
+            cancellationToken
+        );
         return revisions
             .Select(static revision => revision.GetProperty("data"))
             .Where(data => HashOf(data.Template()) == state.Written.TemplateHash)
@@ -70,7 +90,10 @@ internal sealed class VolumeImages(ClusterConnection cluster, string namespaceNa
 
     private Task<bool> WriteAsync(string claim, string image, CancellationToken cancellationToken)
     {
-        var patch = new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [Annotation] = image } } };
+        var patch = new JsonObject
+        {
+            ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [Annotation] = image } },
+        };
         return cluster.Api.TryMergeAsync(KubernetesResource.Claims, namespaceName, claim, patch, cancellationToken);
     }
 }

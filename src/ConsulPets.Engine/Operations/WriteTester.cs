@@ -96,7 +96,8 @@ internal sealed class WriteTester(ClusterConnection cluster)
         return dependsOnLeader && attempt.Leader != LeaderOf(view) ? null : attempt;
     }
 
-    private static Identity? LeaderOf(OperationView view) => view.Pets.Where(view.IsLeader).Select(Identity.Of).FirstOrDefault();
+    private static Identity? LeaderOf(OperationView view) =>
+        view.Pets.Where(view.IsLeader).Select(Identity.Of).FirstOrDefault();
 
     /// <param name="Leader">Null if the leader was not a server of this set.</param>
     private sealed record Attempt(WriteTrial Trial, Identity? Leader, DateTimeOffset First, DateTimeOffset Last);

@@ -7,16 +7,24 @@ using ConsulPets.Quorum;
 namespace ConsulPets.Engine.Quorum;
 
 /// <summary>
-/// Turns the saved Raft log of a survivor into a snapshot, so that its recovery has nothing to apply. Consul applies the log for <c>peers.json</c> before its
-/// start is complete, and then deletes the log (<see cref="ConsulVersions.DropsWritesAtStart"/>). So a temporary server recovers the archive first, beside a
-/// client agent that answers its question for the bind address. Both listen on loopback. The temporary server has another ID than the only voter, so it never
-/// leads, and contacts nothing that the data names. The data travels through this computer, so the kind of the survivor's volume does not matter.
+/// Turns the saved Raft log of a survivor into a snapshot, so that its recovery has nothing to apply. Consul applies
+/// the log for <c>peers.json</c> before its start is complete, and then deletes the log
+/// (<see cref="ConsulVersions.DropsWritesAtStart"/>). So a temporary server recovers the archive first, beside a client
+/// agent that answers its question for the bind address. Both listen on loopback. The temporary server has another ID
+/// than the only voter, so it never leads, and contacts nothing that the data names. The data travels through this
+/// computer, so the kind of the survivor's volume does not matter.
 /// </summary>
-internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set, ObservedServer survivor, RaftArchive archive)
+internal sealed class LogReplay(
+    ClusterConnection cluster,
+    PetSetObservation set,
+    ObservedServer survivor,
+    RaftArchive archive
+)
 {
     private const string HelperFolder = "/replay";
 
-    // The Pod ends by itself after the script. If the script of a killed command waits at its output, the next command deletes the Pod.
+    // The Pod ends by itself after the script. If the script of a killed command waits at its output, the next command
+    // deletes the Pod.
     private const string HelperLife =
         $"busy() {{ [ -d {HelperFolder}/consulpets-replay ] || grep -qsx cat /proc/[0-9]*/comm; }}; "
         + "sleep 60; while busy || { sleep 10; busy; }; do sleep 5; done";
@@ -29,28 +37,48 @@ internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set
 
     /// <summary>The start guard replaces the replay only in the folder in which it notices a recovery.</summary>
     public static bool IsNeeded(ObservedServer server, ObservedPod pod) =>
-        ConsulVersions.DropsWritesAtStart(VersionOf(server)) && !(server.Start.IsGuarded && pod.DataFolder == PetSetVolumes.DataFolder);
+        ConsulVersions.DropsWritesAtStart(VersionOf(server))
+        && !(server.Start.IsGuarded && pod.DataFolder == PetSetVolumes.DataFolder);
 
     /// <summary>
-    /// Runs in a helper Pod. If that fails, for example because of a quota, it runs beside a server that has no data to lose. The last resort is a survivor
-    /// that is far from its memory limit.
+    /// Runs in a helper Pod. If that fails, for example because of a quota, it runs beside a server that has no data to
+    /// lose. The last resort is a survivor that is far from its memory limit.
     /// </summary>
     /// <param name="snapshot">Receives the folder of the snapshot as a tar archive.</param>
     /// <exception cref="ConsulPetsException">SnapshotUnwritable, and others.</exception>
     public async Task RunAsync(SurvivorRoom room, Stream snapshot, CancellationToken cancellationToken)
     {
         ObservedPod own = set.Pods.First(pod => pod.Name == survivor.Pod);
-        List<ObservedPod> hosts = [.. set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name && !server.HasData)).Take(1)];
+        List<ObservedPod> hosts =
+        [
+            .. set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name && !server.HasData)).Take(1),
+        ];
         if (room.AllowsReplay(archive.DataBytes))
         {
             hosts.Add(own);
         }
 
-        JsonElement json = await cluster.Api.FindInListAsync(KubernetesResource.Pods, workload.Namespace, own.Name, cancellationToken)
-            ?? throw new ConsulPetsException(ErrorId.PetWasReplaced, $"The Pod '{own.Name}' does not exist anymore.", "Run the command again.", own.Name);
+        JsonElement json = await cluster.Api.FindInListAsync(
+            KubernetesResource.Pods,
+            workload.Namespace,
+            own.Name,
+            cancellationToken
+        )
+            ?? throw new ConsulPetsException(
+                ErrorId.PetWasReplaced,
+                $"The Pod '{own.Name}' does not exist anymore.",
+                "Run the command again.",
+                own.Name
+            );
         JsonElement container = ConsulContainer.Find(json.GetProperty("spec"));
         string? license = await ServerLicense.ConfiguredPathAsync(cluster, workload, json, cancellationToken);
-        string[] arguments = [.. Arguments(), ConsulSigns.ProgramOf(container), VersionOf(survivor)!.ToString(2), license ?? string.Empty];
+        string[] arguments =
+        [
+            .. Arguments(),
+            ConsulSigns.ProgramOf(container),
+            VersionOf(survivor)!.ToString(2),
+            license ?? string.Empty,
+        ];
         JsonObject helper = Helper(json, container, room, license);
         bool isDone = await TryAsync(() =>
             ReadingPod.UseAsync(
@@ -58,7 +86,13 @@ internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set
                 helper,
                 hosts.Count > 0 ? ShortStart : ShortPod.StartTimeout,
                 () => ReplayAsync(helper.Name(), ShortPod.ContainerOf(helper), HelperFolder),
-                state => new(ErrorId.WaitTimedOut, Phrases.Sentence($"The Pod '{helper.Name()}' does not start: {state}"), string.Empty, helper.Name()),
+                state =>
+                    new(
+                        ErrorId.WaitTimedOut,
+                        Phrases.Sentence($"The Pod '{helper.Name()}' does not start: {state}"),
+                        string.Empty,
+                        helper.Name()
+                    ),
                 cancellationToken
             )
         );
@@ -71,10 +105,12 @@ internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set
         {
             throw new ConsulPetsException(
                 ErrorId.SnapshotUnwritable,
-                $"Cannot recover a copy of the Raft log of '{survivor.Pod}'. Without that copy, the repair would lose intentions and proxies. "
+                $"Cannot recover a copy of the Raft log of '{survivor.Pod}'. "
+                    + "Without that copy, the repair would lose intentions and proxies. "
                     + string.Join(' ', failures),
-                $"Fix the reported problem, then retry. The namespace must allow one more Pod, with {Phrases.Memory(SurvivorRoom.ForAgents)} more memory "
-                    + $"than a server. The data is saved in '{archive.Path}'.",
+                "Fix the reported problem, then retry. The namespace must allow one more Pod, "
+                    + $"with {Phrases.Memory(SurvivorRoom.ForAgents)} more memory than a server. "
+                    + $"The data is saved in '{archive.Path}'.",
                 survivor.Pod
             );
         }
@@ -85,7 +121,11 @@ internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set
             snapshot.SetLength(0);
             await using var input = new GZipStream(File.OpenRead(archive.Path), CompressionMode.Decompress);
             var command = new PodCommand(cluster.Api.Connection, workload.Namespace, pod, name) { Input = input };
-            await command.RunAsync(["sh", "-c", ShellScript.Command("log-replay.sh"), folder, .. arguments], snapshot, cancellationToken);
+            await command.RunAsync(
+                ["sh", "-c", ShellScript.Command("log-replay.sh"), folder, .. arguments],
+                snapshot,
+                cancellationToken
+            );
         }
     }
 
@@ -109,7 +149,9 @@ internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set
     private string[] Arguments()
     {
         // The family of the bind address and these settings decide which virtual IP addresses the proxies get.
-        bool isIPv6 = survivor.Settings.GetValueOrDefault("BindAddr", string.Empty).Contains(':', StringComparison.Ordinal);
+        bool isIPv6 = survivor
+            .Settings.GetValueOrDefault("BindAddr", string.Empty)
+            .Contains(':', StringComparison.Ordinal);
         IEnumerable<string> ranges =
             from family in (string[])["v4", "v6"]
             let range = survivor.Settings.GetValueOrDefault($"ConnectVirtualIPCIDR{family}")
@@ -130,7 +172,9 @@ internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set
         JsonObject resources = HelperResources.OfBackup(server);
         if (room.Limit is { } limit)
         {
-            resources["limits"]!["memory"] = FormattableString.Invariant($"{(limit.Bytes + SurvivorRoom.ForAgents) >> 20}Mi");
+            resources["limits"]!["memory"] = FormattableString.Invariant(
+                $"{(limit.Bytes + SurvivorRoom.ForAgents) >> 20}Mi"
+            );
         }
 
         var container = new JsonObject
@@ -146,6 +190,8 @@ internal sealed class LogReplay(ClusterConnection cluster, PetSetObservation set
         // With a grace period, a Pod on a lost node would block the next repair.
         spec["terminationGracePeriodSeconds"] = 0;
         HelperPod.AddLicense(spec, pod, server, license);
-        return Sidecars.Refuse(HelperPod.Build($"{workload.Name}-log-replay", workload.Namespace, HelperPod.Owner(workload), pod, spec));
+        return Sidecars.Refuse(
+            HelperPod.Build($"{workload.Name}-log-replay", workload.Namespace, HelperPod.Owner(workload), pod, spec)
+        );
     }
 }

@@ -22,25 +22,37 @@ internal sealed partial class QuorumRepairer
             case QuorumRepairStep.JoinServers:
                 return await JoinAsync(state!, decision.Others!, observation.Set, cancellationToken);
             case QuorumRepairStep.SetBootstrapExpect:
-                await new ServerConfigWriter(cluster.Api).SetBootstrapExpectAsync(workload, observation.Set.Workload.Replicas, cancellationToken);
+                await new ServerConfigWriter(cluster.Api).SetBootstrapExpectAsync(
+                    workload,
+                    observation.Set.Workload.Replicas,
+                    cancellationToken
+                );
                 break;
             case QuorumRepairStep.StartRepair when agreed is not { } end || state!.Log?.CompareTo(end) < 0:
                 throw new ConsulPetsException(
                     ErrorId.PetSetChanged,
-                    $"The data on the remaining servers changed after you confirmed. Now, {server} has the newest data.",
+                    "The data on the remaining servers changed after you confirmed. "
+                        + $"Now, {server} has the newest data.",
                     "Run the command again.",
                     server
                 );
             case QuorumRepairStep.StartRepair:
                 await Data.SaveAsync(observation.Set, state!, cancellationToken);
-                return observation.Repaired == server ? StepResult.Written : await AnnotateAsync(step, server, cancellationToken);
-            case QuorumRepairStep.WritePeersFile or QuorumRepairStep.RestartServer when !Data.IsPrepared(observation.Set, state!):
+                return observation.Repaired == server
+                    ? StepResult.Written
+                    : await AnnotateAsync(step, server, cancellationToken);
+            case QuorumRepairStep.WritePeersFile
+            or QuorumRepairStep.RestartServer when !Data.IsPrepared(observation.Set, state!):
                 // This can take minutes, in which other servers can return. So the planner decides again.
                 await Data.PrepareAsync(observation.Set, state!, cancellationToken);
                 return StepResult.Written;
             case QuorumRepairStep.WritePeersFile or QuorumRepairStep.RestartServer when Guarded() != trusted:
                 // After the restart, no run could find out whether the recovery has relied on the guard.
-                await cluster.AnnotateAsync(workload, new JsonObject { [UnfinishedOperation.GuardedRepairAnnotation] = Guarded() }, cancellationToken);
+                await cluster.AnnotateAsync(
+                    workload,
+                    new JsonObject { [UnfinishedOperation.GuardedRepairAnnotation] = Guarded() },
+                    cancellationToken
+                );
                 return StepResult.Written;
             case QuorumRepairStep.WritePeersFile:
                 isRestarting = false;
@@ -69,10 +81,16 @@ internal sealed partial class QuorumRepairer
         Report(step, server);
         return StepResult.Written;
 
-        string? Guarded() => state!.Start.IsGuarded && !LogReplay.IsNeeded(state, PodOf(observation.Set, server)) ? server : null;
+        string? Guarded() =>
+            state!.Start.IsGuarded && !LogReplay.IsNeeded(state, PodOf(observation.Set, server)) ? server : null;
     }
 
-    private async Task<StepResult> JoinAsync(ObservedServer server, IReadOnlyList<string> others, PetSetObservation set, CancellationToken cancellationToken)
+    private async Task<StepResult> JoinAsync(
+        ObservedServer server,
+        IReadOnlyList<string> others,
+        PetSetObservation set,
+        CancellationToken cancellationToken
+    )
     {
         string names = string.Join(", ", others);
         if (IsTooSoon($"{server.Pod} {names}"))
@@ -83,14 +101,19 @@ internal sealed partial class QuorumRepairer
         ConsulClient agent = Agent(set, server.Pod);
         ConsulPetsException? failure = null;
         bool isJoined = false;
-        foreach (ObservedServer other in set.Servers.Where(candidate => others.Contains(candidate.Pod) && candidate.Member is not null))
+        foreach (
+            ObservedServer other in set.Servers.Where(candidate =>
+                others.Contains(candidate.Pod) && candidate.Member is not null
+            )
+        )
         {
             try
             {
                 await agent.JoinAsync(other.Member!.GossipAddress, cancellationToken);
                 isJoined = true;
             }
-            catch (ConsulPetsException exception) when (exception.ErrorId is ErrorId.ConsulRequestFailed or ErrorId.PodUnreachable)
+            catch (ConsulPetsException exception)
+                when (exception.ErrorId is ErrorId.ConsulRequestFailed or ErrorId.PodUnreachable)
             {
                 failure = exception;
             }
@@ -133,7 +156,11 @@ internal sealed partial class QuorumRepairer
         }
     }
 
-    private async Task<StepResult> MovePeersFileAsync(PetSetObservation set, string server, CancellationToken cancellationToken)
+    private async Task<StepResult> MovePeersFileAsync(
+        PetSetObservation set,
+        string server,
+        CancellationToken cancellationToken
+    )
     {
         cluster.OnWaiting?.Invoke($"checking the volume of {server}");
         ObservedPod pod = PodOf(set, server);
@@ -142,8 +169,11 @@ internal sealed partial class QuorumRepairer
         {
             throw new ConsulPetsException(
                 ErrorId.ServersCanReturn,
-                $"{server} cannot start, and the reason is not a damaged peers.json. Its data might still be there when it starts.",
-                $"To find the reason, run: {workload.Scope.Locate($"kubectl logs {server} --previous --tail=50")}. {QuorumRepairPlanner.IfLost}",
+                $"{server} cannot start, and the reason is not a damaged peers.json. "
+                    + "Its data might still be there when it starts.",
+                "To find the reason, run: "
+                    + $"{workload.Scope.Locate($"kubectl logs {server} --previous --tail=50")}. "
+                    + $"{QuorumRepairPlanner.IfLost}",
                 server
             );
         }
@@ -153,9 +183,17 @@ internal sealed partial class QuorumRepairer
         return StepResult.Written;
     }
 
-    private async Task<StepResult> AnnotateAsync(QuorumRepairStep step, string? server, CancellationToken cancellationToken)
+    private async Task<StepResult> AnnotateAsync(
+        QuorumRepairStep step,
+        string? server,
+        CancellationToken cancellationToken
+    )
     {
-        var annotations = new JsonObject { [UnfinishedOperation.RepairAnnotation] = server, [UnfinishedOperation.GuardedRepairAnnotation] = null };
+        var annotations = new JsonObject
+        {
+            [UnfinishedOperation.RepairAnnotation] = server,
+            [UnfinishedOperation.GuardedRepairAnnotation] = null,
+        };
         await cluster.AnnotateAsync(workload, annotations, cancellationToken);
         Report(step, workload.Name);
         hasEnded = step == QuorumRepairStep.EndRepair;

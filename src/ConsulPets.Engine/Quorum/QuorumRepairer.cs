@@ -6,7 +6,9 @@ using ConsulPets.Quorum;
 
 namespace ConsulPets.Engine.Quorum;
 
-/// <summary>Brings back a set that has permanently lost its leader. If a run is interrupted, the next one continues it.</summary>
+/// <summary>
+/// Brings back a set that has permanently lost its leader. If a run is interrupted, the next one continues it.
+/// </summary>
 /// <param name="folder">The folder on this computer that receives the data of the survivors.</param>
 internal sealed partial class QuorumRepairer(ClusterConnection cluster, ObservedWorkload workload, string folder)
 {
@@ -35,14 +37,22 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
     /// <summary>Receives the path of each file with the data of a survivor.</summary>
     public Func<string, Task>? OnSaved { get; init; }
 
-    /// <summary>The warning that the file peers.json may remain on a server. Null if the cleanup succeeded or was not needed.</summary>
+    /// <summary>
+    /// The warning that the file peers.json may remain on a server. Null if the cleanup succeeded or was not needed.
+    /// </summary>
     public string? CleanupWarning { get; private set; }
 
     private SurvivorData Data => data ??= new(cluster, workload, folder, OnSaved);
 
-    /// <summary>Returns the first step without running it. Waits for up to a minute if the servers can still elect a leader, or notice its loss.</summary>
+    /// <summary>
+    /// Returns the first step without running it. Waits for up to a minute if the servers can still elect a leader, or
+    /// notice its loss.
+    /// </summary>
     /// <exception cref="ConsulPetsException">The refusals of the planner.</exception>
-    public async Task<(QuorumRepairObservation Observation, Decision<QuorumRepairStep> First)> PlanAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    public async Task<(QuorumRepairObservation Observation, Decision<QuorumRepairStep> First)> PlanAsync(
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         QuorumRepairObservation observation = null!;
         Decision<QuorumRepairStep> first = new();
@@ -66,7 +76,10 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         );
         onlyRejoins = QuorumRepairPlanner.OnlyRejoins(observation);
         bool writesWorkload = !first.IsDone && !onlyRejoins;
-        if (writesWorkload && await new WorkloadWriter(cluster, workload).PreviewAsync(cancellationToken) is { } mutation)
+        if (
+            writesWorkload
+            && await new WorkloadWriter(cluster, workload).PreviewAsync(cancellationToken) is { } mutation
+        )
         {
             cluster.OnRemark?.Invoke(mutation.Note);
         }
@@ -75,9 +88,13 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         return (observation, first);
     }
 
-    /// <param name="confirmed">The end of the data that the user agreed to continue with. Null if no data is lost.</param>
+    /// <param name="confirmed">
+    /// The end of the data that the user agreed to continue with. Null if no data is lost.
+    /// </param>
     /// <param name="timeout">The maximum time without progress.</param>
-    /// <exception cref="ConsulPetsException">The refusals of the planner, PetSetIsLocked, LeaseLost, WaitTimedOut, and others.</exception>
+    /// <exception cref="ConsulPetsException">
+    /// The refusals of the planner, PetSetIsLocked, LeaseLost, WaitTimedOut, and others.
+    /// </exception>
     public async Task RunAsync(RaftLog? confirmed, TimeSpan timeout, CancellationToken cancellationToken)
     {
         isStarted = true;
@@ -94,7 +111,8 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
 
         agents.Report();
 
-        // The cleanup needs the Lease too. After the Lease is lost, the file can belong to another command, and the runner refuses the request.
+        // The cleanup needs the Lease too. After the Lease is lost, the file can belong to another command, and the
+        // runner refuses the request.
         async Task RepairAsync(CancellationToken running)
         {
             try
@@ -114,8 +132,8 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         }
     }
 
-    // The other servers can return before this server restarts. It would then form its own cluster. But if it is already stopping, it needs the file: without
-    // it, it would have neither a leader nor its tokens.
+    // The other servers can return before this server restarts. It would then form its own cluster. But if it is
+    // already stopping, it needs the file: without it, it would have neither a leader nor its tokens.
     private async Task RemoveUnreadFileAsync()
     {
         if (isRestarting || unread is null)
@@ -132,8 +150,9 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
         {
             cluster.OnDetail?.Invoke($"Cannot remove the file peers.json: {exception.Message}");
             CleanupWarning =
-                $"The command cannot remove the file peers.json from {unread.Name}. If this server restarts with the file, it can form its own cluster. "
-                + $"Unless another user is repairing the set, run this command now: {new Suggestion.Repair().Text(workload)}";
+                $"The command cannot remove the file peers.json from {unread.Name}. "
+                + "If this server restarts with the file, it can form its own cluster. Unless another user is "
+                + $"repairing the set, run this command now: {new Suggestion.Repair().Text(workload)}";
             cluster.OnWarning?.Invoke(CleanupWarning);
         }
     }
@@ -158,19 +177,28 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
             return await WriteAsync(step, decision, observation, cancellationToken);
         }
 
-        var corrector = new CatalogCorrector(cluster, workload) { OnReplaced = server => Report(QuorumRepairStep.DeregisterNode, server) };
+        var corrector = new CatalogCorrector(cluster, workload)
+        {
+            OnReplaced = server => Report(QuorumRepairStep.DeregisterNode, server),
+        };
         StepResult corrected = await corrector.NextAsync(cancellationToken);
         if (corrected.IsDone)
         {
             await agents.RunAsync(cancellationToken);
         }
 
-        return corrected.IsDone && decision.Step is not null ? await AnnotateAsync(QuorumRepairStep.EndRepair, null, cancellationToken) : corrected;
+        return corrected.IsDone && decision.Step is not null
+            ? await AnnotateAsync(QuorumRepairStep.EndRepair, null, cancellationToken)
+            : corrected;
     }
 
     private async Task<StepResult> CompareAsync(DataComparer comparer, CancellationToken cancellationToken)
     {
-        PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, new ConsulQuestions(EveryServer: trusted is not null), cancellationToken);
+        PetSetObservation set = await cluster.Observer.ObserveAgainAsync(
+            workload,
+            new ConsulQuestions(EveryServer: trusted is not null),
+            cancellationToken
+        );
         if (!set.CanDropWrites)
         {
             return StepResult.Done;
@@ -189,27 +217,39 @@ internal sealed partial class QuorumRepairer(ClusterConnection cluster, Observed
     {
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
         ObservedWorkload current = WorkloadReader.Workload(json, workload.Kind) with { Scope = workload.Scope };
-        PetSetObservation set = await cluster.Observer.ObserveAsync(current, new ConsulQuestions(Leader: true, EveryServer: true), cancellationToken);
+        PetSetObservation set = await cluster.Observer.ObserveAsync(
+            current,
+            new ConsulQuestions(Leader: true, EveryServer: true),
+            cancellationToken
+        );
         string? repaired = current.Repaired;
         trusted = json.Annotations().GetValueOrDefault(UnfinishedOperation.GuardedRepairAnnotation);
         return new QuorumRepairObservation
         {
             Set = set with { LostServers = LostServers },
             Repaired = repaired,
-            HasPeersFile = set.Servers.Any(server => server.Pod == repaired) ? await HasPeersFileAsync(set, repaired!, cancellationToken) : false,
+            HasPeersFile = set.Servers.Any(server => server.Pod == repaired)
+                ? await HasPeersFileAsync(set, repaired!, cancellationToken)
+                : false,
             IsSaved = Data.IsSaved,
             Cured = cured,
             GossipKeys =
                 set.Consul is { HasLeader: false } && new Survivors(set).Newest is { } newest
                     ? await new GossipKeyReader(cluster).ReadAsync(set, cancellationToken, newest.Pod)
                     : null,
-            Bootstrap = set.Consul is { HasLeader: true } ? new([], null) : await configuration.BootstrapAsync(current, json, cancellationToken),
+            Bootstrap = set.Consul is { HasLeader: true }
+                ? new([], null)
+                : await configuration.BootstrapAsync(current, json, cancellationToken),
             IsStarted = isStarted || repaired is not null,
             OnlyRejoins = onlyRejoins && repaired is null,
         };
     }
 
-    private async Task<bool?> HasPeersFileAsync(PetSetObservation set, string server, CancellationToken cancellationToken)
+    private async Task<bool?> HasPeersFileAsync(
+        PetSetObservation set,
+        string server,
+        CancellationToken cancellationToken
+    )
     {
         try
         {

@@ -19,7 +19,12 @@ internal sealed partial record RaftArchive(string Path, long Bytes, long DataByt
 
     /// <summary>Reads the archive to its end, with constant memory.</summary>
     /// <exception cref="ConsulPetsException">SnapshotInvalid, if it is incomplete or has no Raft log.</exception>
-    public static async Task<RaftArchive> ReadAsync(string server, string path, Stream file, CancellationToken cancellationToken)
+    public static async Task<RaftArchive> ReadAsync(
+        string server,
+        string path,
+        Stream file,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -31,7 +36,10 @@ internal sealed partial record RaftArchive(string Path, long Bytes, long DataByt
             bool hasMeshWrites = false;
             while (await tar.GetNextEntryAsync(copyData: false, cancellationToken) is { } entry)
             {
-                if (entry.Length > 0 && (entry.Name == "raft/raft.db" || entry.Name.StartsWith("raft/wal/", StringComparison.Ordinal)))
+                if (
+                    entry.Length > 0
+                    && (entry.Name == "raft/raft.db" || entry.Name.StartsWith("raft/wal/", StringComparison.Ordinal))
+                )
                 {
                     hasLog = true;
                     hasMeshWrites = hasMeshWrites || await FindMeshWriteAsync(entry.DataStream!, cancellationToken);
@@ -43,7 +51,8 @@ internal sealed partial record RaftArchive(string Path, long Bytes, long DataByt
                 ? new(path, bytes, bytes - zeros, hasMeshWrites)
                 : throw Invalid(server, "it contains no Raft log, which is 'raft.db' or the folder 'wal'");
         }
-        catch (Exception exception) when (exception is EndOfStreamException or InvalidDataException or FormatException or OverflowException)
+        catch (Exception exception)
+            when (exception is EndOfStreamException or InvalidDataException or FormatException or OverflowException)
         {
             throw Invalid(server, "it is incomplete or damaged");
         }
@@ -84,12 +93,18 @@ internal sealed partial record RaftArchive(string Path, long Bytes, long DataByt
     private static ConsulPetsException Invalid(string server, string problem) =>
         new(
             ErrorId.SnapshotInvalid,
-            $"The repair has not started, because the archive of the Raft folder of '{server}' cannot be used: {problem}.",
-            Advice.Run("Retry. If the error persists, check the volume and the memory of the server. To check its Pod", $"kubectl describe pod {server}"),
+            $"The repair has not started, because the archive of the Raft folder of '{server}' cannot be used: "
+                + $"{problem}.",
+            Advice.Run(
+                "Retry. If the error persists, check the volume and the memory of the server. To check its Pod",
+                $"kubectl describe pod {server}"
+            ),
             server
         );
 
     // "Mutation" is a field of a changed intention. C3 is "true" in MessagePack.
-    [GeneratedRegex(@"service-(intentions|defaults|resolver|router|splitter)|connect-proxy|terminating-gateway|Mutation|Native\xC3")]
+    [GeneratedRegex(
+        @"service-(intentions|defaults|resolver|router|splitter)|connect-proxy|terminating-gateway|Mutation|Native\xC3"
+    )]
     private static partial Regex MeshWrite();
 }

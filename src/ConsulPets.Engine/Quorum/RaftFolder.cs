@@ -5,11 +5,17 @@ using ConsulPets.Quorum;
 
 namespace ConsulPets.Engine.Quorum;
 
-/// <summary>The folder <c>raft</c> on the volume of a running server. Its commands share the memory limit of the server, so they only stream.</summary>
+/// <summary>
+/// The folder <c>raft</c> on the volume of a running server. Its commands share the memory limit of the server, so they
+/// only stream.
+/// </summary>
 internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, ObservedPod pod)
 {
-    /// <summary>Returns the term and the index of the end of a log, with which the name of its snapshot starts.</summary>
-    public static string EndOf(ObservedServer server) => FormattableString.Invariant($"{server.Log!.Value.Term}-{server.Log.Value.Index}");
+    /// <summary>
+    /// Returns the term and the index of the end of a log, with which the name of its snapshot starts.
+    /// </summary>
+    public static string EndOf(ObservedServer server) =>
+        FormattableString.Invariant($"{server.Log!.Value.Term}-{server.Log.Value.Index}");
 
     /// <summary>Returns the content of a <c>peers.json</c> in which a server is the only voter.</summary>
     public static string PeersOf(ObservedMember server) =>
@@ -22,7 +28,9 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
             }
         ).ToJsonString();
 
-    /// <summary>Returns whether the server will read a <c>peers.json</c> at its next start. It deletes the file then.</summary>
+    /// <summary>
+    /// Returns whether the server will read a <c>peers.json</c> at its next start. It deletes the file then.
+    /// </summary>
     public async Task<bool> HasPeersFileAsync(CancellationToken cancellationToken) =>
         await ReadAsync("if [ -e \"$0/raft/peers.json\" ]; then echo yes; fi", cancellationToken) == "yes";
 
@@ -34,18 +42,28 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
         return ReadAsync(Script, cancellationToken, PeersOf(server));
     }
 
-    /// <summary>Removes the file, and the snapshot of <see cref="LogReplay"/>. A recovery stores the same data under another name.</summary>
+    /// <summary>
+    /// Removes the file, and the snapshot of <see cref="LogReplay"/>. A recovery stores the same data under another
+    /// name.
+    /// </summary>
     public Task RemovePeersFileAsync(CancellationToken cancellationToken) =>
-        ReadAsync("rm -rf \"$0\"/consulpets-repair \"$0\"/raft/snapshots/*-repair && rm -f \"$0/raft/peers.json\"", cancellationToken);
+        ReadAsync(
+            "rm -rf \"$0\"/consulpets-repair \"$0\"/raft/snapshots/*-repair && rm -f \"$0/raft/peers.json\"",
+            cancellationToken
+        );
 
     /// <summary>Returns whether the snapshot of <see cref="LogReplay"/> is stored or installed.</summary>
     public async Task<bool> HasSnapshotAsync(ObservedServer server, CancellationToken cancellationToken)
     {
-        const string Script = """if [ -d "$0/consulpets-repair/$1-repair" ] || [ -d "$0/raft/snapshots/$1-repair" ]; then echo yes; fi""";
+        const string Script =
+            """if [ -d "$0/consulpets-repair/$1-repair" ] || [ -d "$0/raft/snapshots/$1-repair" ]; then echo yes; fi""";
         return await ReadAsync(Script, cancellationToken, EndOf(server)) == "yes";
     }
 
-    /// <summary>Unpacks that snapshot beside the folder. Consul prefers its name to that of any other snapshot with the same index.</summary>
+    /// <summary>
+    /// Unpacks that snapshot beside the folder. Consul prefers its name to that of any other snapshot with the same
+    /// index.
+    /// </summary>
     public Task StoreSnapshotAsync(ObservedServer server, Stream snapshot, CancellationToken cancellationToken)
     {
         snapshot.Position = 0;
@@ -68,8 +86,9 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
     }
 
     /// <summary>
-    /// Copies the folder as a tar archive. The server can write its term meanwhile, which GNU tar reports with exit code 1. BusyBox ignores that change, and
-    /// uses the same code for its failures. The folder can be a link, or a file system whose <c>lost+found</c> only root can read.
+    /// Copies the folder as a tar archive. The server can write its term meanwhile, which GNU tar reports with exit
+    /// code 1. BusyBox ignores that change, and uses the same code for its failures. The folder can be a link, or a
+    /// file system whose <c>lost+found</c> only root can read.
     /// </summary>
     public Task CopyAsync(Stream archive, CancellationToken cancellationToken)
     {
@@ -81,7 +100,10 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
         return RunAsync(Script, [], null, archive, cancellationToken);
     }
 
-    /// <summary>Returns the memory of the container. The kernel reports it, because a survivor can know no token that reads its metrics.</summary>
+    /// <summary>
+    /// Returns the memory of the container. The kernel reports it, because a survivor can know no token that reads its
+    /// metrics.
+    /// </summary>
     public async Task<SurvivorRoom> RoomAsync(CancellationToken cancellationToken)
     {
         if (pod.MemoryLimit is not { } limit)
@@ -90,9 +112,18 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
         }
 
         // Version 2 of control groups has "anon", and version 1 has "rss".
-        const string Script = "grep -shE '^(anon|rss|shmem) [0-9]+$' /sys/fs/cgroup/memory.stat /sys/fs/cgroup/memory/memory.stat; true";
-        string[] lines = (await ReadAsync(Script, cancellationToken)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        return new(limit, lines.Length == 0 ? null : lines.Sum(static line => long.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture)));
+        const string Script =
+            "grep -shE '^(anon|rss|shmem) [0-9]+$' /sys/fs/cgroup/memory.stat /sys/fs/cgroup/memory/memory.stat; true";
+        string[] lines = (await ReadAsync(Script, cancellationToken)).Split(
+            '\n',
+            StringSplitOptions.RemoveEmptyEntries
+        );
+        return new(
+            limit,
+            lines.Length == 0
+                ? null
+                : lines.Sum(static line => long.Parse(line.Split(' ')[1], CultureInfo.InvariantCulture))
+        );
     }
 
     private async Task<string> ReadAsync(string script, CancellationToken cancellationToken, params string[] arguments)
@@ -102,9 +133,19 @@ internal sealed class RaftFolder(KubernetesApi api, ObservedWorkload workload, O
         return Encoding.UTF8.GetString(output.ToArray()).Trim();
     }
 
-    private Task RunAsync(string script, string[] arguments, Stream? input, Stream output, CancellationToken cancellationToken)
+    private Task RunAsync(
+        string script,
+        string[] arguments,
+        Stream? input,
+        Stream output,
+        CancellationToken cancellationToken
+    )
     {
         var command = new PodCommand(api.Connection, workload.Namespace, pod.Name, pod.Container) { Input = input };
-        return command.RunAsync(["sh", "-c", script.ReplaceLineEndings("\n"), pod.DataFolder, .. arguments], output, cancellationToken);
+        return command.RunAsync(
+            ["sh", "-c", script.ReplaceLineEndings("\n"), pod.DataFolder, .. arguments],
+            output,
+            cancellationToken
+        );
     }
 }

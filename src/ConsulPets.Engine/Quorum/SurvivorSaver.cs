@@ -8,7 +8,9 @@ namespace ConsulPets.Engine.Quorum;
 /// <param name="folder">A folder on this computer.</param>
 internal sealed class SurvivorSaver(string folder, TimeProvider clock)
 {
-    /// <summary>Saves a snapshot, and returns its path. A server that has restarted since it had a leader refuses.</summary>
+    /// <summary>
+    /// Saves a snapshot, and returns its path. A server that has restarted since it had a leader refuses.
+    /// </summary>
     public async Task<string> SnapshotAsync(ConsulClient server, CancellationToken cancellationToken)
     {
         ConsulSnapshot saved = await SnapshotFile.SaveAsync(
@@ -20,7 +22,9 @@ internal sealed class SurvivorSaver(string folder, TimeProvider clock)
         return saved.Path;
     }
 
-    /// <summary>Saves the Raft folder. This computer compresses it, because the server can have a low CPU limit, or no gzip.</summary>
+    /// <summary>
+    /// Saves the Raft folder. This computer compresses it, because the server can have a low CPU limit, or no gzip.
+    /// </summary>
     public Task<RaftArchive> ArchiveAsync(string server, RaftFolder data, CancellationToken cancellationToken)
     {
         string path = PathOf(server, "raft.tar.gz");
@@ -44,5 +48,8 @@ internal sealed class SurvivorSaver(string folder, TimeProvider clock)
     }
 
     private string PathOf(string server, string extension) =>
-        Path.Combine(folder, $"{server}-{clock.GetUtcNow().ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture)}.{extension}");
+        Path.Combine(
+            folder,
+            $"{server}-{clock.GetUtcNow().ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture)}.{extension}"
+        );
 }

@@ -11,7 +11,10 @@ internal sealed class AutopilotConfigurator(ConsulClient agent, ObservedConsul c
     public async Task<ConsulAutopilot> ReadAsync(CancellationToken cancellationToken)
     {
         // Without a leader, Consul holds requests that are not stale for 7 s.
-        Task<AutopilotConfiguration> settings = agent.AutopilotConfigurationAsync(stale: !consul.HasLeader, cancellationToken);
+        Task<AutopilotConfiguration> settings = agent.AutopilotConfigurationAsync(
+            stale: !consul.HasLeader,
+            cancellationToken
+        );
         Task<AutopilotVerdict>? verdict = consul.HasLeader ? agent.AutopilotVerdictAsync(cancellationToken) : null;
         await Task.WhenAll(settings, verdict ?? Task.CompletedTask);
         return AutopilotProjection.ToAutopilot(await settings, verdict is null ? null : await verdict, observation);
@@ -19,7 +22,11 @@ internal sealed class AutopilotConfigurator(ConsulClient agent, ObservedConsul c
 
     /// <param name="force">Whether MinQuorum can be larger than the number of servers.</param>
     /// <returns>The current configuration, and the plan.</returns>
-    public async Task<(AutopilotConfiguration Settings, ConsulPetPlan Plan)> PlanAsync(AutopilotChange change, bool force, CancellationToken cancellationToken)
+    public async Task<(AutopilotConfiguration Settings, ConsulPetPlan Plan)> PlanAsync(
+        AutopilotChange change,
+        bool force,
+        CancellationToken cancellationToken
+    )
     {
         if (consul is { IsDenied: false, HasLeader: false })
         {
@@ -30,21 +37,27 @@ internal sealed class AutopilotConfigurator(ConsulClient agent, ObservedConsul c
 
         // Raft can lack an unavailable server that the set will start again.
         int servers = Math.Max(
-            consul.Peers?.Count(peer => !consul.NeedsNoVote(peer.Id)) ?? (await agent.RaftAddressesAsync(cancellationToken)).Count,
+            consul.Peers?.Count(peer => !consul.NeedsNoVote(peer.Id))
+                ?? (await agent.RaftAddressesAsync(cancellationToken)).Count,
             observation?.ExpectedVoters ?? 0
         );
         return (settings, AutopilotPlanner.Plan(Target, change, settings, servers, force));
     }
 
     /// <summary>Writes a change, unless the configuration has changed since it was read.</summary>
-    public async Task WriteAsync(AutopilotChange change, AutopilotConfiguration settings, CancellationToken cancellationToken)
+    public async Task WriteAsync(
+        AutopilotChange change,
+        AutopilotConfiguration settings,
+        CancellationToken cancellationToken
+    )
     {
         if (await agent.SetAutopilotConfigurationAsync(change.ApplyTo(settings), cancellationToken))
         {
             return;
         }
 
-        // The response to an earlier request can be lost, or another user made the same change. Then nothing is left to do.
+        // The response to an earlier request can be lost, or another user made the same change. Then nothing is left to
+        // do.
         AutopilotConfiguration now = await agent.AutopilotConfigurationAsync(stale: false, cancellationToken);
         if (change.ApplyTo(now) != now)
         {
@@ -63,7 +76,10 @@ internal sealed class AutopilotConfigurator(ConsulClient agent, ObservedConsul c
             $"'{Target}' has no leader, and only a leader can change Autopilot's configuration.",
             observation is null
                 ? Advice.Run("To find unavailable servers", $"Get-ConsulMember -Address {agent.Name}")
-                : Advice.Run("To wait for a leader", new Suggestion.Wait(WaitCondition.Leader).For(observation.Workload.Name)),
+                : Advice.Run(
+                    "To wait for a leader",
+                    new Suggestion.Wait(WaitCondition.Leader).For(observation.Workload.Name)
+                ),
             Target
         );
 }

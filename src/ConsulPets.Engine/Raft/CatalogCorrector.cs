@@ -2,7 +2,9 @@ using ConsulPets.Raft;
 
 namespace ConsulPets.Engine.Raft;
 
-/// <summary>Replaces outdated catalog entries of running servers, one at a time. For use with <see cref="StepRunner"/>.</summary>
+/// <summary>
+/// Replaces outdated catalog entries of running servers, one at a time. For use with <see cref="StepRunner"/>.
+/// </summary>
 internal sealed class CatalogCorrector(ClusterConnection cluster, ObservedWorkload workload)
 {
     /// <summary>Receives the name of each server whose entry was replaced.</summary>

@@ -23,7 +23,9 @@ internal sealed class LeaderMover(ClusterConnection cluster)
             default,
             seen => LeaderTransferPlanner.Plan(to, seen, data),
             // An older server can be unhealthy for a moment.
-            (plan, seen) => WaitRules.CanPassSoon(plan.Plan.Refusal, seen) || (to is null && plan.Warning is not null && WaitRules.CanRecoverSoon(seen)),
+            (plan, seen) =>
+                WaitRules.CanPassSoon(plan.Plan.Refusal, seen)
+                || (to is null && plan.Warning is not null && WaitRules.CanRecoverSoon(seen)),
             cancellationToken
         );
         if (data is not null || move.Plan.Steps.Count == 0)
@@ -37,7 +39,12 @@ internal sealed class LeaderMover(ClusterConnection cluster)
 
     /// <summary>Plans again, transfers leadership, and returns an observation with the new leader.</summary>
     /// <param name="to">The server that is to lead; null for the most current healthy voter.</param>
-    public async Task<PetSetObservation> MoveAsync(ObservedWorkload workload, string? to, TimeSpan timeout, CancellationToken cancellationToken)
+    public async Task<PetSetObservation> MoveAsync(
+        ObservedWorkload workload,
+        string? to,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
     {
         workload = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
         (PetSetObservation observation, LeaderTransfer move) = await PlanAsync(workload, to, cancellationToken);
@@ -74,7 +81,11 @@ internal sealed class LeaderMover(ClusterConnection cluster)
         }
 
         ObservedPeer? leader = null;
-        await new ClusterWaiter(cluster.Clock, timeout) { OnWaiting = cluster.OnWaiting, Pause = static () => Interval }.WaitAsync(
+        await new ClusterWaiter(cluster.Clock, timeout)
+        {
+            OnWaiting = cluster.OnWaiting,
+            Pause = static () => Interval,
+        }.WaitAsync(
             async () =>
             {
                 observation = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
@@ -83,11 +94,16 @@ internal sealed class LeaderMover(ClusterConnection cluster)
                 // Consul refused, and the leader is the same. After a lost response, it can still change.
                 return leader is null ? "no leader yet"
                     : leader.Id != from.Id ? null
-                    : failure is { ErrorId: ErrorId.ConsulRequestFailed or ErrorId.ConsulBusy } ? throw NotTransferred(failure.Message)
+                    : failure is { ErrorId: ErrorId.ConsulRequestFailed or ErrorId.ConsulBusy }
+                        ? throw NotTransferred(failure.Message)
                     : $"{from.Name} still leads";
             },
             missing =>
-                NotTransferred(FormattableString.Invariant($"{(leader is null ? "no leader is known" : missing)} after {timeout.TotalSeconds:0} seconds.")),
+                NotTransferred(
+                    FormattableString.Invariant(
+                        $"{(leader is null ? "no leader is known" : missing)} after {timeout.TotalSeconds:0} seconds."
+                    )
+                ),
             cancellationToken
         );
         if (leader!.Id != successor.Id && choice.Warning(leader) is { } warning)
@@ -95,12 +111,15 @@ internal sealed class LeaderMover(ClusterConnection cluster)
             cluster.OnWarning?.Invoke(warning);
         }
 
-        return leader.Id == successor.Id || to is null ? observation : throw OtherLeader(workload.Name, leader.Name, to);
+        return leader.Id == successor.Id || to is null
+            ? observation
+            : throw OtherLeader(workload.Name, leader.Name, to);
 
         ConsulPetsException NotTransferred(string reason) =>
             new(
                 ErrorId.LeaderTransferTimedOut,
-                $"Leadership of '{workload.Name}' was not transferred from '{from.Name}' to '{successor.Name}': {reason}",
+                $"Leadership of '{workload.Name}' was not transferred from '{from.Name}' to '{successor.Name}': "
+                    + $"{reason}",
                 Advice.Run("To check the servers' health", $"Get-ConsulAutopilot -PetSet {workload.Name}"),
                 to ?? workload.Name,
                 failure

@@ -3,7 +3,9 @@ using ConsulPets.Raft;
 
 namespace ConsulPets.Engine.Raft;
 
-/// <summary>Removes dead members, dead Raft peers, and unused volumes, if two observations agree that they are dead or unused.</summary>
+/// <summary>
+/// Removes dead members, dead Raft peers, and unused volumes, if two observations agree that they are dead or unused.
+/// </summary>
 internal sealed class StaleRemover(ClusterConnection cluster)
 {
     /// <summary>The time between two observations. A server that only missed a probe is alive again by then.</summary>
@@ -17,11 +19,16 @@ internal sealed class StaleRemover(ClusterConnection cluster)
     private readonly TimeProvider clock = cluster.Clock;
 
     /// <summary>
-    /// Makes every agent of a set forget a dead member. Gossip does not always spread the removal: on 1.8.7, an agent that it did not reach listed the member
-    /// again.
+    /// Makes every agent of a set forget a dead member. Gossip does not always spread the removal: on 1.8.7, an agent
+    /// that it did not reach listed the member again.
     /// </summary>
     /// <returns>Whether an agent knew the member.</returns>
-    public static async Task<bool> ForceLeaveAsync(ClusterConnection cluster, PetSetObservation observation, string member, CancellationToken cancellationToken)
+    public static async Task<bool> ForceLeaveAsync(
+        ClusterConnection cluster,
+        PetSetObservation observation,
+        string member,
+        CancellationToken cancellationToken
+    )
     {
         bool isKnown = false;
         ConsulPetsException? failure = null;
@@ -29,9 +36,12 @@ internal sealed class StaleRemover(ClusterConnection cluster)
         {
             try
             {
-                isKnown |= await cluster.Agent(observation.Workload, pod).ForceLeaveAsync(member, prune: true, cancellationToken);
+                isKnown |= await cluster
+                    .Agent(observation.Workload, pod)
+                    .ForceLeaveAsync(member, prune: true, cancellationToken);
             }
-            catch (ConsulPetsException exception) when (!exception.EndsCommand && exception.ErrorId != ErrorId.ConsulPermissionDenied)
+            catch (ConsulPetsException exception)
+                when (!exception.EndsCommand && exception.ErrorId != ErrorId.ConsulPermissionDenied)
             {
                 failure = exception;
                 cluster.OnDetail?.Invoke($"{pod.Name} did not remove {member}: {exception.Message}");
@@ -42,11 +52,16 @@ internal sealed class StaleRemover(ClusterConnection cluster)
     }
 
     /// <summary>Returns what two observations agree is stale.</summary>
-    public async Task<IReadOnlyList<StalePet>> FindAsync(ObservedWorkload workload, TimeSpan apart, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<StalePet>> FindAsync(
+        ObservedWorkload workload,
+        TimeSpan apart,
+        CancellationToken cancellationToken
+    )
     {
         PetSetObservation first = await cluster.Observer.ObserveAsync(workload, EveryAgentAndWan, cancellationToken);
         if (
-            ConsulPreconditions.Refusal(first) is { ErrorId: not (ErrorId.NoConsulLeader or ErrorId.ConsulHealthUnknown) } refusal
+            ConsulPreconditions.Refusal(first)
+                is { ErrorId: not (ErrorId.NoConsulLeader or ErrorId.ConsulHealthUnknown) } refusal
             && first.Workload.Replicas > 0
         )
         {
@@ -59,14 +74,31 @@ internal sealed class StaleRemover(ClusterConnection cluster)
         }
 
         await Task.Delay(apart, clock, cancellationToken);
-        PetSetObservation second = await cluster.Observer.ObserveAgainAsync(workload, EveryAgentAndWan, cancellationToken);
+        PetSetObservation second = await cluster.Observer.ObserveAgainAsync(
+            workload,
+            EveryAgentAndWan,
+            cancellationToken
+        );
         return StaleRules.Confirm(first, second);
     }
 
-    public async Task<(PetSetObservation Observation, ConsulPetPlan Plan)> PlanAsync(StalePet stale, string namespaceName, CancellationToken cancellationToken)
+    public async Task<(PetSetObservation Observation, ConsulPetPlan Plan)> PlanAsync(
+        StalePet stale,
+        string namespaceName,
+        CancellationToken cancellationToken
+    )
     {
-        ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(namespaceName, stale.PetSet, cancellationToken);
-        return await PlanAsync(workload, EveryAgentAndWan, current => RemoveStalePlanner.Plan(stale, current), cancellationToken);
+        ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(
+            namespaceName,
+            stale.PetSet,
+            cancellationToken
+        );
+        return await PlanAsync(
+            workload,
+            EveryAgentAndWan,
+            current => RemoveStalePlanner.Plan(stale, current),
+            cancellationToken
+        );
     }
 
     /// <summary>Plans the removal of a Raft peer.</summary>
@@ -76,11 +108,21 @@ internal sealed class StaleRemover(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<ObservedNeighbor> neighbors = await new NeighborFinder(cluster).FindAsync(workload, cancellationToken);
-        return await PlanAsync(workload, EveryAgent, current => RemoveRaftPeerPlanner.Plan(nodeId, current with { Neighbors = neighbors }), cancellationToken);
+        IReadOnlyList<ObservedNeighbor> neighbors = await new NeighborFinder(cluster).FindAsync(
+            workload,
+            cancellationToken
+        );
+        return await PlanAsync(
+            workload,
+            EveryAgent,
+            current => RemoveRaftPeerPlanner.Plan(nodeId, current with { Neighbors = neighbors }),
+            cancellationToken
+        );
     }
 
-    /// <summary>Plans again, and removes a stale member or volume. An interrupted removal continues when it is run again.</summary>
+    /// <summary>
+    /// Plans again, and removes a stale member or volume. An interrupted removal continues when it is run again.
+    /// </summary>
     public async Task RemoveAsync(StalePet stale, ObservedWorkload workload, CancellationToken cancellationToken)
     {
         workload = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
@@ -98,22 +140,38 @@ internal sealed class StaleRemover(ClusterConnection cluster)
 
         if (stale.Kind == StalePetKind.Volume)
         {
-            await new PetSetClaims(cluster, workload.Namespace, workload.Name).CheckUnusedAsync([stale.Name], cancellationToken);
+            await new PetSetClaims(cluster, workload.Namespace, workload.Name).CheckUnusedAsync(
+                [stale.Name],
+                cancellationToken
+            );
             string? uid = observation.Claims.FirstOrDefault(claim => claim.Name == stale.Name)?.Uid;
-            await cluster.Api.DeleteAsync(KubernetesResource.Claims, workload.Namespace, stale.Name, uid, cancellationToken);
+            await cluster.Api.DeleteAsync(
+                KubernetesResource.Claims,
+                workload.Namespace,
+                stale.Name,
+                uid,
+                cancellationToken
+            );
             return;
         }
 
         await RemoveMemberAsync(stale, observation, cancellationToken);
     }
 
-    /// <summary>Removes a Raft peer if it is still dead 5 seconds after the first observation, and checks that Raft does not add it again.</summary>
+    /// <summary>
+    /// Removes a Raft peer if it is still dead 5 seconds after the first observation, and checks that Raft does not add
+    /// it again.
+    /// </summary>
     public async Task RemoveAsync(PetSetObservation first, string nodeId, CancellationToken cancellationToken)
     {
         TimeSpan age = clock.GetUtcNow() - first.Taken;
         if (age < BetweenObservations)
         {
-            await Task.Delay(age > TimeSpan.Zero ? BetweenObservations - age : BetweenObservations, clock, cancellationToken);
+            await Task.Delay(
+                age > TimeSpan.Zero ? BetweenObservations - age : BetweenObservations,
+                clock,
+                cancellationToken
+            );
         }
 
         ObservedWorkload workload = await cluster.Observer.ReadAgainAsync(first.Workload, cancellationToken);
@@ -131,10 +189,12 @@ internal sealed class StaleRemover(ClusterConnection cluster)
                 observation = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
                 return observation.Consul is not { PeersAreStale: false, Peers: { } peers }
                         ? $"Cannot check whether the Raft peer {nodeId} was removed, because there is no leader."
-                    : peers.Any(peer => peer.Id == nodeId) ? $"Raft still contains the peer {nodeId} after its removal. The server might be running again."
+                    : peers.Any(peer => peer.Id == nodeId)
+                        ? $"Raft still contains the peer {nodeId} after its removal. The server might be running again."
                     : null;
             },
-            // The leader adds a server again that is alive in gossip (the comment at RaftRemovePeerByID in Consul's source).
+            // The leader adds a server again that is alive in gossip (the comment at RaftRemovePeerByID in Consul's
+            // source).
             message => new ConsulPetsException(
                 ErrorId.RaftPeerNotRemoved,
                 message,
@@ -159,7 +219,11 @@ internal sealed class StaleRemover(ClusterConnection cluster)
             cancellationToken
         );
 
-    private async Task RemoveMemberAsync(StalePet stale, PetSetObservation observation, CancellationToken cancellationToken)
+    private async Task RemoveMemberAsync(
+        StalePet stale,
+        PetSetObservation observation,
+        CancellationToken cancellationToken
+    )
     {
         ObservedWorkload workload = observation.Workload;
         PetSetObservation? known = observation;
@@ -192,12 +256,17 @@ internal sealed class StaleRemover(ClusterConnection cluster)
                 }
                 else if (RemoveStalePlanner.Peer(stale, observation) is { } peer && IsDead(peer.Id, observation.Consul))
                 {
-                    // The leader removes the Raft peer of a member that left, but old versions can leave a voter behind (hashicorp/consul#2742).
+                    // The leader removes the Raft peer of a member that left, but old versions can leave a voter behind
+                    // (hashicorp/consul#2742).
                     await agent.RemoveRaftPeerAsync(peer.Id, cancellationToken);
                 }
-                else if (stale.Kind == StalePetKind.Member && observation.Consul.Members.Any(member => RemoveStalePlanner.IsThis(member, stale)))
+                else if (
+                    stale.Kind == StalePetKind.Member
+                    && observation.Consul.Members.Any(member => RemoveStalePlanner.IsThis(member, stale))
+                )
                 {
-                    // The first request changes the member from failed to left. The next one removes it from the list of every agent.
+                    // The first request changes the member from failed to left. The next one removes it from the list
+                    // of every agent.
                     await ForceLeaveAsync(cluster, observation, stale.Name, cancellationToken);
                 }
 
@@ -214,6 +283,8 @@ internal sealed class StaleRemover(ClusterConnection cluster)
     }
 
     private static bool IsDead(string id, ObservedConsul consul) =>
-        !consul.Members.Any(member => member.NodeId == id && member.Status is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving)
+        !consul.Members.Any(member =>
+            member.NodeId == id && member.Status is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving
+        )
         && consul.Health?.Any(server => server.Id == id && server.Healthy) != true;
 }

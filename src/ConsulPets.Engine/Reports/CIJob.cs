@@ -15,9 +15,15 @@ internal static class CIJob
         : CISystem.None;
 
     /// <summary>Whether any pipeline runs this process. GitLab and most others set CI.</summary>
-    public static bool IsRunning => Current != CISystem.None || IsTrue("CI") || Environment.GetEnvironmentVariable("JENKINS_URL") is { Length: > 0 };
+    public static bool IsRunning =>
+        Current != CISystem.None
+        || IsTrue("CI")
+        || Environment.GetEnvironmentVariable("JENKINS_URL") is { Length: > 0 };
 
-    /// <summary>Adds a report to the summary of the job. A failure is only a line in the log, because it says nothing about Consul.</summary>
+    /// <summary>
+    /// Adds a report to the summary of the job. A failure is only a line in the log, because it says nothing about
+    /// Consul.
+    /// </summary>
     /// <returns>A line for the log, or null.</returns>
     public static async Task<string?> AddSummaryAsync(Report report, CancellationToken cancellationToken)
     {
@@ -52,5 +58,6 @@ internal static class CIJob
         }
     }
 
-    private static bool IsTrue(string variable) => bool.TryParse(Environment.GetEnvironmentVariable(variable), out bool value) && value;
+    private static bool IsTrue(string variable) =>
+        bool.TryParse(Environment.GetEnvironmentVariable(variable), out bool value) && value;
 }

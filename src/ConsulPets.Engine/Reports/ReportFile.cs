@@ -29,7 +29,11 @@ internal static class ReportFile
             async temporary =>
             {
                 Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-                await File.WriteAllTextAsync(temporary, FormatOf(path)(report).Replace("\r\n", "\n", StringComparison.Ordinal), cancellationToken);
+                await File.WriteAllTextAsync(
+                    temporary,
+                    FormatOf(path)(report).Replace("\r\n", "\n", StringComparison.Ordinal),
+                    cancellationToken
+                );
                 return path;
             },
             ErrorId.ReportUnwritable,

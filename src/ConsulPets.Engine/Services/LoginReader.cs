@@ -7,7 +7,9 @@ using ConsulPets.Services;
 
 namespace ConsulPets.Engine.Services;
 
-/// <summary>Reads the tokens of a service's Pods, and the logs that show why they have none. It keeps no secret of a token.</summary>
+/// <summary>
+/// Reads the tokens of a service's Pods, and the logs that show why they have none. It keeps no secret of a token.
+/// </summary>
 internal sealed class LoginReader(ServiceReads reads)
 {
     private const int MostPods = 3;
@@ -24,7 +26,11 @@ internal sealed class LoginReader(ServiceReads reads)
         string[] used = AuthMethods.UsedIn(mesh);
         if (used.Length > 0 || view.Unregistered.Any())
         {
-            view = view with { Logins = await reads.TryAsync(ServiceLink.Login, limit => AddMethodsAsync(view.Logins, mesh, limit)) ?? view.Logins };
+            view = view with
+            {
+                Logins = await reads.TryAsync(ServiceLink.Login, limit => AddMethodsAsync(view.Logins, mesh, limit))
+                    ?? view.Logins,
+            };
         }
 
         List<string?> accessors = [LoginLink.DenialOf(view).Denial?.Accessor];
@@ -34,24 +40,47 @@ internal sealed class LoginReader(ServiceReads reads)
             LoginToken[]? tokens = view.HasVersion(1, 17) ? await OwnTokensAsync(view) : [];
             if (
                 tokens is { } own
-                && mesh.Pods.Where(pod => mesh.LogsInHere(pod) && pod.Started is not null && !own.Any(pod.CanHold)).ToArray() is [_, ..] others
+                && mesh
+                    .Pods.Where(pod => mesh.LogsInHere(pod) && pod.Started is not null && !own.Any(pod.CanHold))
+                    .ToArray()
+                    is [_, ..] others
             )
             {
                 tokens = await reads.TryAsync(ServiceLink.Login, limit => AllTokensAsync(view.Set, mesh, limit));
-                accessors.AddRange((tokens ?? []).Where(token => others.Any(pod => pod.CanHold(token))).Take(MostPods).Select(static one => one.AccessorId));
+                accessors.AddRange(
+                    (tokens ?? [])
+                        .Where(token => others.Any(pod => pod.CanHold(token)))
+                        .Take(MostPods)
+                        .Select(static one => one.AccessorId)
+                );
             }
 
             view = view with { Logins = view.Logins with { Tokens = tokens } };
         }
 
-        Dictionary<string, TokenGrants>? grants = await reads.TryAsync(null, limit => GrantsAsync(accessors.OfType<string>().Distinct(), limit));
+        Dictionary<string, TokenGrants>? grants = await reads.TryAsync(null, limit =>
+            GrantsAsync(accessors.OfType<string>().Distinct(), limit)
+        );
         return view with { Logins = view.Logins with { Grants = grants ?? [] } };
     }
 
-    private async Task<Dictionary<string, TokenGrants>> GrantsAsync(IEnumerable<string> accessors, CancellationToken cancellationToken) =>
-        (await Task.WhenAll(accessors.Select(async id => (id, ServiceJson.Grants(await reads.Agent.FindTokenAsync(id, cancellationToken)))))).ToDictionary();
+    private async Task<Dictionary<string, TokenGrants>> GrantsAsync(
+        IEnumerable<string> accessors,
+        CancellationToken cancellationToken
+    ) =>
+        (
+            await Task.WhenAll(
+                accessors.Select(async id =>
+                    (id, ServiceJson.Grants(await reads.Agent.FindTokenAsync(id, cancellationToken)))
+                )
+            )
+        ).ToDictionary();
 
-    private async Task<ServiceLogins> AddMethodsAsync(ServiceLogins logins, MeshView mesh, CancellationToken cancellationToken)
+    private async Task<ServiceLogins> AddMethodsAsync(
+        ServiceLogins logins,
+        MeshView mesh,
+        CancellationToken cancellationToken
+    )
     {
         IReadOnlyList<JsonElement> methods = await reads.Agent.KubernetesAuthMethodsAsync(cancellationToken);
         JsonElement rules = await reads.Agent.LookUpAsync("acl/binding-rules", "acl:read", cancellationToken);
@@ -63,25 +92,45 @@ internal sealed class LoginReader(ServiceReads reads)
             [
                 .. rules
                     .Items()
-                    .Select(static one => new BindingRule(one.Text("AuthMethod"), one.Text("Selector"), one.Text("BindType"), one.Text("BindName"))),
+                    .Select(static one => new BindingRule(
+                        one.Text("AuthMethod"),
+                        one.Text("Selector"),
+                        one.Text("BindType"),
+                        one.Text("BindName")
+                    )),
             ],
         };
     }
 
     private Task<LoginToken[]?> OwnTokensAsync(ServiceView view) =>
-        reads.ConsulAsync(ServiceLink.Login, $"acl/tokens?servicename={Uri.EscapeDataString(view.Name)}", "acl:read", list =>
-            list.Items().Select(one => CatalogEntries.Login(one.Deserialize<TokenEntry>()!, view.Set.Taken)).OfType<LoginToken>().ToArray()
+        reads.ConsulAsync(
+            ServiceLink.Login,
+            $"acl/tokens?servicename={Uri.EscapeDataString(view.Name)}",
+            "acl:read",
+            list =>
+                list.Items()
+                    .Select(one => CatalogEntries.Login(one.Deserialize<TokenEntry>()!, view.Set.Taken))
+                    .OfType<LoginToken>()
+                    .ToArray()
         );
 
     // Only this list has the tokens with a role or another identity.
-    private async Task<LoginToken[]> AllTokensAsync(PetSetObservation set, MeshView mesh, CancellationToken cancellationToken)
+    private async Task<LoginToken[]> AllTokensAsync(
+        PetSetObservation set,
+        MeshView mesh,
+        CancellationToken cancellationToken
+    )
     {
         var catalog = new CatalogEntries(reads.Cluster, set, new LargeReader(reads.Cluster, set), stale: true);
         HashSet<string> names = [.. mesh.Pods.SelectMany(static pod => pod.LoginNames)];
         var tokens = new List<LoginToken>();
         foreach (string method in AuthMethods.UsedIn(mesh))
         {
-            tokens.AddRange((await catalog.LoginsAsync(method, cancellationToken)).Where(token => names.Contains(token.Pod.FullName)));
+            tokens.AddRange(
+                (await catalog.LoginsAsync(method, cancellationToken)).Where(token =>
+                    names.Contains(token.Pod.FullName)
+                )
+            );
         }
 
         return [.. tokens];
@@ -89,23 +138,37 @@ internal sealed class LoginReader(ServiceReads reads)
 
     private async Task<ServiceView> AddLogsAsync(ServiceView view)
     {
-        ServicePod[] suspects = [.. view.Pods.Where(static pod => pod is { Problem: not null, IsEnding: false }).Union(view.Unregistered).Take(MostPods)];
-        IEnumerable<ObservedPod> servers = view.Set.Pods.Where(pod => pod is { Running: true, Ready: true } && view.Settings is not { HasAcls: false });
+        ServicePod[] suspects =
+        [
+            .. view
+                .Pods.Where(static pod => pod is { Problem: not null, IsEnding: false })
+                .Union(view.Unregistered)
+                .Take(MostPods),
+        ];
+        IEnumerable<ObservedPod> servers = view.Set.Pods.Where(pod =>
+            pod is { Running: true, Ready: true } && view.Settings is not { HasAcls: false }
+        );
         ServiceLink? link = view.IsMissing ? ServiceLink.Login : null;
         List<(DateTimeOffset Time, string Text)>[] logs = await Task.WhenAll(
             suspects
                 .Select(pod => reads.LogAsync(null, pod.Id.Namespace, pod.Id.Name, pod.Container))
-                .Concat(servers.Select(pod => reads.LogAsync(link, view.Set.Workload.Namespace, pod.Name, pod.Container)))
+                .Concat(
+                    servers.Select(pod => reads.LogAsync(link, view.Set.Workload.Namespace, pod.Name, pod.Container))
+                )
         );
         List<Denial> denials = [.. logs.Skip(suspects.Length).SelectMany(DenialsIn)];
         List<ServicePod> pods = [.. view.Pods];
         foreach ((ServicePod pod, List<(DateTimeOffset Time, string Text)> log) in suspects.Zip(logs))
         {
-            string? error = log.FindLast(static line => line.Text.Contains("error", StringComparison.OrdinalIgnoreCase)).Text;
+            string? error = log.FindLast(static line =>
+                line.Text.Contains("error", StringComparison.OrdinalIgnoreCase)
+            ).Text;
             pods[pods.IndexOf(pod)] = pod with { LastError = error ?? log.LastOrDefault().Text };
 
-            // The servers do not log what a client agent denies. In an application's log, "Permission denied" alone can be about a file.
-            IEnumerable<Denial> own = DenialsIn(log).Where(one => !pod.IsInjected && (one.Permission is not null || one.IsTokenUnknown));
+            // The servers do not log what a client agent denies. In an application's log, "Permission denied" alone can
+            // be about a file.
+            IEnumerable<Denial> own = DenialsIn(log)
+                .Where(one => !pod.IsInjected && (one.Permission is not null || one.IsTokenUnknown));
             denials.AddRange(own.Select(one => one with { Sender = pod.Address }));
         }
 

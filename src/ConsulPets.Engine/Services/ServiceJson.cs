@@ -12,7 +12,12 @@ internal static class ServiceJson
     {
         JsonElement service = entry.Find("Service") ?? default;
         ServiceInstance instance = CatalogEntries.Instance(service);
-        return new(instance.Id, entry.Text("Node", "Node"), service.TextOrNull("Address") ?? entry.Text("Node", "Address"), service.Count("Port"))
+        return new(
+            instance.Id,
+            entry.Text("Node", "Node"),
+            service.TextOrNull("Address") ?? entry.Text("Node", "Address"),
+            service.Count("Port")
+        )
         {
             Service = service.TextOrNull("Service"),
             Pod = instance.Pod,
@@ -25,7 +30,10 @@ internal static class ServiceJson
             [
                 .. from one in service.Items("Proxy", "Upstreams")
                 where !one.Is("CentrallyConfigured")
-                select (Target(one.Text("DestinationName"), one.TextOrNull("DestinationPeer"), one, datacenter), one.Count("LocalBindPort")),
+                select (
+                    Target(one.Text("DestinationName"), one.TextOrNull("DestinationPeer"), one, datacenter),
+                    one.Count("LocalBindPort")
+                ),
             ],
             Checks =
             [
@@ -46,8 +54,15 @@ internal static class ServiceJson
     public static AccessSettings Settings(JsonElement self)
     {
         JsonElement settings = self.Find("DebugConfig") ?? default;
-        bool allows = settings.TextOrNull("DefaultIntentionPolicy") is { } policy ? policy == "allow" : !ConsulClient.DeniesByDefault(settings);
-        return new(settings.Is("ACLsEnabled"), allows, settings.Is("DNSOnlyPassing"), settings.Find("ConnectEnabled")?.ValueKind != JsonValueKind.False);
+        bool allows = settings.TextOrNull("DefaultIntentionPolicy") is { } policy
+            ? policy == "allow"
+            : !ConsulClient.DeniesByDefault(settings);
+        return new(
+            settings.Is("ACLsEnabled"),
+            allows,
+            settings.Is("DNSOnlyPassing"),
+            settings.Find("ConnectEnabled")?.ValueKind != JsonValueKind.False
+        );
     }
 
     public static ServiceDefaults Defaults(JsonElement entry) =>
@@ -69,12 +84,16 @@ internal static class ServiceJson
 
             // Consul ends each router with a route to the service itself, which a name that only routes never uses.
             JsonElement[] routes = [.. node.Items("Routes")];
-            IEnumerable<JsonElement> splits = node.Items("Splits").Where(static split => split.Find("Weight")?.GetDouble() > 0);
+            IEnumerable<JsonElement> splits = node.Items("Splits")
+                .Where(static split => split.Find("Weight")?.GetDouble() > 0);
             return routes
                 .Concat(splits)
                 .SelectMany(
                     (next, index) =>
-                        Follow(next.Text("NextNode")).Select(route => index > 0 && index == routes.Length - 1 ? route with { IsRest = true } : route)
+                        Follow(next.Text("NextNode"))
+                            .Select(route =>
+                                index > 0 && index == routes.Length - 1 ? route with { IsRest = true } : route
+                            )
                 );
         }
 
@@ -96,7 +115,10 @@ internal static class ServiceJson
             rule.TextOrNull("SourcePeer"),
             rule.Text("DestinationName"),
             rule.Text("Action") == "allow",
-            [.. rule.Items("Permissions").Select(static one => (one.Text("Action") == "allow", Requests(one.Find("HTTP") ?? default)))]
+            [
+                .. rule.Items("Permissions")
+                    .Select(static one => (one.Text("Action") == "allow", Requests(one.Find("HTTP") ?? default))),
+            ]
         )
         {
             JwtProviders =
@@ -124,9 +146,19 @@ internal static class ServiceJson
     private static string Requests(JsonElement match)
     {
         string path = match.TextOrNull("PathExact") ?? match.TextOrNull("PathRegex") ?? $"{match.Text("PathPrefix")}*";
-        return string.Join(' ', match.Texts("Methods").Append(path).Concat(match.Items("Header").Select(static one => $"by the header {one.Text("Name")}")));
+        return string.Join(
+            ' ',
+            match
+                .Texts("Methods")
+                .Append(path)
+                .Concat(match.Items("Header").Select(static one => $"by the header {one.Text("Name")}"))
+        );
     }
 
     private static RouteTarget Target(string service, string? peer, JsonElement item, string? datacenter) =>
-        new(service, peer is not null || item.Text("Datacenter") == datacenter ? null : item.TextOrNull("Datacenter"), peer);
+        new(
+            service,
+            peer is not null || item.Text("Datacenter") == datacenter ? null : item.TextOrNull("Datacenter"),
+            peer
+        );
 }

@@ -3,7 +3,10 @@ using ConsulPets.Services;
 
 namespace ConsulPets.Engine.Services;
 
-/// <summary>Finds the Pods of a service: by its Kubernetes Service, by their labels, and by the names and addresses in its instances.</summary>
+/// <summary>
+/// Finds the Pods of a service: by its Kubernetes Service, by their labels, and by the names and addresses in its
+/// instances.
+/// </summary>
 internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
 {
     public static readonly string[] NameLabels = ["app.kubernetes.io/name", "app"];
@@ -19,12 +22,30 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
     {
         List<JsonElement> found = await CandidatesAsync();
         ServicePod[] candidates = [.. found.Select(pod => reader.Read(pod, null))];
-        CatalogInstance[] open = [.. view.Instances.Where(one => !candidates.Any(pod => !pod.HasEnded && pod.Owns(one))).OrderBy(static one => one.IsCritical)];
-        CatalogInstance[] asked = [.. open.Where(static one => one.Pod is not null).Take(MostNames), .. open.Where(HasPodAddress).Take(MostAddresses)];
+        CatalogInstance[] open =
+        [
+            .. view
+                .Instances.Where(one => !candidates.Any(pod => !pod.HasEnded && pod.Owns(one)))
+                .OrderBy(static one => one.IsCritical),
+        ];
+        CatalogInstance[] asked =
+        [
+            .. open.Where(static one => one.Pod is not null).Take(MostNames),
+            .. open.Where(HasPodAddress).Take(MostAddresses),
+        ];
         var withoutPod = new List<CatalogInstance>();
-        foreach ((CatalogInstance instance, IReadOnlyList<JsonElement>? answer) in asked.Zip(await Task.WhenAll(asked.Select(OwnersAsync))))
+        foreach (
+            (CatalogInstance instance, IReadOnlyList<JsonElement>? answer) in asked.Zip(
+                await Task.WhenAll(asked.Select(OwnersAsync))
+            )
+        )
         {
-            JsonElement[] owners = [.. (answer ?? []).Where(json => reader.Read(json, null) is { HasEnded: false } pod && pod.Owns(instance))];
+            JsonElement[] owners =
+            [
+                .. (answer ?? []).Where(json =>
+                    reader.Read(json, null) is { HasEnded: false } pod && pod.Owns(instance)
+                ),
+            ];
             found.AddRange(owners.Where(pod => instance.Pod is not null || !pod.Is("spec", "hostNetwork")));
             if (answer is not null && owners.Length == 0)
             {
@@ -32,7 +53,9 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
             }
         }
 
-        ServicePod[][] spaces = await Task.WhenAll(found.DistinctBy(static pod => pod.Uid()).GroupBy(static pod => pod.Namespace()).Select(RelatedAsync));
+        ServicePod[][] spaces = await Task.WhenAll(
+            found.DistinctBy(static pod => pod.Uid()).GroupBy(static pod => pod.Namespace()).Select(RelatedAsync)
+        );
         return view with { Pods = [.. spaces.SelectMany(static pods => pods)], WithoutPod = withoutPod };
     }
 
@@ -42,7 +65,13 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
         ServicePod[] pods = [.. space.Select(pod => reader.Read(pod, null))];
         if (pods.Any(pod => pod.IsInjected && !(pod.IsReady && IsRegistered(pod))))
         {
-            IReadOnlyList<JsonElement>? services = await reads.ListAsync(ServiceLink.Pod, KubernetesResource.Services, space.Key, null, null);
+            IReadOnlyList<JsonElement>? services = await reads.ListAsync(
+                ServiceLink.Pod,
+                KubernetesResource.Services,
+                space.Key,
+                null,
+                null
+            );
             pods = [.. space.Select(pod => reader.Read(pod, services))];
         }
 
@@ -64,7 +93,10 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
     {
         (string? Space, string Name)[] named =
         [
-            .. view.Instances.Where(static one => one.Pod is not null).Select(one => (one.Pod?.Namespace, one.KubernetesService ?? view.Name)).Distinct(),
+            .. view
+                .Instances.Where(static one => one.Pod is not null)
+                .Select(one => (one.Pod?.Namespace, one.KubernetesService ?? view.Name))
+                .Distinct(),
         ];
         if (named.Length == 0)
         {
@@ -72,14 +104,22 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
         }
 
         JsonElement[][] lists = await Task.WhenAll(
-            named.Where(static one => DiscoveryLink.IsDnsLabel(one.Name)).Select(one => SelectedAsync(one.Space, one.Name))
+            named
+                .Where(static one => DiscoveryLink.IsDnsLabel(one.Name))
+                .Select(one => SelectedAsync(one.Space, one.Name))
         );
         return [.. lists.SelectMany(static list => list)];
     }
 
     private async Task<JsonElement[]> SelectedAsync(string? space, string name)
     {
-        IReadOnlyList<JsonElement>? services = await reads.ListAsync(ServiceLink.Pod, KubernetesResource.Services, space, null, $"metadata.name={name}");
+        IReadOnlyList<JsonElement>? services = await reads.ListAsync(
+            ServiceLink.Pod,
+            KubernetesResource.Services,
+            space,
+            null,
+            $"metadata.name={name}"
+        );
         if (services is null && space is null)
         {
             return await SelectedAsync(view.Set.Workload.Namespace, name);
@@ -89,24 +129,37 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
             from service in services ?? []
             let selector = service.Map("spec", "selector")
             where selector.Count > 0
-            select ((string?)service.Namespace(), string.Join(',', selector.Select(static label => $"{label.Key}={label.Value}")))
+            select (
+                (string?)service.Namespace(),
+                string.Join(',', selector.Select(static label => $"{label.Key}={label.Value}"))
+            )
         );
 
         // All parts of HashiCorp's chart have the label app=consul.
-        return pods.Length > 0 || name == "consul" ? pods : await PodsAsync(NameLabels.Select(label => (space, $"{label}={name}")));
+        return pods.Length > 0 || name == "consul"
+            ? pods
+            : await PodsAsync(NameLabels.Select(label => (space, $"{label}={name}")));
     }
 
     private async Task<JsonElement[]> PodsAsync(IEnumerable<(string? Space, string Labels)> selectors)
     {
         IReadOnlyList<JsonElement>?[] lists = await Task.WhenAll(
-            selectors.Select(one => reads.ListAsync(ServiceLink.Pod, KubernetesResource.Pods, one.Space, one.Labels, null))
+            selectors.Select(one =>
+                reads.ListAsync(ServiceLink.Pod, KubernetesResource.Pods, one.Space, one.Labels, null)
+            )
         );
         return [.. lists.SelectMany(static list => list ?? [])];
     }
 
     private Task<IReadOnlyList<JsonElement>?> OwnersAsync(CatalogInstance instance) =>
         instance.Pod is { } pod
-            ? reads.ListAsync(ServiceLink.Pod, KubernetesResource.Pods, pod.Namespace, null, $"metadata.name={pod.Name}")
+            ? reads.ListAsync(
+                ServiceLink.Pod,
+                KubernetesResource.Pods,
+                pod.Namespace,
+                null,
+                $"metadata.name={pod.Name}"
+            )
             : reads.ListAsync(ServiceLink.Pod, KubernetesResource.Pods, null, null, $"status.podIP={instance.Address}");
 
     private bool HasPodAddress(CatalogInstance instance) =>

@@ -17,14 +17,22 @@ internal sealed class ServicePodReader(DateTimeOffset now)
     {
         (Dictionary<string, string> labels, Dictionary<string, string> annotations) = (pod.Labels(), pod.Annotations());
         JsonElement[] containers = [.. pod.Items("spec", "containers"), .. pod.Items("spec", "initContainers")];
-        string? names = annotations.GetValueOrDefault($"{Prefix}connect-service") ?? annotations.GetValueOrDefault($"{Prefix}gateway-consul-service-name");
+        string? names = annotations.GetValueOrDefault($"{Prefix}connect-service")
+            ?? annotations.GetValueOrDefault($"{Prefix}gateway-consul-service-name");
         (string? container, string? problem) = ProblemOf(pod);
         bool hasEnded = pod.Text("status", "phase") is "Succeeded" or "Failed";
-        return new(new(pod.Namespace(), pod.Name(), pod.Uid()), pod.TextOrNull("spec", "serviceAccountName") ?? "default", pod.TextOrNull("status", "podIP"))
+        return new(
+            new(pod.Namespace(), pod.Name(), pod.Uid()),
+            pod.TextOrNull("spec", "serviceAccountName") ?? "default",
+            pod.TextOrNull("status", "podIP")
+        )
         {
             Mesh = mesh.Read(pod),
-            IsInjected = labels.ContainsKey(MeshPodReader.InjectedLabel) || annotations.ContainsKey(MeshPodReader.InjectedLabel),
-            WantsInjection = bool.TryParse(annotations.GetValueOrDefault($"{Prefix}connect-inject"), out bool wants) ? wants : null,
+            IsInjected =
+                labels.ContainsKey(MeshPodReader.InjectedLabel) || annotations.ContainsKey(MeshPodReader.InjectedLabel),
+            WantsInjection = bool.TryParse(annotations.GetValueOrDefault($"{Prefix}connect-inject"), out bool wants)
+                ? wants
+                : null,
             Names = names?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [],
             Services = services?.Where(Selects).Select(static service => service.Name()).ToArray(),
             Ports =
@@ -39,13 +47,15 @@ internal sealed class ServicePodReader(DateTimeOffset now)
             IsEnding = hasEnded || pod.IsDeleting(),
             HasEnded = hasEnded,
             HasLoginCommand = containers.Any(static one =>
-                one.CommandLine().Contains("acl/login", StringComparison.Ordinal) || one.CommandLine().Contains("consul login", StringComparison.Ordinal)
+                one.CommandLine().Contains("acl/login", StringComparison.Ordinal)
+                || one.CommandLine().Contains("consul login", StringComparison.Ordinal)
             ),
             Problem = problem,
             Container = container ?? containers.FirstOrDefault().Text("name"),
         };
 
-        bool Selects(JsonElement service) => MeshReader.Registers(service, labels, annotations.GetValueOrDefault($"{Prefix}kubernetes-service"));
+        bool Selects(JsonElement service) =>
+            MeshReader.Registers(service, labels, annotations.GetValueOrDefault($"{Prefix}kubernetes-service"));
     }
 
     private (string? Container, string? Problem) ProblemOf(JsonElement pod)
@@ -56,7 +66,9 @@ internal sealed class ServicePodReader(DateTimeOffset now)
             return (null, $"no node accepts it: {scheduled.Text("message")}");
         }
 
-        return Of("initContainerStatuses", isInit: true).Concat(Of("containerStatuses", isInit: false)).FirstOrDefault();
+        return Of("initContainerStatuses", isInit: true)
+            .Concat(Of("containerStatuses", isInit: false))
+            .FirstOrDefault();
 
         IEnumerable<(string, string)> Of(string list, bool isInit) =>
             from status in pod.Items("status", list)
@@ -74,7 +86,11 @@ internal sealed class ServicePodReader(DateTimeOffset now)
             return $"fails with exit code {end.Count("exitCode")} ({end.Text("reason")})";
         }
 
-        if (status.Text("state", "waiting", "reason") is not ("" or "PodInitializing" or "ContainerCreating") and var reason)
+        if (
+            status.Text("state", "waiting", "reason")
+            is not ("" or "PodInitializing" or "ContainerCreating")
+                and var reason
+        )
         {
             return $"waits with {reason}";
         }
@@ -82,5 +98,6 @@ internal sealed class ServicePodReader(DateTimeOffset now)
         return blocksStart && now - started > LongestInit ? "has not finished after a minute" : null;
     }
 
-    private static JsonElement Condition(JsonElement pod, string type) => pod.Items("status", "conditions").FirstOrDefault(one => one.Text("type") == type);
+    private static JsonElement Condition(JsonElement pod, string type) =>
+        pod.Items("status", "conditions").FirstOrDefault(one => one.Text("type") == type);
 }

@@ -6,7 +6,11 @@ using ConsulPets.Services;
 namespace ConsulPets.Engine.Services;
 
 /// <summary>Sends the requests for one service, and remembers which link lacks an answer.</summary>
-internal sealed class ServiceReads(ClusterConnection cluster, PetSetObservation set, CancellationToken cancellationToken)
+internal sealed class ServiceReads(
+    ClusterConnection cluster,
+    PetSetObservation set,
+    CancellationToken cancellationToken
+)
 {
     private static readonly TimeSpan LongestPart = TimeSpan.FromMinutes(1);
 
@@ -23,7 +27,11 @@ internal sealed class ServiceReads(ClusterConnection cluster, PetSetObservation 
     public async Task<T?> TryAsync<T>(ServiceLink? link, Func<CancellationToken, Task<T>> read)
         where T : class
     {
-        Fact<T> fact = await ClusterConnection.ReadAsync<T>(async limit => await read(limit), LongestPart, cancellationToken);
+        Fact<T> fact = await ClusterConnection.ReadAsync<T>(
+            async limit => await read(limit),
+            LongestPart,
+            cancellationToken
+        );
         if (fact.Failure is { } failure)
         {
             cluster.OnDetail?.Invoke($"cannot read all evidence: {failure.Message}");
@@ -39,11 +47,20 @@ internal sealed class ServiceReads(ClusterConnection cluster, PetSetObservation 
     public Task<T?> ConsulAsync<T>(ServiceLink? link, string path, string permission, Func<JsonElement, T> read)
         where T : class => TryAsync(link, async limit => read(await Agent.LookUpAsync(path, permission, limit)));
 
-    public Task<IReadOnlyList<JsonElement>?> ListAsync(ServiceLink? link, KubernetesResource kind, string? space, string? labels, string? fields) =>
-        TryAsync(link, limit => cluster.Api.ListAsync(kind, space, labels, fields, limit));
+    public Task<IReadOnlyList<JsonElement>?> ListAsync(
+        ServiceLink? link,
+        KubernetesResource kind,
+        string? space,
+        string? labels,
+        string? fields
+    ) => TryAsync(link, limit => cluster.Api.ListAsync(kind, space, labels, fields, limit));
 
     /// <returns>The instances, and whether ACLs are known to hide none.</returns>
-    public async Task<(CatalogInstance[] Instances, bool IsComplete)> InstancesAsync(string service, bool ofMesh = false, string options = "")
+    public async Task<(CatalogInstance[] Instances, bool IsComplete)> InstancesAsync(
+        string service,
+        bool ofMesh = false,
+        string options = ""
+    )
     {
         reportsHiding ??= Agent.ReportsHidingAsync(set.Consul!.Members, cancellationToken);
         (JsonElement list, bool isFiltered) = await Agent.InstancesAsync(service, ofMesh, options, cancellationToken);
@@ -54,9 +71,16 @@ internal sealed class ServiceReads(ClusterConnection cluster, PetSetObservation 
     }
 
     /// <summary>Returns null if the read fails, or if ACLs can be why there are no instances.</summary>
-    public async Task<CatalogInstance[]?> VisibleAsync(ServiceLink? link, string service, bool ofMesh, string options = "")
+    public async Task<CatalogInstance[]?> VisibleAsync(
+        ServiceLink? link,
+        string service,
+        bool ofMesh,
+        string options = ""
+    )
     {
-        Tuple<CatalogInstance[], bool>? found = await TryAsync(link, async _ => (await InstancesAsync(service, ofMesh, options)).ToTuple());
+        Tuple<CatalogInstance[], bool>? found = await TryAsync(link, async _ =>
+            (await InstancesAsync(service, ofMesh, options)).ToTuple()
+        );
         return found is ([], false) ? null : found?.Item1;
     }
 
@@ -65,19 +89,31 @@ internal sealed class ServiceReads(ClusterConnection cluster, PetSetObservation 
         await new LargeReader(cluster, set).ReadOptionalAsync(
             "names of the services",
             static sizes => sizes.Catalog / 4,
-            async (agent, limit) => (await agent.LookUpAsync($"catalog/services{query}", "service:read", limit)).Map().Keys.ToArray(),
+            async (agent, limit) =>
+                (await agent.LookUpAsync($"catalog/services{query}", "service:read", limit)).Map().Keys.ToArray(),
             cancellationToken
         ) ?? [];
 
     /// <summary>Returns the end of the last hour of a log.</summary>
-    public async Task<List<(DateTimeOffset Time, string Text)>> LogAsync(ServiceLink? link, string space, string pod, string container)
+    public async Task<List<(DateTimeOffset Time, string Text)>> LogAsync(
+        ServiceLink? link,
+        string space,
+        string pod,
+        string container
+    )
     {
         return await TryAsync(link, LinesAsync) ?? [];
 
         async Task<List<(DateTimeOffset, string)>> LinesAsync(CancellationToken limit)
         {
             var lines = new List<(DateTimeOffset, string)>();
-            (string, string?)[] options = [("container", container), ("timestamps", "true"), ("sinceSeconds", "3600"), ("tailLines", "2000")];
+            (string, string?)[] options =
+            [
+                ("container", container),
+                ("timestamps", "true"),
+                ("sinceSeconds", "3600"),
+                ("tailLines", "2000"),
+            ];
             await foreach (string line in cluster.Api.LogAsync(space, pod, options, limit))
             {
                 if (line.Split(' ', 2) is [var stamp, var text] && LogParser.TimeOf(stamp) is { } time)

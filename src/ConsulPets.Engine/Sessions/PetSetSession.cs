@@ -3,7 +3,9 @@ using System.Collections.Concurrent;
 namespace ConsulPets.Engine.Sessions;
 
 /// <param name="Owner">The runspace that opens the session. Only its commands use the session by default.</param>
-/// <param name="Tls">How the agents' certificates are verified; null for the environment variables of the <c>consul</c> command.</param>
+/// <param name="Tls">
+/// How the agents' certificates are verified; null for the environment variables of the <c>consul</c> command.
+/// </param>
 /// <param name="OmitsPassword">Whether the agents must not receive CONSUL_HTTP_AUTH.</param>
 internal sealed record SessionRequest(
     KubernetesConnection Connection,
@@ -15,20 +17,32 @@ internal sealed record SessionRequest(
     bool OmitsPassword = false
 )
 {
-    /// <summary>Returns a current connection to the same context. The kubeconfig can have a new token or another current context by now.</summary>
+    /// <summary>
+    /// Returns a current connection to the same context. The kubeconfig can have a new token or another current context
+    /// by now.
+    /// </summary>
     public async Task<KubernetesConnection> OpenAsync(CancellationToken cancellationToken) =>
-        await KubernetesConnection.OpenAsync(Connection.Choice, cancellationToken) is var current && current.Context == Connection.Context
+        await KubernetesConnection.OpenAsync(Connection.Choice, cancellationToken) is var current
+        && current.Context == Connection.Context
             ? current
-            : await KubernetesConnection.OpenAsync(Connection.Choice with { Context = Connection.Context }, cancellationToken);
+            : await KubernetesConnection.OpenAsync(
+                Connection.Choice with
+                {
+                    Context = Connection.Context,
+                },
+                cancellationToken
+            );
 }
 
 /// <summary>
-/// Connections to the Consul agents of one pet set. A session belongs to the set and not to a server, so it survives the loss of a server.
+/// Connections to the Consul agents of one pet set. A session belongs to the set and not to a server, so it survives
+/// the loss of a server.
 /// </summary>
 internal sealed class PetSetSession : IDisposable
 {
     private readonly SessionRequest request;
-    private readonly ConcurrentDictionary<(string Pod, ConsulPort Port, ConsulTls Tls), HttpClient> portForwards = new();
+    private readonly ConcurrentDictionary<(string Pod, ConsulPort Port, ConsulTls Tls), HttpClient> portForwards =
+        new();
     private readonly DateTimeOffset opened;
     private volatile string? lastPet;
     private int isClosed;
@@ -42,7 +56,9 @@ internal sealed class PetSetSession : IDisposable
 
     public int Id { get; }
 
-    /// <summary>The cluster when the session was opened. <see cref="OpenAsync"/> returns a current connection.</summary>
+    /// <summary>
+    /// The cluster when the session was opened. <see cref="OpenAsync"/> returns a current connection.
+    /// </summary>
     public KubernetesConnection Connection => request.Connection;
 
     public Guid Owner => request.Owner;
@@ -55,15 +71,29 @@ internal sealed class PetSetSession : IDisposable
 
     public string? Datacenter { get; set; }
 
-    public Task<KubernetesConnection> OpenAsync(CancellationToken cancellationToken) => request.OpenAsync(cancellationToken);
+    public Task<KubernetesConnection> OpenAsync(CancellationToken cancellationToken) =>
+        request.OpenAsync(cancellationToken);
 
     /// <summary>Returns whether the session is with a set of this name, which can be recreated.</summary>
     public bool IsWith(KubernetesConnection connection, string namespaceName, string name) =>
-        connection.Server == Connection.Server && connection.Context == Connection.Context && namespaceName == Namespace && name == PetSet;
+        connection.Server == Connection.Server
+        && connection.Context == Connection.Context
+        && namespaceName == Namespace
+        && name == PetSet;
 
-    /// <param name="token">The command's own ACL token; null for the session's token, or the one in the set's Secret.</param>
-    /// <param name="workload">The current set, which can have other credentials than when the session was opened.</param>
-    public AgentConnection To(KubernetesApi api, ObservedWorkload workload, ObservedPod pod, string? token, bool skipVerification = false)
+    /// <param name="token">
+    /// The command's own ACL token; null for the session's token, or the one in the set's Secret.
+    /// </param>
+    /// <param name="workload">
+    /// The current set, which can have other credentials than when the session was opened.
+    /// </param>
+    public AgentConnection To(
+        KubernetesApi api,
+        ObservedWorkload workload,
+        ObservedPod pod,
+        string? token,
+        bool skipVerification = false
+    )
     {
         if (!IsOpen)
         {
@@ -87,7 +117,12 @@ internal sealed class PetSetSession : IDisposable
         return agent;
     }
 
-    private async Task<HttpClient> ClientAsync(PetSetCredentials credentials, ObservedPod pod, bool skipVerification, CancellationToken cancellationToken)
+    private async Task<HttpClient> ClientAsync(
+        PetSetCredentials credentials,
+        ObservedPod pod,
+        bool skipVerification,
+        CancellationToken cancellationToken
+    )
     {
         ConsulTls tls = ConsulTls.None;
         if (pod.ConsulPort.Scheme == Uri.UriSchemeHttps)
@@ -103,13 +138,20 @@ internal sealed class PetSetSession : IDisposable
         if (request.Via == ConsulRoute.PortForward)
         {
             return portForwards.GetOrAdd((pod.Name, pod.ConsulPort, tls), key =>
-                AgentHttpClient.ThroughPortForward(new PodPort(request.OpenAsync, Namespace, key.Pod, key.Port.Number), key.Port, key.Tls)
+                AgentHttpClient.ThroughPortForward(
+                    new PodPort(request.OpenAsync, Namespace, key.Pod, key.Port.Number),
+                    key.Port,
+                    key.Tls
+                )
             );
         }
 
         // The certificate of the set's servers cannot contain the Pods' IP addresses, which change.
         return AgentHttpClient.To(
-            ConsulAddress.Of(pod, tls.ServerName is null && tls.CACertificates is not null ? tls with { ServerName = "localhost" } : tls)
+            ConsulAddress.Of(
+                pod,
+                tls.ServerName is null && tls.CACertificates is not null ? tls with { ServerName = "localhost" } : tls
+            )
         );
     }
 

@@ -1,8 +1,8 @@
 namespace ConsulPets.Engine.Sessions;
 
 /// <summary>
-/// The open sessions of this process. By default, a runspace uses only its own. Parallel runspaces, as ForEach-Object -Parallel creates them, do not share
-/// sessions.
+/// The open sessions of this process. By default, a runspace uses only its own. Parallel runspaces, as ForEach-Object
+/// -Parallel creates them, do not share sessions.
 /// </summary>
 internal static class PetSetSessions
 {
@@ -49,12 +49,15 @@ internal static class PetSetSessions
             ErrorId.SessionClosed,
             FormattableString.Invariant($"Session {session.Id} with '{session.Namespace}/{session.PetSet}' is closed."),
             "To open a new session, run: "
-                + new CommandScope(session.Namespace, session.Context, session.KubeConfig).Locate($"Connect-ConsulPetSet {session.PetSet}"),
+                + new CommandScope(session.Namespace, session.Context, session.KubeConfig).Locate(
+                    $"Connect-ConsulPetSet {session.PetSet}"
+                ),
             session
         );
 
     /// <summary>Creates a session that no command uses before <see cref="Add"/>. Sends nothing.</summary>
-    public static PetSetSession Prepare(SessionRequest request, TimeProvider clock) => new(Interlocked.Increment(ref last), request, clock.GetUtcNow());
+    public static PetSetSession Prepare(SessionRequest request, TimeProvider clock) =>
+        new(Interlocked.Increment(ref last), request, clock.GetUtcNow());
 
     public static void Add(PetSetSession session)
     {

@@ -1,23 +1,34 @@
 using System.Collections.Concurrent;
+using System.Globalization;
 
 namespace ConsulPets.Engine.Sessions;
 
 /// <summary>
-/// Connects a command to Consul agents: through the specified session, otherwise through the latest session with the set, otherwise through the API server's
-/// Pod proxy.
+/// Connects a command to Consul agents: through the specified session, otherwise through the latest session with the
+/// set, otherwise through the API server's Pod proxy.
 /// </summary>
 /// <param name="token">The command's own ACL token.</param>
 /// <param name="defaultToken">The token if there is no session; null for the token in the set's Secret.</param>
-internal sealed class SessionRoute(KubernetesApi api, Guid owner, PetSetSession? session, string? token, string? defaultToken, bool skipVerification = false)
-    : IAgentRoute
+internal sealed class SessionRoute(
+    KubernetesApi api,
+    Guid owner,
+    PetSetSession? session,
+    string? token,
+    string? defaultToken,
+    bool skipVerification = false
+) : IAgentRoute
 {
     // A set can get a token and a CA while a command runs.
-    private readonly ConcurrentDictionary<(string Uid, CredentialReferences References), PetSetCredentials> credentials = new();
+    private readonly ConcurrentDictionary<
+        (string Uid, CredentialReferences References),
+        PetSetCredentials
+    > credentials = new();
 
     /// <summary>Returns whether a namespace must not receive the default token.</summary>
     public Func<string, bool> IsOnlyFound { get; init; } = static _ => false;
 
-    public string? TokenProblemOf(ObservedWorkload workload) => credentials.GetValueOrDefault((workload.Uid, workload.Credentials))?.SecretProblem;
+    public string? TokenProblemOf(ObservedWorkload workload) =>
+        credentials.GetValueOrDefault((workload.Uid, workload.Credentials))?.SecretProblem;
 
     public bool WithholdsToken(ObservedWorkload workload) =>
         token is null
@@ -31,19 +42,33 @@ internal sealed class SessionRoute(KubernetesApi api, Guid owner, PetSetSession?
         {
             throw new ConsulPetsException(
                 ErrorId.SessionMismatch,
-                FormattableString.Invariant($"Session {session.Id} is connected to '{session.Namespace}/{session.PetSet}', not to '{workload.FullName}'."),
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"Session {session.Id} is connected to '{session.Namespace}/{session.PetSet}', "
+                        + $"not to '{workload.FullName}'."
+                ),
                 "Omit -Session, or specify the set that it is connected to.",
                 workload.FullName
             );
         }
 
-        return (session ?? PetSetSessions.With(owner, api.Connection, workload.Namespace, workload.Name))?.To(api, workload, pod, token, skipVerification)
+        return (session ?? PetSetSessions.With(owner, api.Connection, workload.Namespace, workload.Name))?.To(
+            api,
+            workload,
+            pod,
+            token,
+            skipVerification
+        )
             ?? AgentConnection.ThroughApiServer(
                 api,
                 workload.Namespace,
                 pod,
                 token ?? (IsOnlyFound(workload.Namespace) ? null : defaultToken),
-                credentials.GetOrAdd((workload.Uid, workload.Credentials), static (_, set) => new PetSetCredentials(set.api, set.workload), (api, workload))
+                credentials.GetOrAdd(
+                    (workload.Uid, workload.Credentials),
+                    static (_, set) => new PetSetCredentials(set.api, set.workload),
+                    (api, workload)
+                )
             );
     }
 }

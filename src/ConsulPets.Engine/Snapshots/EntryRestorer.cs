@@ -5,9 +5,13 @@ using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Snapshots;
 
-/// <summary>Writes config entries and intentions of a snapshot back. It stores no progress, because the next comparison finds what is left.</summary>
+/// <summary>
+/// Writes config entries and intentions of a snapshot back. It stores no progress, because the next comparison finds
+/// what is left.
+/// </summary>
 /// <remarks>
-/// Consul accepts the form in which a snapshot stores an entry, so no schema is needed. Rejected writes are repeated as long as others succeed.
+/// Consul accepts the form in which a snapshot stores an entry, so no schema is needed. Rejected writes are repeated as
+/// long as others succeed.
 /// </remarks>
 internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
 {
@@ -23,7 +27,8 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
 
     public KeyTally Intentions { get; } = new("intention", "intentions");
 
-    public IEnumerable<string> Notes => writes.Select(static write => write.Note).OfType<string>().Concat(ResourceNotes(writes));
+    public IEnumerable<string> Notes =>
+        writes.Select(static write => write.Note).OfType<string>().Concat(ResourceNotes(writes));
 
     /// <summary>What the user must do so that the written entries last.</summary>
     public IEnumerable<string> ResultNotes => ResourceNotes(written);
@@ -39,7 +44,10 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         }
 
         target.Cluster.OnWaiting?.Invoke("comparing config entries and intentions");
-        (string? own, string? primary) = await target.SendAsync((consul, _) => consul.DatacentersAsync(cancellationToken), cancellationToken);
+        (string? own, string? primary) = await target.SendAsync(
+            (consul, _) => consul.DatacentersAsync(cancellationToken),
+            cancellationToken
+        );
         EntryRestoreRules.Refusal(target.Workload.Name, own, primary)?.Throw(target.Workload.FullName);
         EntryPlan[] plans = [.. (await CompareAsync(entries.Selected, cancellationToken)).Values];
         writes.AddRange(plans.SelectMany(static plan => plan.Writes));
@@ -74,7 +82,10 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
             }
         }
 
-        Dictionary<SavedEntry, EntryPlan> now = await CompareAsync(failed.Keys.Select(static write => write.Saved).Distinct(), cancellationToken);
+        Dictionary<SavedEntry, EntryPlan> now = await CompareAsync(
+            failed.Keys.Select(static write => write.Saved).Distinct(),
+            cancellationToken
+        );
         foreach ((EntryWrite write, string? rejection) in failed)
         {
             Report(write.Items.Select(item => EntryRestoreRules.AfterFailure(item, now[write.Saved], rejection)));
@@ -96,7 +107,10 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
                     continue;
                 }
 
-                EntryAnswer answer = await target.SendAsync((consul, scope) => SendAsync(consul, scope, write, cancellationToken), cancellationToken);
+                EntryAnswer answer = await target.SendAsync(
+                    (consul, scope) => SendAsync(consul, scope, write, cancellationToken),
+                    cancellationToken
+                );
                 if (answer.IsWritten)
                 {
                     access = access.After(write);
@@ -114,13 +128,20 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         }
     }
 
-    private static async Task<EntryAnswer> SendAsync(ConsulClient consul, KeyScope? scope, EntryWrite write, CancellationToken cancellationToken)
+    private static async Task<EntryAnswer> SendAsync(
+        ConsulClient consul,
+        KeyScope? scope,
+        EntryWrite write,
+        CancellationToken cancellationToken
+    )
     {
         if (write.Index is { } index)
         {
             // Another version of Consul rejects the fields that it does not know, even if they are empty.
             EntryAnswer answer = await consul.WriteConfigEntryAsync(write.Body, index, scope, cancellationToken);
-            return answer.IsUndecodable ? await consul.WriteConfigEntryAsync(EntryJson.Compact(write.Body), index, scope, cancellationToken) : answer;
+            return answer.IsUndecodable
+                ? await consul.WriteConfigEntryAsync(EntryJson.Compact(write.Body), index, scope, cancellationToken)
+                : answer;
         }
 
         if (write.Replaced is not { } replaced)
@@ -130,25 +151,40 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
 
         // This API has no check-and-set. A read just before the write is the closest to it.
         string id = IntentionJson.IdOf(replaced);
-        return await consul.IntentionAsync(id, cancellationToken) is { } record && IntentionJson.IsUnchanged(record, replaced, write.Saved.Name)
+        return
+            await consul.IntentionAsync(id, cancellationToken) is { } record
+            && IntentionJson.IsUnchanged(record, replaced, write.Saved.Name)
             ? await consul.WriteIntentionAsync(write.Body, id, cancellationToken)
             : new(IsWritten: false);
     }
 
-    private async Task<Dictionary<SavedEntry, EntryPlan>> CompareAsync(IEnumerable<SavedEntry> saved, CancellationToken cancellationToken)
+    private async Task<Dictionary<SavedEntry, EntryPlan>> CompareAsync(
+        IEnumerable<SavedEntry> saved,
+        CancellationToken cancellationToken
+    )
     {
         Dictionary<SavedEntry, EntryPlan> plans = [];
         foreach (IGrouping<string, SavedEntry> kind in saved.GroupBy(static entry => entry.Kind))
         {
-            (IEnumerable<JsonObject> found, bool isKnown) = await ListAsync(kind.Key, allNamespaces: false, cancellationToken);
+            (IEnumerable<JsonObject> found, bool isKnown) = await ListAsync(
+                kind.Key,
+                allNamespaces: false,
+                cancellationToken
+            );
 
             // Consul stores one entry for names that differ only in case.
-            ILookup<string, JsonObject> current = found.ToLookup(static entry => entry.Text("Name"), StringComparer.OrdinalIgnoreCase);
+            ILookup<string, JsonObject> current = found.ToLookup(
+                static entry => entry.Text("Name"),
+                StringComparer.OrdinalIgnoreCase
+            );
             foreach (SavedEntry entry in kind)
             {
                 JsonObject? stored = current[entry.Name].FirstOrDefault();
                 EntryPlan plan = EntryRestoreRules.Plan(entry, stored, isKnown);
-                plans[entry] = plan with { Writes = [.. plan.Writes.Select(write => write with { Owned = OwnedEntries.After(write, stored) })] };
+                plans[entry] = plan with
+                {
+                    Writes = [.. plan.Writes.Select(write => write with { Owned = OwnedEntries.After(write, stored) })],
+                };
             }
         }
 
@@ -168,15 +204,28 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
             current = current.With((await ListAsync(kind, allNamespaces: true, cancellationToken)).Entries);
         }
 
-        return new(entries.Access, current, await target.SendAsync((consul, _) => consul.AllowsByDefaultAsync(cancellationToken), cancellationToken));
+        return new(
+            entries.Access,
+            current,
+            await target.SendAsync((consul, _) => consul.AllowsByDefaultAsync(cancellationToken), cancellationToken)
+        );
     }
 
-    private async Task<(IEnumerable<JsonObject> Entries, bool IsKindKnown)> ListAsync(string kind, bool allNamespaces, CancellationToken cancellationToken)
+    private async Task<(IEnumerable<JsonObject> Entries, bool IsKindKnown)> ListAsync(
+        string kind,
+        bool allNamespaces,
+        CancellationToken cancellationToken
+    )
     {
         (JsonObject[]? found, _) = await target.ReadAsync(
             static sizes => sizes.Entries,
             (consul, scope) =>
-                consul.ConfigEntriesAsync(kind, allNamespaces && scope is not null ? scope with { Namespace = "*" } : scope, stale: false, cancellationToken),
+                consul.ConfigEntriesAsync(
+                    kind,
+                    allNamespaces && scope is not null ? scope with { Namespace = "*" } : scope,
+                    stale: false,
+                    cancellationToken
+                ),
             cancellationToken
         );
         if (found is not null || kind != IntentionJson.Kind)
@@ -189,7 +238,12 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
             (consul, _) => consul.IntentionsAsync(cancellationToken),
             cancellationToken
         );
-        return (IntentionJson.ToEntries(records).Where(entry => allNamespaces || IntentionJson.ScopeOf(entry) == KeyScope.Default), false);
+        return (
+            IntentionJson
+                .ToEntries(records)
+                .Where(entry => allNamespaces || IntentionJson.ScopeOf(entry) == KeyScope.Default),
+            false
+        );
     }
 
     // The resources of another release do not concern a set that only gets a copy of their entries.
@@ -197,20 +251,35 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
     {
         ClusterConnection cluster = target.Cluster;
         MeshView? view = await cluster.ReadOptionalAsync(
-            async limit => await new MeshReader(cluster, await cluster.Observer.ObserveAsync(target.Workload, default, limit)).ReadPodsAsync(limit),
+            async limit =>
+                await new MeshReader(
+                    cluster,
+                    await cluster.Observer.ObserveAsync(target.Workload, default, limit)
+                ).ReadPodsAsync(limit),
             cancellationToken
         );
         lacksMesh = view is { HasAllPods: true, Pods.Count: 0 };
-        resources = await cluster.ReadOptionalAsync(limit => MeshResourceReader.ListAsync(cluster.Api, kinds, limit), cancellationToken);
+        resources = await cluster.ReadOptionalAsync(
+            limit => MeshResourceReader.ListAsync(cluster.Api, kinds, limit),
+            cancellationToken
+        );
     }
 
     private IEnumerable<string> ResourceNotes(List<EntryWrite> selected) =>
         lacksMesh
             ? []
-            : selected.Select(static write => write.Owned).OfType<MeshEntry>().SelectMany(entry => OwnedEntries.Notes(entry, resources, target.Workload));
+            : selected
+                .Select(static write => write.Owned)
+                .OfType<MeshEntry>()
+                .SelectMany(entry => OwnedEntries.Notes(entry, resources, target.Workload));
 
     private void Report(Dictionary<EntryWrite, string> withheld) =>
-        Report(withheld.SelectMany(static write => write.Key.Items, static (write, item) => TrafficRule.Withheld(item, write.Value)));
+        Report(
+            withheld.SelectMany(
+                static write => write.Key.Items,
+                static (write, item) => TrafficRule.Withheld(item, write.Value)
+            )
+        );
 
     private void Report(IEnumerable<EntryItem> reported)
     {

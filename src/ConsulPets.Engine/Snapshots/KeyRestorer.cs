@@ -2,8 +2,12 @@ using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Snapshots;
 
-/// <summary>Writes keys of a snapshot back. It stores no progress, because the next comparison finds what is left.</summary>
-/// <remarks>The file is read three times: to verify, to compare, and to write. So no values stay in memory between these steps.</remarks>
+/// <summary>
+/// Writes keys of a snapshot back. It stores no progress, because the next comparison finds what is left.
+/// </summary>
+/// <remarks>
+/// The file is read three times: to verify, to compare, and to write. So no values stay in memory between these steps.
+/// </remarks>
 internal sealed class KeyRestorer(RestoreTarget target, SnapshotKeys keys)
 {
     // What the user confirms, in the order of the file: 16 bytes for each key.
@@ -18,7 +22,10 @@ internal sealed class KeyRestorer(RestoreTarget target, SnapshotKeys keys)
         await keys.ForEachBatchAsync(
             async batch =>
             {
-                Dictionary<string, KeyEntry> found = await ReadAsync([.. batch.DistinctBy(static key => key.Name)], cancellationToken);
+                Dictionary<string, KeyEntry> found = await ReadAsync(
+                    [.. batch.DistinctBy(static key => key.Name)],
+                    cancellationToken
+                );
                 foreach (KeyEntry key in batch)
                 {
                     KeyEntry? current = found.GetValueOrDefault(key.Name);
@@ -34,7 +41,10 @@ internal sealed class KeyRestorer(RestoreTarget target, SnapshotKeys keys)
     public Task WriteAsync(bool creates, bool overwrites, CancellationToken cancellationToken)
     {
         target.Cluster.OnWaiting?.Invoke("writing keys");
-        return keys.ForEachBatchAsync(batch => WriteAsync([.. Confirmed(batch, creates, overwrites)], cancellationToken), cancellationToken);
+        return keys.ForEachBatchAsync(
+            batch => WriteAsync([.. Confirmed(batch, creates, overwrites)], cancellationToken),
+            cancellationToken
+        );
     }
 
     private IEnumerable<KeyEntry> Confirmed(IReadOnlyList<KeyEntry> batch, bool creates, bool overwrites)
@@ -58,7 +68,8 @@ internal sealed class KeyRestorer(RestoreTarget target, SnapshotKeys keys)
 
     private async Task WriteAsync(List<KeyEntry> writes, CancellationToken cancellationToken)
     {
-        Task<bool?> write(ConsulClient consul, KeyScope? place) => consul.WriteKeysAsync(writes, place, cancellationToken);
+        Task<bool?> write(ConsulClient consul, KeyScope? place) =>
+            consul.WriteKeysAsync(writes, place, cancellationToken);
         bool? isWritten = true;
         while (writes.Count > 0 && (isWritten = await target.SendAsync(write, cancellationToken)) == false)
         {
@@ -86,16 +97,23 @@ internal sealed class KeyRestorer(RestoreTarget target, SnapshotKeys keys)
     // One name can fail a whole transaction, and the rules differ between versions. Halving the keys finds it.
     private async Task<Dictionary<string, KeyEntry>> ReadAsync(KeyEntry[] batch, CancellationToken cancellationToken)
     {
-        if (await target.ReadAsync(_ => batch.Sum(static key => key.EncodedSize), TryAsync, cancellationToken) is { } found)
+        if (
+            await target.ReadAsync(_ => batch.Sum(static key => key.EncodedSize), TryAsync, cancellationToken) is
+            { } found
+        )
         {
             return found;
         }
 
         return batch.Length == 1
             ? new() { [batch[0].Name] = batch[0] with { IsRejected = true } }
-            : new([.. await ReadAsync(batch[..(batch.Length / 2)], cancellationToken), .. await ReadAsync(batch[(batch.Length / 2)..], cancellationToken)]);
+            : new([
+                .. await ReadAsync(batch[..(batch.Length / 2)], cancellationToken),
+                .. await ReadAsync(batch[(batch.Length / 2)..], cancellationToken),
+            ]);
 
-        // The values can have grown since the snapshot. So the keys are also halved until the largest usual values would fit into the leader's memory.
+        // The values can have grown since the snapshot. So the keys are also halved until the largest usual values
+        // would fit into the leader's memory.
         async Task<Dictionary<string, KeyEntry>?> TryAsync(ConsulClient consul, KeyScope? place) =>
             batch.Length > 1 && ReadSize.OfKeys(batch.Length, KeyEntry.TransactionBytes).Memory > target.Spare
                 ? null

@@ -6,8 +6,9 @@ using System.Text.Unicode;
 namespace ConsulPets.Engine.Snapshots;
 
 /// <summary>
-/// Reads MessagePack values (msgpack.org) with constant memory and limited recursion. The library MessagePack-CSharp holds a whole value in memory, and
-/// overflows the stack on a deep one. Each method consumes one value, and returns an empty result if the value has another type.
+/// Reads MessagePack values (msgpack.org) with constant memory and limited recursion. The library MessagePack-CSharp
+/// holds a whole value in memory, and overflows the stack on a deep one. Each method consumes one value, and returns an
+/// empty result if the value has another type.
 /// </summary>
 internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationToken cancellationToken)
 {
@@ -45,10 +46,16 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
         return bytes;
     }
 
-    /// <summary>Returns the reader for the next value: this one, or another one if the value was encoded once more as binary data.</summary>
-    public PackedReader Unwrapped(int limit) => IsBytes(Peek()) ? new PackedReader(new MemoryStream(Bytes(limit)), 4096, cancellationToken) : this;
+    /// <summary>
+    /// Returns the reader for the next value: this one, or another one if the value was encoded once more as binary
+    /// data.
+    /// </summary>
+    public PackedReader Unwrapped(int limit) =>
+        IsBytes(Peek()) ? new PackedReader(new MemoryStream(Bytes(limit)), 4096, cancellationToken) : this;
 
-    /// <summary>Passes the name of each field of a map to a function, which reads its value or returns null to skip it.</summary>
+    /// <summary>
+    /// Passes the name of each field of a map to a function, which reads its value or returns null to skip it.
+    /// </summary>
     public PackedReader Fields(Func<string, object?> read)
     {
         Header header = Start();
@@ -78,8 +85,8 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     }
 
     /// <summary>
-    /// Returns a number that changes with the value. Consul writes maps in any order, and each version adds fields. So the order of fields does not count, and
-    /// an empty value gives zero, like a missing one.
+    /// Returns a number that changes with the value. Consul writes maps in any order, and each version adds fields. So
+    /// the order of fields does not count, and an empty value gives zero, like a missing one.
     /// </summary>
     public ulong Fingerprint(int depth = 0)
     {
@@ -105,15 +112,21 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
         return result;
     }
 
-    /// <summary>Returns a whole value. Consul stores texts and binary data alike, so what is not UTF-8 becomes a list of numbers.</summary>
+    /// <summary>
+    /// Returns a whole value. Consul stores texts and binary data alike, so what is not UTF-8 becomes a list of
+    /// numbers.
+    /// </summary>
     /// <exception cref="InvalidDataException">The value is nested too deeply.</exception>
     public JsonNode? Json(int depth = 0)
     {
-        byte code = depth < DeepestJson ? Peek() : throw new InvalidDataException("a config entry is nested too deeply");
+        byte code =
+            depth < DeepestJson ? Peek() : throw new InvalidDataException("a config entry is nested too deeply");
         if (IsBytes(code))
         {
             byte[] bytes = Bytes(LongestJsonText);
-            return Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : new JsonArray([.. bytes.Select(static number => (JsonNode)number)]);
+            return Utf8.IsValid(bytes)
+                ? Encoding.UTF8.GetString(bytes)
+                : new JsonArray([.. bytes.Select(static number => (JsonNode)number)]);
         }
 
         if (code is < 0x80 or (>= 0xC0 and < 0xDC) or >= 0xE0)
@@ -150,7 +163,8 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
         return result ^ (result >> 29);
     }
 
-    private static bool IsBytes(byte code) => code is (>= 0xA0 and < 0xC0) or (>= 0xC4 and < 0xC7) or (>= 0xD9 and < 0xDC);
+    private static bool IsBytes(byte code) =>
+        code is (>= 0xA0 and < 0xC0) or (>= 0xC4 and < 0xC7) or (>= 0xD9 and < 0xDC);
 
     private byte Peek() => HasMore ? buffer[next] : throw new EndOfStreamException();
 
@@ -229,5 +243,11 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     }
 
     /// <summary>The start of a value: the number of bytes or nested values that follow, or the value itself.</summary>
-    private readonly record struct Header(long Bytes = 0, long Items = 0, long Number = 0, bool IsMap = false, byte Constant = 0);
+    private readonly record struct Header(
+        long Bytes = 0,
+        long Items = 0,
+        long Number = 0,
+        bool IsMap = false,
+        byte Constant = 0
+    );
 }

@@ -4,7 +4,13 @@ namespace ConsulPets.Engine.Snapshots;
 
 /// <summary>The set into which single keys, config entries, and intentions are restored.</summary>
 /// <param name="timeout">The longest time for which a request is repeated.</param>
-internal sealed class RestoreTarget(ClusterConnection cluster, ObservedWorkload workload, RestoreRequest request, KeyScope scope, TimeSpan timeout)
+internal sealed class RestoreTarget(
+    ClusterConnection cluster,
+    ObservedWorkload workload,
+    RestoreRequest request,
+    KeyScope scope,
+    TimeSpan timeout
+)
 {
     private readonly StepRunner runner = new(cluster, workload, "The restore into");
     private PetSetObservation? set;
@@ -33,7 +39,10 @@ internal sealed class RestoreTarget(ClusterConnection cluster, ObservedWorkload 
                 if (overwrites)
                 {
                     var saver = new SnapshotSaver(cluster, workload, stale: false);
-                    Previous = await SendAsync((_, _) => saver.SaveAsync(request.PreviousPath, overwrites: false, running), running);
+                    Previous = await SendAsync(
+                        (_, _) => saver.SaveAsync(request.PreviousPath, overwrites: false, running),
+                        running
+                    );
                 }
 
                 await write(running);
@@ -41,15 +50,29 @@ internal sealed class RestoreTarget(ClusterConnection cluster, ObservedWorkload 
             cancellationToken
         );
 
-    /// <summary>Sends a request. After a failure, a new observation finds a server that responds. Check-and-set makes a repeated write safe.</summary>
+    /// <summary>
+    /// Sends a request. After a failure, a new observation finds a server that responds. Check-and-set makes a repeated
+    /// write safe.
+    /// </summary>
     public Task<T> SendAsync<T>(Func<ConsulClient, KeyScope?, Task<T>> send, CancellationToken cancellationToken) =>
         RepeatAsync((used, place) => send(cluster.Agent(used), place), cancellationToken);
 
     /// <summary>Sends a read that grows with the data to the leader, while the leader has room.</summary>
-    public Task<T> ReadAsync<T>(Func<DataSizes, long> bytes, Func<ConsulClient, KeyScope?, Task<T>> read, CancellationToken cancellationToken) =>
-        RepeatAsync((_, place) => reading.Reader.ReadAsync(reading.Leader, bytes, consul => read(consul, place), cancellationToken), cancellationToken);
+    public Task<T> ReadAsync<T>(
+        Func<DataSizes, long> bytes,
+        Func<ConsulClient, KeyScope?, Task<T>> read,
+        CancellationToken cancellationToken
+    ) =>
+        RepeatAsync(
+            (_, place) =>
+                reading.Reader.ReadAsync(reading.Leader, bytes, consul => read(consul, place), cancellationToken),
+            cancellationToken
+        );
 
-    private async Task<T> RepeatAsync<T>(Func<PetSetObservation, KeyScope?, Task<T>> send, CancellationToken cancellationToken)
+    private async Task<T> RepeatAsync<T>(
+        Func<PetSetObservation, KeyScope?, Task<T>> send,
+        CancellationToken cancellationToken
+    )
     {
         T result = default!;
         await runner.RepeatAsync(

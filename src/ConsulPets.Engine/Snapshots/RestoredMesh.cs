@@ -8,10 +8,14 @@ using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Snapshots;
 
-/// <summary>Finds out who loses access in a restore of all data. A failed request leaves out a line, and never fails the restore.</summary>
+/// <summary>
+/// Finds out who loses access in a restore of all data. A failed request leaves out a line, and never fails the
+/// restore.
+/// </summary>
 internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation set)
 {
-    private const string Unknown = "The effect on a service mesh is unknown. After the restore, Test-ConsulPetSet -Deep shows it.";
+    private const string Unknown =
+        "The effect on a service mesh is unknown. After the restore, Test-ConsulPetSet -Deep shows it.";
 
     private static readonly TimeSpan LongestDelay = TimeSpan.FromMinutes(1);
 
@@ -29,16 +33,27 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
     private static async Task<IReadOnlyList<string>> WithLimitAsync(
         Func<CancellationToken, Task<IReadOnlyList<string>>> read,
         CancellationToken cancellationToken
-    ) => (await ClusterConnection.ReadAsync<IReadOnlyList<string>>(async limit => await read(limit), LongestDelay, cancellationToken)).Value ?? [Unknown];
+    ) =>
+        (
+            await ClusterConnection.ReadAsync<IReadOnlyList<string>>(
+                async limit => await read(limit),
+                LongestDelay,
+                cancellationToken
+            )
+        ).Value
+        ?? [Unknown];
 
-    private string[] WithoutPods(MeshView view) => set.Workload.IsOfChart && view.Unread.Any(static one => one.Failure is { IsDenied: false }) ? [Unknown] : [];
+    private string[] WithoutPods(MeshView view) =>
+        set.Workload.IsOfChart && view.Unread.Any(static one => one.Failure is { IsDenied: false }) ? [Unknown] : [];
 
     private async Task<IReadOnlyList<string>> ReadPlanAsync(RestoreRequest request, CancellationToken cancellationToken)
     {
         MeshView now = await new MeshReader(cluster, set).ReadAsync(cancellationToken);
 
         // A set of this module gets its token back from its configuration.
-        string? token = set.Workload.IsOurs ? null : await cluster.ReadOptionalAsync(limit => cluster.Agent(set).OwnSecretAsync(limit), cancellationToken);
+        string? token = set.Workload.IsOurs
+            ? null
+            : await cluster.ReadOptionalAsync(limit => cluster.Agent(set).OwnSecretAsync(limit), cancellationToken);
         if (now.Pods.Count == 0 && token is null)
         {
             return WithoutPods(now);
@@ -67,12 +82,19 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
         return [.. notes, .. MeshRestoreRules.Plan(after), .. unlisted];
     }
 
-    private async Task<IReadOnlyList<string>> ReadResultAsync(PetSetObservation restored, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<string>> ReadResultAsync(
+        PetSetObservation restored,
+        CancellationToken cancellationToken
+    )
     {
         MeshView view = await new MeshReader(cluster, restored) { FollowsRestore = true }.ReadAsync(cancellationToken);
         return view.Pods.Count == 0
             ? WithoutPods(view)
-            : [.. MeshRestoreRules.Result(MeshFaults.Of(view), set.Workload), .. unlisted ?? MeshRestoreRules.Unlisted(view, view)];
+            :
+            [
+                .. MeshRestoreRules.Result(MeshFaults.Of(view), set.Workload),
+                .. unlisted ?? MeshRestoreRules.Unlisted(view, view),
+            ];
     }
 
     /// <summary>What a snapshot has for the mesh.</summary>
@@ -103,7 +125,12 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
                 case SnapshotRecordType.Token:
                     JsonElement saved = Fields(reader, "AccessorID", "SecretID", "Description");
                     HasToken |= saved.Text("SecretID") == token;
-                    var entry = new TokenEntry(saved.Text("AccessorID"), saved.Text("Description"), Local: true, time ?? DateTimeOffset.MaxValue);
+                    var entry = new TokenEntry(
+                        saved.Text("AccessorID"),
+                        saved.Text("Description"),
+                        Local: true,
+                        time ?? DateTimeOffset.MaxValue
+                    );
                     Tokens.AddRange(CatalogEntries.Login(entry, entry.CreateTime) is { } login ? [login] : []);
                     break;
                 case SnapshotRecordType.Register:
@@ -113,7 +140,11 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
                     break;
                 case SnapshotRecordType.ConfigEntry:
                     JsonObject json = SnapshotEntries.Decode(reader.Bytes(RecordFields.LargestEntry));
-                    Entries.AddRange(ResourceKind.OfEntry(json.Text("Kind")) is { } kind ? [new MeshEntry(kind, EntryJson.Compact(json))] : []);
+                    Entries.AddRange(
+                        ResourceKind.OfEntry(json.Text("Kind")) is { } kind
+                            ? [new MeshEntry(kind, EntryJson.Compact(json))]
+                            : []
+                    );
                     break;
                 case SnapshotRecordType.AuthMethod:
                     Methods.Add(Fields(reader, "Name", "Config"));

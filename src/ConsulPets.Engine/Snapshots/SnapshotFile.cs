@@ -17,7 +17,12 @@ internal static class SnapshotFile
         catch (Exception exception) when (UserFile.IsProblem(exception))
         {
             string? backups = Path.HasExtension(path) ? null : " For the backups of a pet set, use Get-ConsulBackup.";
-            throw UserFile.Unreadable(ErrorId.SnapshotUnreadable, path, $"Specify a snapshot file that you can read.{backups}", exception);
+            throw UserFile.Unreadable(
+                ErrorId.SnapshotUnreadable,
+                path,
+                $"Specify a snapshot file that you can read.{backups}",
+                exception
+            );
         }
     }
 
@@ -29,8 +34,11 @@ internal static class SnapshotFile
         return await SnapshotReader.ReadAsync(file, cancellationToken);
     }
 
-    /// <summary>Returns the path for a new snapshot. In an existing folder, the file gets the name and the time.</summary>
-    public static string PathFor(string path, string name) => Directory.Exists(path) ? Beside(Path.Combine(path, $"{name}.snap"), DateTime.UtcNow) : path;
+    /// <summary>
+    /// Returns the path for a new snapshot. In an existing folder, the file gets the name and the time.
+    /// </summary>
+    public static string PathFor(string path, string name) =>
+        Directory.Exists(path) ? Beside(Path.Combine(path, $"{name}.snap"), DateTime.UtcNow) : path;
 
     /// <summary>Returns a path that no file has, with a time before its extension.</summary>
     public static string Beside(string path, DateTime utc)
@@ -40,10 +48,21 @@ internal static class SnapshotFile
         return File.Exists(other) ? Beside(path, utc.AddSeconds(1)) : other;
     }
 
-    /// <summary>Saves a snapshot that only the current user can read. The file gets its name after the snapshot was verified.</summary>
-    /// <param name="receive">Writes the snapshot to the stream. Returns the index that it must have, or null if that is unknown.</param>
-    /// <exception cref="ConsulPetsException">SnapshotExists, SnapshotInvalid, SnapshotUnwritable, and the errors of <paramref name="receive"/>.</exception>
-    public static async Task<ConsulSnapshot> SaveAsync(string path, bool overwrites, Func<Stream, Task<long?>> receive, CancellationToken cancellationToken)
+    /// <summary>
+    /// Saves a snapshot that only the current user can read. The file gets its name after the snapshot was verified.
+    /// </summary>
+    /// <param name="receive">
+    /// Writes the snapshot to the stream. Returns the index that it must have, or null if that is unknown.
+    /// </param>
+    /// <exception cref="ConsulPetsException">
+    /// SnapshotExists, SnapshotInvalid, SnapshotUnwritable, and the errors of <paramref name="receive"/>.
+    /// </exception>
+    public static async Task<ConsulSnapshot> SaveAsync(
+        string path,
+        bool overwrites,
+        Func<Stream, Task<long?>> receive,
+        CancellationToken cancellationToken
+    )
     {
         if (!overwrites && File.Exists(path))
         {
@@ -66,7 +85,11 @@ internal static class SnapshotFile
                 file.Position = 0;
                 SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken);
                 string? problem = content.Problem
-                    ?? (index is null || index == content.Index ? null : "its index differs from the one that the server reported");
+                    ?? (
+                        index is null || index == content.Index
+                            ? null
+                            : "its index differs from the one that the server reported"
+                    );
                 return problem is null ? content.ToSnapshot(path, file.Length) : throw Invalid(problem, path);
             },
             ErrorId.SnapshotUnwritable,

@@ -4,7 +4,9 @@ using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Snapshots;
 
-/// <summary>The selected keys of a snapshot. Each method reads the file again, so that no values stay in memory.</summary>
+/// <summary>
+/// The selected keys of a snapshot. Each method reads the file again, so that no values stay in memory.
+/// </summary>
 /// <param name="name">The file or the backup, for messages.</param>
 /// <param name="scope">Null for the keys of all namespaces and partitions.</param>
 internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string> selection, KeyScope? scope = null)
@@ -23,12 +25,23 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
     /// <summary>Exact names that are selected too. There can be far more of them than of patterns.</summary>
     public HashSet<string> Names { get; init; } = [];
 
-    /// <summary>Verifies the file, and finds the patterns that match no key. Call this first, because the checksums follow the keys.</summary>
+    /// <summary>
+    /// Verifies the file, and finds the patterns that match no key. Call this first, because the checksums follow the
+    /// keys.
+    /// </summary>
     /// <exception cref="ConsulPetsException">SnapshotInvalid.</exception>
-    public async Task<(SnapshotContent Content, IReadOnlyList<KeyPattern> Unmatched)> VerifyAsync(CancellationToken cancellationToken)
+    public async Task<(SnapshotContent Content, IReadOnlyList<KeyPattern> Unmatched)> VerifyAsync(
+        CancellationToken cancellationToken
+    )
     {
         List<KeyPattern> unmatched = [.. patterns];
-        return (await ReadAsync(key => Task.FromResult(unmatched.RemoveAll(pattern => pattern.Matches(key.Name))), cancellationToken), unmatched);
+        return (
+            await ReadAsync(
+                key => Task.FromResult(unmatched.RemoveAll(pattern => pattern.Matches(key.Name))),
+                cancellationToken
+            ),
+            unmatched
+        );
     }
 
     /// <summary>Passes the keys in groups that fit into a transaction. A larger key is a group of its own.</summary>
@@ -46,7 +59,10 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
 
         async Task AddAsync(KeyEntry key)
         {
-            if (batch.Count == KeyEntry.TransactionOperations || (batch.Count > 0 && size + key.EncodedSize > KeyEntry.TransactionBytes))
+            if (
+                batch.Count == KeyEntry.TransactionOperations
+                || (batch.Count > 0 && size + key.EncodedSize > KeyEntry.TransactionBytes)
+            )
             {
                 await work(batch);
                 (batch, size) = ([], 0);
@@ -65,7 +81,8 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
             pattern.Text
         );
 
-    public ConsulPetsException Invalid(string problem) => RestoreRules.Invalid($"Cannot read the keys of '{name}': {problem}.").ToException(name);
+    public ConsulPetsException Invalid(string problem) =>
+        RestoreRules.Invalid($"Cannot read the keys of '{name}': {problem}.").ToException(name);
 
     private async Task<SnapshotContent> ReadAsync(Func<KeyEntry, Task> onKey, CancellationToken cancellationToken)
     {
@@ -77,7 +94,8 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
     }
 
     private bool Selects(KeyEntry key) =>
-        (scope is null || key.Scope == scope) && (Names.Contains(key.Name) || patterns.Any(pattern => pattern.Matches(key.Name)));
+        (scope is null || key.Scope == scope)
+        && (Names.Contains(key.Name) || patterns.Any(pattern => pattern.Matches(key.Name)));
 
     private KeyEntry WithinLimits(KeyEntry key) =>
         key.Value.Length <= LargestValue && Encoding.UTF8.GetByteCount(key.Name) <= LongestName
@@ -89,20 +107,35 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
                 name
             );
 
-    // The record is a DirEntry (hashicorp/consul, agent/structs/structs.go). One more byte shows that a field exceeds its limit.
+    // The record is a DirEntry (hashicorp/consul, agent/structs/structs.go). One more byte shows that a field exceeds
+    // its limit.
     private static KeyEntry Parse(PackedReader reader)
     {
         var key = new KeyEntry(string.Empty, []);
         reader.Fields(field =>
             field switch
             {
-                "Key" when reader.Bytes(LongestName + 1) is var text => key = key with { Name = StoredName.Decode(text), HasBinaryName = !Utf8.IsValid(text) },
+                "Key" when reader.Bytes(LongestName + 1) is var text => key = key with
+                {
+                    Name = StoredName.Decode(text),
+                    HasBinaryName = !Utf8.IsValid(text),
+                },
                 "Value" => key = key with { Value = reader.Bytes(LargestValue + 1) },
                 "Flags" => key = key with { Flags = (ulong)reader.Number() },
                 "ModifyIndex" => key = key with { Index = reader.Number() },
                 "Session" => key = key with { IsLocked = reader.Text().Length > 0 },
-                "Namespace" => key = reader.Text() is [_, ..] text ? key with { Scope = key.Scope with { Namespace = text } } : key,
-                "Partition" => key = reader.Text() is [_, ..] text ? key with { Scope = key.Scope with { Partition = text } } : key,
+                "Namespace" => key = reader.Text() is [_, ..] text
+                    ? key with
+                    {
+                        Scope = key.Scope with { Namespace = text },
+                    }
+                    : key,
+                "Partition" => key = reader.Text() is [_, ..] text
+                    ? key with
+                    {
+                        Scope = key.Scope with { Partition = text },
+                    }
+                    : key,
                 _ => null,
             }
         );

@@ -9,8 +9,8 @@ using ConsulPets.Snapshots;
 namespace ConsulPets.Engine.Snapshots;
 
 /// <summary>
-/// Reads a snapshot and verifies it completely, with constant memory. A follower can send a truncated one with status 200, and only its content shows that
-/// (hashicorp/consul, agent/consul/snapshot_endpoint.go).
+/// Reads a snapshot and verifies it completely, with constant memory. A follower can send a truncated one with status
+/// 200, and only its content shows that (hashicorp/consul, agent/consul/snapshot_endpoint.go).
 /// </summary>
 internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byte, PackedReader>? onRecord)
 {
@@ -42,8 +42,12 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
 
     /// <param name="snapshot">The file.</param>
     /// <param name="onKey">Reads the record of each key, before the checksums are verified.</param>
-    /// <param name="onRecord">Reads each record with its type instead. The content then has only the metadata and the numbers of records.</param>
-    /// <returns>The content. If the snapshot is damaged, this is the part that could be read, with the problem.</returns>
+    /// <param name="onRecord">
+    /// Reads each record with its type instead. The content then has only the metadata and the numbers of records.
+    /// </param>
+    /// <returns>
+    /// The content. If the snapshot is damaged, this is the part that could be read, with the problem.
+    /// </returns>
     public static async Task<SnapshotContent> ReadAsync(
         Stream snapshot,
         CancellationToken cancellationToken,
@@ -61,9 +65,13 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
         {
             problem = "it is incomplete";
         }
-        catch (Exception exception) when (exception is InvalidDataException or FormatException or OverflowException or JsonException)
+        catch (Exception exception)
+            when (exception is InvalidDataException or FormatException or OverflowException or JsonException)
         {
-            problem = reader.checksums.Count == 0 ? "it is damaged or not a snapshot" : $"it is damaged ({exception.Message.TrimEnd('.')})";
+            problem =
+                reader.checksums.Count == 0
+                    ? "it is damaged or not a snapshot"
+                    : $"it is damaged ({exception.Message.TrimEnd('.')})";
         }
 
         FileKind? other = reader.checksums.Count == 0 ? OtherKind(snapshot) : null;
@@ -75,7 +83,11 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
         try
         {
             file.Position = 0;
-            using var reader = new StreamReader(unpacks ? new GZipStream(file, CompressionMode.Decompress) : file, Encoding.Latin1, leaveOpen: true);
+            using var reader = new StreamReader(
+                unpacks ? new GZipStream(file, CompressionMode.Decompress) : file,
+                Encoding.Latin1,
+                leaveOpen: true
+            );
             char[] start = new char[Block];
             FileKind? kind = FileKind.Of(new string(start, 0, reader.ReadBlock(start)));
             return unpacks ? (kind is null || kind == FileKind.Tar ? null : FileKind.Archive)
@@ -100,14 +112,21 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
             }
 
             using var hash = SHA256.Create();
-            using var data = new CryptoStream(entry.DataStream ?? Stream.Null, hash, CryptoStreamMode.Read, leaveOpen: true);
+            using var data = new CryptoStream(
+                entry.DataStream ?? Stream.Null,
+                hash,
+                CryptoStreamMode.Read,
+                leaveOpen: true
+            );
             switch (entry.Name)
             {
                 case MetadataFile:
                     using (JsonDocument document = await JsonDocument.ParseAsync(data, default, cancellationToken))
                     {
                         JsonElement root = document.RootElement;
-                        metadata = Decode(() => (root.Number("Index") ?? 0, root.Number("Term") ?? 0, root.Number("Size"), root.Text("ID")));
+                        metadata = Decode(() =>
+                            (root.Number("Index") ?? 0, root.Number("Term") ?? 0, root.Number("Size"), root.Text("ID"))
+                        );
                     }
 
                     break;
@@ -128,7 +147,8 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
 
             await data.CopyToAsync(Stream.Null, cancellationToken);
             checksums[entry.Name] = Convert.ToHexString(hash.Hash!);
-            archiveSize += (entry.Format == TarEntryFormat.Pax ? 3 * Block : Block) + ((entry.Length + Block - 1) / Block * Block);
+            archiveSize +=
+                (entry.Format == TarEntryFormat.Pax ? 3 * Block : Block) + ((entry.Length + Block - 1) / Block * Block);
         }
 
         // Consul refuses an archive that an ordinary tar program has padded: "512 unread uncompressed bytes remain".
@@ -138,7 +158,8 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
             throw new InvalidDataException("it was repacked with another program");
         }
 
-        // GZipStream accepts a file that ends within the last 8 bytes. The last 4 are the size of the archive (RFC 1952).
+        // GZipStream accepts a file that ends within the last 8 bytes. The last 4 are the size of the archive (RFC
+        // 1952).
         snapshot.Seek(-sizeof(uint), SeekOrigin.End);
         byte[] size = new byte[sizeof(uint)];
         await snapshot.ReadExactlyAsync(size, cancellationToken);
@@ -157,7 +178,13 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
         {
             return read();
         }
-        catch (Exception exception) when (exception is ArgumentException or InvalidOperationException or NotSupportedException or OutOfMemoryException)
+        catch (Exception exception)
+            when (exception
+                    is ArgumentException
+                        or InvalidOperationException
+                        or NotSupportedException
+                        or OutOfMemoryException
+            )
         {
             throw new InvalidDataException("a header is invalid", exception);
         }
@@ -170,7 +197,9 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
         reader.Skip();
         while (reader.HasMore)
         {
-            byte type = reader.Byte() is < 128 and var known ? known : throw new InvalidDataException("a record has no type");
+            byte type = reader.Byte() is < 128 and var known
+                ? known
+                : throw new InvalidDataException("a record has no type");
             if (onRecord is not null)
             {
                 onRecord(type, reader);
@@ -216,7 +245,10 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
         if (Field("/Service/Service") == "consul" && servers.Count < MostNames)
         {
             servers.Add(Field("/Node") ?? string.Empty);
-            if (Version.TryParse(Field("/Service/Meta/version")?.Split('-', '+')[0], out Version? found) && !(found <= version))
+            if (
+                Version.TryParse(Field("/Service/Meta/version")?.Split('-', '+')[0], out Version? found)
+                && !(found <= version)
+            )
             {
                 version = found;
             }
@@ -226,7 +258,8 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
 
         object? Read(string path) =>
             path is "" or "/Service" or "/Service/Meta" ? reader.Fields(name => Read($"{path}/{name}"))
-            : path is "/PeerName" or "/Datacenter" or "/Node" or "/Service/Service" or "/Service/Meta/version" ? fields[path] = reader.Text()
+            : path is "/PeerName" or "/Datacenter" or "/Node" or "/Service/Service" or "/Service/Meta/version"
+                ? fields[path] = reader.Text()
             : null;
     }
 
@@ -253,7 +286,10 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
         {
             Index = metadata.Index,
             Term = metadata.Term,
-            Time = long.TryParse(metadata.Id.Split('-')[^1], out long time) && time < LatestTime ? DateTimeOffset.FromUnixTimeMilliseconds(time) : null,
+            Time =
+                long.TryParse(metadata.Id.Split('-')[^1], out long time) && time < LatestTime
+                    ? DateTimeOffset.FromUnixTimeMilliseconds(time)
+                    : null,
             Checksum = checksums.GetValueOrDefault(StateFile),
             Datacenter = datacenter,
             ConsulVersion = version,

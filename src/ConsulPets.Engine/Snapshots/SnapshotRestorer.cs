@@ -17,7 +17,8 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     public ConsulSnapshot? Previous { get; private set; }
 
     /// <inheritdoc cref="RestoreProgress.Outcome"/>
-    public string Outcome => progress.IsEndingOther(request) ? $"The data was not replaced with '{request.File}'." : progress.Outcome;
+    public string Outcome =>
+        progress.IsEndingOther(request) ? $"The data was not replaced with '{request.File}'." : progress.Outcome;
 
     /// <summary>What the user must know about the tokens of the restored data.</summary>
     public IReadOnlyList<string> TokenNotes { get; private set; } = [];
@@ -52,7 +53,11 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     {
         ObservedWorkload current = await Cluster.Observer.ReadAgainAsync(Workload, cancellationToken);
         RestoreState? state = StateOf(current);
-        PetSetObservation set = await Cluster.Observer.ObserveAsync(current, new ConsulQuestions(ToleratesRefusal: state is not null), cancellationToken);
+        PetSetObservation set = await Cluster.Observer.ObserveAsync(
+            current,
+            new ConsulQuestions(ToleratesRefusal: state is not null),
+            cancellationToken
+        );
         var observation = new RestoreObservation { Set = set, State = state };
         if (state is null || ConsulPreconditions.Refusal(set) is not null)
         {
@@ -75,7 +80,11 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
         return decision;
     }
 
-    protected override async Task<StepResult> WriteAsync(Decision<RestoreStep> decision, RestoreObservation observation, CancellationToken cancellationToken)
+    protected override async Task<StepResult> WriteAsync(
+        Decision<RestoreStep> decision,
+        RestoreObservation observation,
+        CancellationToken cancellationToken
+    )
     {
         RestoreStep step = decision.Step!.Value;
         try
@@ -102,7 +111,11 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                 await TestAsync(cancellationToken);
                 break;
             case RestoreStep.Save:
-                Previous = await new SnapshotSaver(Cluster, Workload, stale: false).SaveAsync(request.PreviousPath, overwrites: false, cancellationToken);
+                Previous = await new SnapshotSaver(Cluster, Workload, stale: false).SaveAsync(
+                    request.PreviousPath,
+                    overwrites: false,
+                    cancellationToken
+                );
                 await tokens.ReadBeforeAsync(leader, cancellationToken);
                 break;
             case RestoreStep.Record:
@@ -136,7 +149,13 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                 break;
             case RestoreStep.SetMinQuorum:
                 int majority = RaftQuorum.Majority(set.Consul!.Quorum!.Voters);
-                await leader.SetAutopilotConfigurationAsync(observation.Autopilot! with { MinQuorum = majority }, cancellationToken);
+                await leader.SetAutopilotConfigurationAsync(
+                    observation.Autopilot! with
+                    {
+                        MinQuorum = majority,
+                    },
+                    cancellationToken
+                );
                 break;
             case RestoreStep.CorrectCatalog:
                 CatalogRules.Decision catalog = CatalogRules.Decide(set.Consul!.Members, observation.Nodes);
@@ -146,7 +165,8 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                 Restored = set;
                 TokenNotes = await tokens.NotesAsync(leader, cancellationToken);
 
-                // The restored data can also contain a marker. This write succeeds only if a majority of the servers has the data.
+                // The restored data can also contain a marker. This write succeeds only if a majority of the servers
+                // has the data.
                 await leader.DeleteKeyAsync(RestoreState.Marker, index: null, cancellationToken);
                 await WriteStateAsync(null, cancellationToken);
                 break;
@@ -158,9 +178,13 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
         }
     }
 
-    // A write waits until a restore in progress has ended. The marker has gone then, and is not written again. Otherwise it stays until the annotation is
-    // removed, because a missing marker means that the restore worked.
-    private async Task CancelAsync(ConsulClient leader, (string Run, long Index) marker, CancellationToken cancellationToken)
+    // A write waits until a restore in progress has ended. The marker has gone then, and is not written again.
+    // Otherwise it stays until the annotation is removed, because a missing marker means that the restore worked.
+    private async Task CancelAsync(
+        ConsulClient leader,
+        (string Run, long Index) marker,
+        CancellationToken cancellationToken
+    )
     {
         if (await leader.ReplaceKeyAsync(RestoreState.Marker, marker.Run, marker.Index, cancellationToken))
         {
@@ -179,14 +203,19 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
             {
                 throw new ConsulPetsException(
                     ErrorId.SnapshotTestFailed,
-                    $"A temporary server could not restore '{request.File}', so '{Workload.Name}' was not changed: {problem}.",
+                    $"A temporary server could not restore '{request.File}', "
+                        + $"so '{Workload.Name}' was not changed: {problem}.",
                     "Use another snapshot. To test it first, use Test-ConsulSnapshot.",
                     request.Path
                 );
             }
         }
         catch (ConsulPetsException exception)
-            when (exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid or ErrorId.TemporaryServerFailed)
+            when (exception.ErrorId
+                    is ErrorId.KubernetesForbidden
+                        or ErrorId.KubernetesInvalid
+                        or ErrorId.TemporaryServerFailed
+            )
         {
             throw new ConsulPetsException(
                 exception.ErrorId,
@@ -200,12 +229,18 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
 
     // A follower would forward the requests, and can lose a part of a snapshot.
     private ConsulClient Leader(PetSetObservation set) =>
-        set.Consul?.Members.FirstOrDefault(member => member.NodeId == set.Consul.Leader?.Id) is { } leader && new ServerMatcher(set).Pod(leader) is { } pod
+        set.Consul?.Members.FirstOrDefault(member => member.NodeId == set.Consul.Leader?.Id) is { } leader
+        && new ServerMatcher(set).Pod(leader) is { } pod
             ? Cluster.Agent(set.Workload, pod)
             : Cluster.Agent(set);
 
     private static RestoreState? StateOf(ObservedWorkload workload) =>
-        OperationAnnotation.Read<RestoreState>(UnfinishedOperation.RestoreAnnotation, workload.Restore, workload.Kind, workload.FullName);
+        OperationAnnotation.Read<RestoreState>(
+            UnfinishedOperation.RestoreAnnotation,
+            workload.Restore,
+            workload.Kind,
+            workload.FullName
+        );
 
     private Task WriteStateAsync(RestoreState? state, CancellationToken cancellationToken) =>
         Cluster.AnnotateAsync(

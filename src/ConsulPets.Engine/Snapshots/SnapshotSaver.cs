@@ -10,12 +10,17 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ConsulWriteTimeout = TimeSpan.FromMinutes(15);
 
-    /// <summary>Saves a snapshot. If it arrives incomplete, or if a server fails, this method asks the next server.</summary>
+    /// <summary>
+    /// Saves a snapshot. If it arrives incomplete, or if a server fails, this method asks the next server.
+    /// </summary>
     /// <param name="path">The full path of the file.</param>
     public async Task<ConsulSnapshot> SaveAsync(string path, bool overwrites, CancellationToken cancellationToken)
     {
         Task<ConsulClient[]> asking = ServersAsync(cancellationToken);
-        await Task.WhenAll(asking, stale ? Task.CompletedTask : new MergeReader(cluster).RefuseAsync(workload, cancellationToken));
+        await Task.WhenAll(
+            asking,
+            stale ? Task.CompletedTask : new MergeReader(cluster).RefuseAsync(workload, cancellationToken)
+        );
         ConsulClient[] servers = await asking;
         int attempts = Math.Max(LeastAttempts, servers.Length);
         for (int attempt = 1; ; attempt++)
@@ -24,7 +29,12 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
             long started = cluster.Clock.GetTimestamp();
             try
             {
-                ConsulSnapshot saved = await SnapshotFile.SaveAsync(path, overwrites, file => ReceiveAsync(server, file, cancellationToken), cancellationToken);
+                ConsulSnapshot saved = await SnapshotFile.SaveAsync(
+                    path,
+                    overwrites,
+                    file => ReceiveAsync(server, file, cancellationToken),
+                    cancellationToken
+                );
                 return saved with
                 {
                     Namespace = workload.Namespace,
@@ -33,13 +43,16 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
                     PetSet = workload.Name,
                 };
             }
-            catch (ConsulPetsException exception) when (CanPass(exception) && cluster.Clock.GetElapsedTime(started) >= ConsulWriteTimeout)
+            catch (ConsulPetsException exception)
+                when (CanPass(exception) && cluster.Clock.GetElapsedTime(started) >= ConsulWriteTimeout)
             {
                 // Another attempt would take as long.
                 throw new ConsulPetsException(
                     exception.ErrorId,
-                    $"{exception.Message} The download took at least 15 minutes. By default, Consul 1.22.5 and later end a download after 15 minutes.",
-                    "Retry with a faster connection, or increase 'http_config.write_timeout' in the configuration of the servers.",
+                    $"{exception.Message} The download took at least 15 minutes. "
+                        + "By default, Consul 1.22.5 and later end a download after 15 minutes.",
+                    "Retry with a faster connection, or increase 'http_config.write_timeout' in the "
+                        + "configuration of the servers.",
                     exception.Target,
                     exception
                 );
@@ -49,7 +62,9 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
                 cluster.OnDetail?.Invoke($"{server.Name}: {exception.Message}");
                 if (!stale && await WaitForLeaderAsync(cancellationToken) is { Consul: not { HasLeader: true } } set)
                 {
-                    throw set is { Consul: null, ConsulRefusal: null } ? ConsulPreconditions.Refusal(set)!.ToException(workload.Name) : NoLeader(exception);
+                    throw set is { Consul: null, ConsulRefusal: null }
+                        ? ConsulPreconditions.Refusal(set)!.ToException(workload.Name)
+                        : NoLeader(exception);
                 }
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.NoConsulLeader && !stale)
@@ -61,7 +76,11 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
 
     private static bool CanPass(ConsulPetsException exception) =>
         !exception.EndsCommand
-        && exception.ErrorId is ErrorId.SnapshotInvalid or ErrorId.PodUnreachable or ErrorId.ConsulRequestFailed or ErrorId.NoConsulLeader;
+        && exception.ErrorId
+            is ErrorId.SnapshotInvalid
+                or ErrorId.PodUnreachable
+                or ErrorId.ConsulRequestFailed
+                or ErrorId.NoConsulLeader;
 
     private ConsulPetsException NoLeader(ConsulPetsException cause) =>
         new(
@@ -75,7 +94,8 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
     // If the leader is lost, the other servers cannot return a snapshot before they have elected a new one.
     private Task<PetSetObservation> WaitForLeaderAsync(CancellationToken cancellationToken) =>
         cluster.Observer.RepeatAsync(
-            () => cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), cancellationToken),
+            () =>
+                cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), cancellationToken),
             static set => set.Consul?.HasLeader != true && !LeaderDiagnosis.HasLasted(set),
             cancellationToken
         );
@@ -92,7 +112,9 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
                 if (Stopwatch.GetElapsedTime(reported) >= ReportInterval)
                 {
                     reported = Stopwatch.GetTimestamp();
-                    cluster.OnWaiting?.Invoke(FormattableString.Invariant($"{received / 1e6:0.0} MB received from {server.Name}"));
+                    cluster.OnWaiting?.Invoke(
+                        FormattableString.Invariant($"{received / 1e6:0.0} MB received from {server.Name}")
+                    );
                 }
             },
             cancellationToken
@@ -123,6 +145,11 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
 
         // Without an answer, the server is the last choice.
         async Task<(ConsulClient, (bool, long))> AskAsync(ConsulClient server) =>
-            (server, await cluster.TryAsync(server.Name, async () => ((bool, long)?)await server.RaftStateAsync(cancellationToken)) ?? (false, -1));
+            (
+                server,
+                await cluster.TryAsync(server.Name, async () =>
+                    ((bool, long)?)await server.RaftStateAsync(cancellationToken)
+                ) ?? (false, -1)
+            );
     }
 }

@@ -7,7 +7,9 @@ internal sealed class SnapshotTester(ClusterConnection cluster, ObservedWorkload
 {
     public TemporaryServer Server { get; init; } = new(cluster, workload);
 
-    /// <summary>More work with the server after it has restored the snapshot. It receives the duration of the restore.</summary>
+    /// <summary>
+    /// More work with the server after it has restored the snapshot. It receives the duration of the restore.
+    /// </summary>
     public Func<ConsulClient, TimeSpan, Task>? OnRestored { get; init; }
 
     /// <param name="path">The file.</param>
@@ -39,12 +41,19 @@ internal sealed class SnapshotTester(ClusterConnection cluster, ObservedWorkload
             cluster.OnWaiting?.Invoke("comparing the restored data with the snapshot");
             SnapshotContent restored = await ReadAsync(agent, cancellationToken);
             IReadOnlyList<string> missing = RestoreRules.Missing(snapshot, restored);
-            return new SnapshotTest(restored, missing.Count == 0 ? null : $"records are missing after the restore: {string.Join(", ", missing)}");
+            return new SnapshotTest(
+                restored,
+                missing.Count == 0 ? null : $"records are missing after the restore: {string.Join(", ", missing)}"
+            );
         }
     }
 
     /// <summary>Reads the records of a running server through a temporary file.</summary>
-    public static async Task<SnapshotContent> ReadAsync(ConsulClient server, CancellationToken cancellationToken, bool stale = false)
+    public static async Task<SnapshotContent> ReadAsync(
+        ConsulClient server,
+        CancellationToken cancellationToken,
+        bool stale = false
+    )
     {
         using FileStream file = TemporaryPath.CreateStream();
         await server.SaveSnapshotAsync(stale, file, onReceived: null, cancellationToken);

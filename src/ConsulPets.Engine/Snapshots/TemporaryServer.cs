@@ -2,7 +2,9 @@ using System.Text.Json;
 
 namespace ConsulPets.Engine.Snapshots;
 
-/// <summary>An empty Consul server with a set's image, in its own Pod. Only the holder of the set's Lease uses it.</summary>
+/// <summary>
+/// An empty Consul server with a set's image, in its own Pod. Only the holder of the set's Lease uses it.
+/// </summary>
 internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkload workload)
 {
     private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(10);
@@ -24,11 +26,23 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
     public async Task<T> UseAsync<T>(Func<ConsulClient, Task<T>> work, CancellationToken cancellationToken)
     {
         JsonElement set = await cluster.GetAsync(workload, cancellationToken);
-        string? license = await ServerLicense.ConfiguredPathAsync(cluster, workload, set.GetProperty("spec").GetProperty("template"), cancellationToken);
+        string? license = await ServerLicense.ConfiguredPathAsync(
+            cluster,
+            workload,
+            set.GetProperty("spec").GetProperty("template"),
+            cancellationToken
+        );
         var port = new ConsulPort(Uri.UriSchemeHttp, TemporaryServerPod.HttpPort);
-        var pod = new PodPort(stop => KubernetesConnection.OpenAsync(cluster.Api.Connection.Choice, stop), workload.Namespace, Name, port.Number);
+        var pod = new PodPort(
+            stop => KubernetesConnection.OpenAsync(cluster.Api.Connection.Choice, stop),
+            workload.Namespace,
+            Name,
+            port.Number
+        );
         using HttpClient client = AgentHttpClient.ThroughPortForward(pod, port, ConsulTls.None);
-        var agent = new ConsulClient(new AgentConnection(Name, ConsulRoute.PortForward, _ => Task.FromResult(client), token: string.Empty));
+        var agent = new ConsulClient(
+            new AgentConnection(Name, ConsulRoute.PortForward, _ => Task.FromResult(client), token: string.Empty)
+        );
         return await new ShortPod(cluster).UseAsync(
             TemporaryServerPod.Build(Name, workload, set, license, Image, Options),
             async _ =>
@@ -54,17 +68,23 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
         return await LacksMemoryAsync(pod, cancellationToken) is { } limit ? throw TooSmall(limit) : EndOf(pod)!;
     }
 
-    // The rules of the namespace can have lowered the limit. The end of the server then says nothing about the snapshot.
+    // The rules of the namespace can have lowered the limit. The end of the server then says nothing about the
+    // snapshot.
     private async Task<string?> LacksMemoryAsync(JsonElement? pod, CancellationToken cancellationToken)
     {
-        if (pod is not { } found || Own(found.Items("status", "containerStatuses")).Text("state", "terminated", "reason") != "OOMKilled")
+        if (
+            pod is not { } found
+            || Own(found.Items("status", "containerStatuses")).Text("state", "terminated", "reason") != "OOMKilled"
+        )
         {
             return null;
         }
 
         string? limit = Own(found.Items("spec", "containers")).TextOrNull("resources", "limits", "memory");
         JsonElement server = ConsulContainer.Find((await cluster.GetAsync(workload, cancellationToken)).PodSpec());
-        return Quantity.Parse(limit) < Quantity.Parse(server.TextOrNull("resources", "limits", "memory")) ? limit : null;
+        return Quantity.Parse(limit) < Quantity.Parse(server.TextOrNull("resources", "limits", "memory"))
+            ? limit
+            : null;
     }
 
     private static JsonElement Own(IEnumerable<JsonElement> containers) =>
@@ -81,13 +101,21 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
                 JsonElement? pod = await FindAsync(cancellationToken);
                 return EndOf(pod) is { } end
                     ? throw Failed(end)
-                    : await FindMissingAsync(agent, WorkloadReader.Pod(pod!.Value, TemporaryServerPod.Container), cancellationToken);
+                    : await FindMissingAsync(
+                        agent,
+                        WorkloadReader.Pod(pod!.Value, TemporaryServerPod.Container),
+                        cancellationToken
+                    );
             },
             Failed,
             cancellationToken
         );
 
-    private static async Task<string?> FindMissingAsync(ConsulClient agent, ObservedPod pod, CancellationToken cancellationToken)
+    private static async Task<string?> FindMissingAsync(
+        ConsulClient agent,
+        ObservedPod pod,
+        CancellationToken cancellationToken
+    )
     {
         if (!pod.Running)
         {
@@ -97,11 +125,14 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
         try
         {
             // A leader registers itself after it has started its work. Before that, it refuses a snapshot.
-            return await agent.LeaderAddressAsync(cancellationToken) is not null && (await agent.CatalogNodesAsync(cancellationToken)).Count > 0
+            return
+                await agent.LeaderAddressAsync(cancellationToken) is not null
+                && (await agent.CatalogNodesAsync(cancellationToken)).Count > 0
                 ? null
                 : "it has no leader yet";
         }
-        catch (ConsulPetsException exception) when (exception.Kind is ErrorKind.ConnectionError or ErrorKind.ResourceUnavailable)
+        catch (ConsulPetsException exception)
+            when (exception.Kind is ErrorKind.ConnectionError or ErrorKind.ResourceUnavailable)
         {
             return exception.Message;
         }
@@ -120,19 +151,23 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
         JsonElement end = Own(found.Items("status", "containerStatuses")).Find("state", "terminated") ?? default;
         if (end.ValueKind == JsonValueKind.Object)
         {
-            string[] log = end.Text("message").Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+            string[] log = end.Text("message")
+                .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
             return Array.Find(log, static line => line.StartsWith(Panic, StringComparison.Ordinal))?[Panic.Length..]
                 ?? log.LastOrDefault()
                 ?? FormattableString.Invariant($"it ended with code {end.Count("exitCode")}");
         }
 
-        return found.Text("status", "phase") == "Failed" ? found.TextOrNull("status", "message") ?? found.Text("status", "reason") : null;
+        return found.Text("status", "phase") == "Failed"
+            ? found.TextOrNull("status", "message") ?? found.Text("status", "reason")
+            : null;
     }
 
     private ConsulPetsException TooSmall(string limit) =>
         new(
             ErrorId.TemporaryServerFailed,
-            $"The temporary server for '{workload.Name}' needs more memory than the {limit} that the quota of the namespace has left.",
+            $"The temporary server for '{workload.Name}' needs more memory than the {limit} that the quota of "
+                + "the namespace has left.",
             Advice.Run("Raise the quota, then retry. To show it", $"kubectl describe resourcequota").In(workload.Scope),
             $"{workload.Namespace}/{Name}"
         );
@@ -141,7 +176,8 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
         new(
             ErrorId.TemporaryServerFailed,
             $"Cannot start a temporary server for '{workload.Name}': {problem.TrimEnd('.')}.",
-            "Fix the reported problem, then retry. The Pod asks for the resources of a server, or for what the quota has left.",
+            "Fix the reported problem, then retry. The Pod asks for the resources of a server, "
+                + "or for what the quota has left.",
             $"{workload.Namespace}/{Name}"
         );
 }

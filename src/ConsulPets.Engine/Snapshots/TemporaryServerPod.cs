@@ -14,11 +14,13 @@ internal static class TemporaryServerPod
     private const string Volume = "tmp";
     private const string Folder = "/tmp";
 
-    // The server must contact nothing that a snapshot names, as in backup.sh. Without the mesh, it leaves Vault and AWS alone, and without peering, the peers.
-    // Consul rejects that setting before 1.13, and only the program knows its version. The closed proxy stops other requests, such as those of a link to HCP.
-    // A webhook can change the variables of the Pod, so the script sets them.
+    // The server must contact nothing that a snapshot names, as in backup.sh. Without the mesh, it leaves Vault and AWS
+    // alone, and without peering, the peers. Consul rejects that setting before 1.13, and only the program knows its
+    // version. The closed proxy stops other requests, such as those of a link to HCP. A webhook can change the
+    // variables of the Pod, so the script sets them.
     private const string Isolation =
-        "unset http_proxy https_proxy no_proxy NO_PROXY; export HTTP_PROXY=http://127.0.0.1:9 HTTPS_PROXY=http://127.0.0.1:9; "
+        "unset http_proxy https_proxy no_proxy NO_PROXY; "
+        + "export HTTP_PROXY=http://127.0.0.1:9 HTTPS_PROXY=http://127.0.0.1:9; "
         + """ "$0" version | grep -Eq '^Consul v?1\.([0-9]|1[0-2])\.' || set -- "$@" '-hcl=peering { enabled = false }'; """
         + "exec \"$0\" \"$@\"";
 
@@ -41,9 +43,12 @@ internal static class TemporaryServerPod
         {
             ["name"] = Container,
             ["image"] = image,
-            ["command"] = new JsonArray([.. Command(ConsulSigns.ProgramOf(server), name).Concat(options).Select(static word => (JsonNode)word)]),
+            ["command"] = new JsonArray([
+                .. Command(ConsulSigns.ProgramOf(server), name).Concat(options).Select(static word => (JsonNode)word),
+            ]),
             ["env"] = new JsonArray(
-                // Without the stack, the end of the log contains the reason of a crash. Kubernetes copies the end into the status.
+                // Without the stack, the end of the log contains the reason of a crash. Kubernetes copies the end into
+                // the status.
                 HelperPod.Variable("GOTRACEBACK", "none")
             ),
             ["terminationMessagePolicy"] = "FallbackToLogsOnError",

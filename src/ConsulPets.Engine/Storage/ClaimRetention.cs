@@ -4,8 +4,9 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Engine.Storage;
 
 /// <summary>
-/// Keeps the volumes of a StatefulSet that is deleted. If its <c>persistentVolumeClaimRetentionPolicy</c> is Delete, the StatefulSet owns the claims, and
-/// Kubernetes deletes them with it. After a change to Retain, the controller releases only the claims of running Pods, so the others are released here.
+/// Keeps the volumes of a StatefulSet that is deleted. If its <c>persistentVolumeClaimRetentionPolicy</c> is Delete,
+/// the StatefulSet owns the claims, and Kubernetes deletes them with it. After a change to Retain, the controller
+/// releases only the claims of running Pods, so the others are released here.
 /// </summary>
 internal static class ClaimRetention
 {
@@ -14,11 +15,23 @@ internal static class ClaimRetention
     private const string Policy = "persistentVolumeClaimRetentionPolicy";
     private static readonly TimeSpan ControllerTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>Makes the claims independent of their StatefulSet. Call it before each deletion of a StatefulSet whose volumes must stay.</summary>
+    /// <summary>
+    /// Makes the claims independent of their StatefulSet. Call it before each deletion of a StatefulSet whose volumes
+    /// must stay.
+    /// </summary>
     /// <exception cref="ConsulPetsException">WaitTimedOut.</exception>
-    public static async Task ReleaseAsync(ClusterConnection cluster, string namespaceName, string name, CancellationToken cancellationToken)
+    public static async Task ReleaseAsync(
+        ClusterConnection cluster,
+        string namespaceName,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
-        await using ClusterEvents events = new ClusterEvents(cluster, namespaceName).Watch(KubernetesResource.StatefulSets, null, $"metadata.name={name}");
+        await using ClusterEvents events = new ClusterEvents(cluster, namespaceName).Watch(
+            KubernetesResource.StatefulSets,
+            null,
+            $"metadata.name={name}"
+        );
         await new ClusterWaiter(cluster.Clock, ControllerTimeout) { Events = events }.WaitAsync(
             () => ReleaseNextAsync(cluster, namespaceName, name, cancellationToken),
             left => new ConsulPetsException(
@@ -35,7 +48,10 @@ internal static class ClaimRetention
     /// <summary>Restores the user's policy in the copy of a StatefulSet.</summary>
     public static void Restore(JsonObject set)
     {
-        if (set["metadata"]!["annotations"] is not JsonObject annotations || (string?)annotations[Annotation] is not { } policy)
+        if (
+            set["metadata"]!["annotations"] is not JsonObject annotations
+            || (string?)annotations[Annotation] is not { } policy
+        )
         {
             return;
         }
@@ -50,9 +66,17 @@ internal static class ClaimRetention
     }
 
     // Returns what is left to do.
-    private static async Task<string?> ReleaseNextAsync(ClusterConnection cluster, string namespaceName, string name, CancellationToken cancellationToken)
+    private static async Task<string?> ReleaseNextAsync(
+        ClusterConnection cluster,
+        string namespaceName,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
-        if (await cluster.Api.FindAsync(KubernetesResource.StatefulSets, namespaceName, name, cancellationToken) is not { } set)
+        if (
+            await cluster.Api.FindAsync(KubernetesResource.StatefulSets, namespaceName, name, cancellationToken)
+            is not { } set
+        )
         {
             return null;
         }
@@ -73,7 +97,10 @@ internal static class ClaimRetention
                     [Policy] = new JsonObject { ["whenDeleted"] = "Retain", ["whenScaled"] = "Retain" },
                 },
             };
-            await new WorkloadWriter(cluster, PetSetKind.StatefulSet, namespaceName, name).PatchWithoutRolloutAsync(patch, cancellationToken);
+            await new WorkloadWriter(cluster, PetSetKind.StatefulSet, namespaceName, name).PatchWithoutRolloutAsync(
+                patch,
+                cancellationToken
+            );
             return "its retention policy";
         }
 
@@ -81,7 +108,9 @@ internal static class ClaimRetention
         string uid = set.Uid();
         JsonElement[] owned =
         [
-            .. (await new PetSetClaims(cluster, namespaceName, name).ListAsync(templates, cancellationToken)).Where(claim => claim.Owners().Any(IsOwner)),
+            .. (await new PetSetClaims(cluster, namespaceName, name).ListAsync(templates, cancellationToken)).Where(
+                claim => claim.Owners().Any(IsOwner)
+            ),
         ];
 
         // Before the controller has seen the new policy, it would take the claims back.
@@ -98,10 +127,21 @@ internal static class ClaimRetention
                 ["metadata"] = new JsonObject
                 {
                     ["resourceVersion"] = claim.ResourceVersion(),
-                    ["ownerReferences"] = new JsonArray([.. claim.Owners().Where(owner => !IsOwner(owner)).Select(static owner => JsonObject.Create(owner))]),
+                    ["ownerReferences"] = new JsonArray([
+                        .. claim
+                            .Owners()
+                            .Where(owner => !IsOwner(owner))
+                            .Select(static owner => JsonObject.Create(owner)),
+                    ]),
                 },
             };
-            await cluster.Api.TryMergeAsync(KubernetesResource.Claims, namespaceName, claim.Name(), patch, cancellationToken);
+            await cluster.Api.TryMergeAsync(
+                KubernetesResource.Claims,
+                namespaceName,
+                claim.Name(),
+                patch,
+                cancellationToken
+            );
         }
 
         return owned.Length == 0 ? null : string.Join(", ", owned.Select(KubernetesJson.Name));

@@ -3,7 +3,12 @@ namespace ConsulPets.Engine.Storage;
 internal static class StorageClassCheck
 {
     /// <exception cref="ConsulPetsException">StorageClassNotFound.</exception>
-    public static async Task RunAsync(ClusterConnection cluster, string name, string set, CancellationToken cancellationToken)
+    public static async Task RunAsync(
+        ClusterConnection cluster,
+        string name,
+        string set,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -12,7 +17,10 @@ internal static class StorageClassCheck
                 throw new ConsulPetsException(
                     ErrorId.StorageClassNotFound,
                     $"The cluster has no StorageClass '{name}', so it cannot create the volumes of '{set}'.",
-                    Advice.Run("Specify an existing StorageClass, or omit -StorageClass. To list them", $"kubectl get storageclass"),
+                    Advice.Run(
+                        "Specify an existing StorageClass, or omit -StorageClass. To list them",
+                        $"kubectl get storageclass"
+                    ),
                     name
                 );
             }

@@ -8,8 +8,17 @@ namespace ConsulPets.Engine.Storage;
 /// <summary>Changes the size and the StorageClass of the data volumes, as far as no server has to stop.</summary>
 /// <param name="size">The size, for example <c>10Gi</c>. Null to keep it.</param>
 /// <param name="storageClass">Null to keep it.</param>
-internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload workload, string? size, string? storageClass)
-    : PlannedChange<StorageStep, (StorageObservation Observation, StorageSettings Wanted, JsonObject Set)>(cluster, workload, "The change of the volumes of")
+internal sealed class StorageUpdater(
+    ClusterConnection cluster,
+    ObservedWorkload workload,
+    string? size,
+    string? storageClass
+)
+    : PlannedChange<StorageStep, (StorageObservation Observation, StorageSettings Wanted, JsonObject Set)>(
+        cluster,
+        workload,
+        "The change of the volumes of"
+    )
 {
     // The reason in the refusal (kubernetes, plugin/pkg/admission/storage/persistentvolume/resize/admission.go).
     private const string NotExpandable = "must support resize";
@@ -20,14 +29,18 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
 
     /// <returns>The wanted settings, the current state, and the tool that also manages the set.</returns>
     /// <exception cref="ConsulPetsException">PetSetHasNoVolumes, StorageClassNotFound, and others.</exception>
-    public async Task<(StorageSettings Wanted, StorageObservation Observation, ManagingTool? Tool)> PlanAsync(CancellationToken cancellationToken)
+    public async Task<(StorageSettings Wanted, StorageObservation Observation, ManagingTool? Tool)> PlanAsync(
+        CancellationToken cancellationToken
+    )
     {
         if (storageClass is not null)
         {
             await StorageClassCheck.RunAsync(Cluster, storageClass, Workload.Name, cancellationToken);
         }
 
-        (StorageObservation observation, StorageSettings wanted, JsonObject set) = await ObserveAsync(cancellationToken);
+        (StorageObservation observation, StorageSettings wanted, JsonObject set) = await ObserveAsync(
+            cancellationToken
+        );
         if (observation.Template?.Meets(wanted) == false)
         {
             await CheckAdmissionAsync(set, cancellationToken);
@@ -36,8 +49,9 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
         return (wanted, observation, ManagingTool.Of(JsonSerializer.SerializeToElement(set)));
     }
 
-    protected override Decision<StorageStep> Decide((StorageObservation Observation, StorageSettings Wanted, JsonObject Set) found) =>
-        StoragePlanner.Decide(found.Wanted, found.Observation);
+    protected override Decision<StorageStep> Decide(
+        (StorageObservation Observation, StorageSettings Wanted, JsonObject Set) found
+    ) => StoragePlanner.Decide(found.Wanted, found.Observation);
 
     protected override async Task<StepResult> WriteAsync(
         Decision<StorageStep> decision,
@@ -64,7 +78,14 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
                 }
 
                 await ClaimRetention.ReleaseAsync(Cluster, Workload.Namespace, Workload.Name, cancellationToken);
-                await api.DeleteAsync(KubernetesResource.StatefulSets, Workload.Namespace, Workload.Name, null, cancellationToken, keepsDependents: true);
+                await api.DeleteAsync(
+                    KubernetesResource.StatefulSets,
+                    Workload.Namespace,
+                    Workload.Name,
+                    null,
+                    cancellationToken,
+                    keepsDependents: true
+                );
                 break;
             case StorageStep.CreateStatefulSet:
                 await copy.CreateStatefulSetAsync(cancellationToken);
@@ -75,7 +96,13 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
                 await copy.DeleteAsync(cancellationToken);
                 break;
             case StorageStep.ExpandVolume:
-                await api.TryMergeAsync(KubernetesResource.Claims, Workload.Namespace, decision.Target!, Expansion(DataTemplate(set)), cancellationToken);
+                await api.TryMergeAsync(
+                    KubernetesResource.Claims,
+                    Workload.Namespace,
+                    decision.Target!,
+                    Expansion(DataTemplate(set)),
+                    cancellationToken
+                );
                 break;
         }
 
@@ -83,11 +110,22 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
     }
 
     /// <returns>The observation, the wanted settings, and the StatefulSet as it will be.</returns>
-    protected override async Task<(StorageObservation Observation, StorageSettings Wanted, JsonObject Set)> ObserveAsync(CancellationToken cancellationToken)
+    protected override async Task<(
+        StorageObservation Observation,
+        StorageSettings Wanted,
+        JsonObject Set
+    )> ObserveAsync(CancellationToken cancellationToken)
     {
         JsonObject? saved = await copy.FindAsync(cancellationToken);
-        JsonElement? live = await api.FindAsync(KubernetesResource.StatefulSets, Workload.Namespace, Workload.Name, cancellationToken);
-        JsonObject set = live is { } found ? CopyOf(found) : saved?.DeepClone().AsObject() ?? throw PetSetObserver.NotFound(Workload.Namespace, Workload.Name);
+        JsonElement? live = await api.FindAsync(
+            KubernetesResource.StatefulSets,
+            Workload.Namespace,
+            Workload.Name,
+            cancellationToken
+        );
+        JsonObject set = live is { } found
+            ? CopyOf(found)
+            : saved?.DeepClone().AsObject() ?? throw PetSetObserver.NotFound(Workload.Namespace, Workload.Name);
         JsonObject template = DataTemplate(set);
         StorageSettings current = SettingsOf(template);
         (JsonElement Claim, int Ordinal)[] claims = await ClaimsAsync(template.Name(), cancellationToken);
@@ -107,7 +145,9 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
 
         // A rollout needs the status of its StatefulSet, which would be lost. So a later run replaces the StatefulSet.
         StorageSettings wanted = SettingsOf(template) with { StorageClass = storageClass };
-        OperationState? operation = live is { } running ? OperationAnnotation.Read(running.Annotations(), Workload.Kind, Workload.FullName) : null;
+        OperationState? operation = live is { } running
+            ? OperationAnnotation.Read(running.Annotations(), Workload.Kind, Workload.FullName)
+            : null;
         bool isInUse = operation is { Kind: not OperationKind.Reset };
         var observation = new StorageObservation(
             live is null ? null
@@ -125,7 +165,10 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
     // Servers whose volumes are full cannot be updated first.
     private async Task CheckAdmissionAsync(JsonObject set, CancellationToken cancellationToken)
     {
-        if (await new WorkloadWriter(Cluster, Workload).PreviewCreationAsync(set, cancellationToken) is not var (mutation, image))
+        if (
+            await new WorkloadWriter(Cluster, Workload).PreviewCreationAsync(set, cancellationToken)
+            is not var (mutation, image)
+        )
         {
             return;
         }
@@ -147,9 +190,18 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
             cancellationToken
         );
 
-    private async Task<(JsonElement Claim, int Ordinal)[]> ClaimsAsync(string template, CancellationToken cancellationToken)
+    private async Task<(JsonElement Claim, int Ordinal)[]> ClaimsAsync(
+        string template,
+        CancellationToken cancellationToken
+    )
     {
-        IReadOnlyList<JsonElement> claims = await api.ListAsync(KubernetesResource.Claims, Workload.Namespace, null, null, cancellationToken);
+        IReadOnlyList<JsonElement> claims = await api.ListAsync(
+            KubernetesResource.Claims,
+            Workload.Namespace,
+            null,
+            null,
+            cancellationToken
+        );
         return
         [
             .. from claim in claims
@@ -170,16 +222,21 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
         {
             string name = claim.Name();
             StorageSettings settings = SettingsOf(JsonObject.Create(claim)!);
-            bool isSmaller = settings.Size < SettingsOf(template).Size && settings.HasClassOf(new StorageSettings(0, storageClass));
+            bool isSmaller =
+                settings.Size < SettingsOf(template).Size && settings.HasClassOf(new StorageSettings(0, storageClass));
             if (isSmaller && claim.Text("status", "phase") == "Pending")
             {
                 // Kubernetes cannot expand it before a Pod uses it.
                 continue;
             }
 
-            if (claim.IsDeleting() && (isSmaller || settings.Meets(SettingsOf(template) with { StorageClass = storageClass })))
+            if (
+                claim.IsDeleting()
+                && (isSmaller || settings.Meets(SettingsOf(template) with { StorageClass = storageClass }))
+            )
             {
-                // Its successor gets the size. With another class or a larger size, it counts, because its server can keep running on it.
+                // Its successor gets the size. With another class or a larger size, it counts, because its server can
+                // keep running on it.
                 continue;
             }
 
@@ -204,10 +261,17 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
         {
             try
             {
-                await api.TryOutMergeAsync(KubernetesResource.Claims, Workload.Namespace, claim, Expansion(template), cancellationToken);
+                await api.TryOutMergeAsync(
+                    KubernetesResource.Claims,
+                    Workload.Namespace,
+                    claim,
+                    Expansion(template),
+                    cancellationToken
+                );
                 canExpand = true;
             }
-            catch (ConsulPetsException exception) when (exception.Message.Contains(NotExpandable, StringComparison.Ordinal)) { }
+            catch (ConsulPetsException exception)
+                when (exception.Message.Contains(NotExpandable, StringComparison.Ordinal)) { }
 
             expandable[claim] = canExpand;
         }
@@ -221,7 +285,8 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
     private JsonObject DataTemplate(JsonObject set) =>
         (
             from mount in set.ObjectsAt("spec.template.spec.containers[].volumeMounts[]")
-            join template in set.ObjectsAt("spec.volumeClaimTemplates[]") on (string?)mount["name"] equals (string?)template["metadata"]!["name"]
+            join template in set.ObjectsAt("spec.volumeClaimTemplates[]")
+                on (string?)mount["name"] equals (string?)template["metadata"]!["name"]
             select template
         ).FirstOrDefault()
         ?? throw new ConsulPetsException(
@@ -232,7 +297,10 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
         );
 
     private static StorageSettings SettingsOf(JsonObject claim) =>
-        new(Quantity.Parse((string?)claim["spec"]!["resources"]?["requests"]?["storage"]) ?? 0, (string?)claim["spec"]!["storageClassName"]);
+        new(
+            Quantity.Parse((string?)claim["spec"]!["resources"]?["requests"]?["storage"]) ?? 0,
+            (string?)claim["spec"]!["storageClassName"]
+        );
 
     /// <summary>Returns what is needed to create a StatefulSet again.</summary>
     private static JsonObject CopyOf(JsonElement statefulSet)
@@ -241,14 +309,25 @@ internal sealed class StorageUpdater(ClusterConnection cluster, ObservedWorkload
         set.Remove("status");
         set["apiVersion"] = KubernetesResource.StatefulSets.ApiVersion;
         set["kind"] = KubernetesResource.StatefulSets.Kind;
-        string[] assigned = ["uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp", "selfLink", "finalizers"];
+        string[] assigned =
+        [
+            "uid",
+            "resourceVersion",
+            "generation",
+            "creationTimestamp",
+            "deletionTimestamp",
+            "selfLink",
+            "finalizers",
+        ];
         foreach (string field in assigned)
         {
             set["metadata"]!.AsObject().Remove(field);
         }
 
         set["metadata"]!["managedFields"] = JsonSerializer.SerializeToNode(
-            statefulSet.Items("metadata", "managedFields").Where(static entry => entry.Find("fieldsV1", "f:status") is null)
+            statefulSet
+                .Items("metadata", "managedFields")
+                .Where(static entry => entry.Find("fieldsV1", "f:status") is null)
         );
         ClaimRetention.Restore(set);
         return set;

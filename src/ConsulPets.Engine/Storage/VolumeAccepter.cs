@@ -3,27 +3,37 @@ using System.Text.Json;
 namespace ConsulPets.Engine.Storage;
 
 /// <summary>
-/// Lets Consul start on volumes, however old their data is. It deletes the file in which a server records when it last ran
-/// (hashicorp/consul, agent/consul/server_metadata.go). Without the file, the server starts and writes a new one. Older versions have no such file.
+/// Lets Consul start on volumes, however old their data is. It deletes the file in which a server records when it last
+/// ran (hashicorp/consul, agent/consul/server_metadata.go). Without the file, the server starts and writes a new one.
+/// Older versions have no such file.
 /// </summary>
 internal sealed class VolumeAccepter(ClusterConnection cluster)
 {
     // The data can be in a folder of the volume.
-    private const string Script = "rm -f \"$0\"/server_metadata.json \"$0\"/*/server_metadata.json \"$0\"/*/*/server_metadata.json";
+    private const string Script =
+        "rm -f \"$0\"/server_metadata.json \"$0\"/*/server_metadata.json \"$0\"/*/*/server_metadata.json";
 
     /// <param name="template">The Pod template of the servers, whose image and node rules apply.</param>
     /// <param name="claims">The names of PersistentVolumeClaims. Those of servers that are ready are skipped.</param>
-    public async Task AcceptAsync(string namespaceName, JsonElement template, IReadOnlyCollection<string> claims, CancellationToken cancellationToken)
+    public async Task AcceptAsync(
+        string namespaceName,
+        JsonElement template,
+        IReadOnlyCollection<string> claims,
+        CancellationToken cancellationToken
+    )
     {
         var pods = new ClaimPods(cluster, namespaceName, template);
-        foreach ((string name, ShortPodResult result) in await pods.RunAsync(claims, "start", Script, cancellationToken))
+        foreach (
+            (string name, ShortPodResult result) in await pods.RunAsync(claims, "start", Script, cancellationToken)
+        )
         {
             if (result is { ExitCode: not 0, Output: [_, ..] problem })
             {
                 // Most volumes are not too old, and one lost node must not keep the other servers from starting.
                 cluster.OnWarning?.Invoke(
-                    $"The age of the data in {name} was not checked: {problem.TrimEnd('.')}. If its server stopped more than 7 days ago, Consul can refuse "
-                        + "to start. Do not delete the data. Fix the reported problem, then restart the server with Restart-ConsulPet."
+                    $"The age of the data in {name} was not checked: {problem.TrimEnd('.')}. "
+                        + "If its server stopped more than 7 days ago, Consul can refuse to start. Do not delete the "
+                        + "data. Fix the reported problem, then restart the server with Restart-ConsulPet."
                 );
             }
         }

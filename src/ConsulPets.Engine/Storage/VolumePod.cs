@@ -4,23 +4,31 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Engine.Storage;
 
 /// <summary>
-/// A Pod that mounts the volume of a server whose container cannot start, and moves a <c>peers.json</c> away that Consul cannot read. It runs on the server's
-/// node, because most volumes can only be mounted there.
+/// A Pod that mounts the volume of a server whose container cannot start, and moves a <c>peers.json</c> away that
+/// Consul cannot read. It runs on the server's node, because most volumes can only be mounted there.
 /// </summary>
 internal sealed class VolumePod(ClusterConnection cluster, ObservedWorkload workload, ObservedPod server)
 {
     // Succeeds again if an interrupted run has already moved the file.
-    private const string Script = "cd \"$0/raft\" && if [ -e peers.json ]; then mv peers.json peers.damaged; fi && [ -e peers.damaged ]";
+    private const string Script =
+        "cd \"$0/raft\" && if [ -e peers.json ]; then mv peers.json peers.damaged; fi && [ -e peers.damaged ]";
 
     private string Name => $"{server.Name}-repair";
 
     /// <returns>False if the server has no such file, so that it cannot start for another reason.</returns>
     public async Task<bool> MovePeersFileAsync(CancellationToken cancellationToken)
     {
-        JsonElement pod = await cluster.Api.FindInListAsync(KubernetesResource.Pods, workload.Namespace, server.Name, cancellationToken) ?? default;
-        JsonElement container = pod.Items("spec", "containers").FirstOrDefault(container => container.Text("name") == server.Container);
+        JsonElement pod = await cluster.Api.FindInListAsync(
+            KubernetesResource.Pods,
+            workload.Namespace,
+            server.Name,
+            cancellationToken
+        ) ?? default;
+        JsonElement container = pod.Items("spec", "containers")
+            .FirstOrDefault(container => container.Text("name") == server.Container);
         JsonElement mount = DataFolder.Mount(container, server.DataFolder) ?? default;
-        JsonElement volume = pod.Items("spec", "volumes").FirstOrDefault(volume => volume.Text("name") == mount.Text("name"));
+        JsonElement volume = pod.Items("spec", "volumes")
+            .FirstOrDefault(volume => volume.Text("name") == mount.Text("name"));
         if (volume.ValueKind == JsonValueKind.Undefined)
         {
             throw new ConsulPetsException(
@@ -41,7 +49,10 @@ internal sealed class VolumePod(ClusterConnection cluster, ObservedWorkload work
             (JsonObject.Create(volume)!, JsonObject.Create(mount)!)
         );
         task["spec"]!["nodeName"] = pod.Text("spec", "nodeName");
-        ShortPodResult result = await new ShortPod(cluster with { OnWaiting = null }).RunAsync(Sidecars.Refuse(task), cancellationToken);
+        ShortPodResult result = await new ShortPod(cluster with { OnWaiting = null }).RunAsync(
+            Sidecars.Refuse(task),
+            cancellationToken
+        );
         return result.ExitCode is { } code
             ? code == 0
             : throw new ConsulPetsException(

@@ -14,7 +14,11 @@ internal static partial class LineChecks
             Match unfinished = Unfinished().Match(lines[index]);
             if (unfinished.Success)
             {
-                yield return new Problem(path, index + 1, $"'{unfinished.Value}' is a placeholder; replace it with text");
+                yield return new Problem(
+                    path,
+                    index + 1,
+                    $"'{unfinished.Value}' is a placeholder; replace it with text"
+                );
             }
 
             if (HasControlCharacter(lines[index]))
@@ -24,7 +28,8 @@ internal static partial class LineChecks
         }
     }
 
-    private static bool HasControlCharacter(string line) => line.Any(character => !char.IsSurrogate(character) && !XmlConvert.IsXmlChar(character));
+    private static bool HasControlCharacter(string line) =>
+        line.Any(character => !char.IsSurrogate(character) && !XmlConvert.IsXmlChar(character));
 
     [GeneratedRegex(@"\{\{|\bTODO\b")]
     private static partial Regex Unfinished();

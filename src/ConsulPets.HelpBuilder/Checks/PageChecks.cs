@@ -10,17 +10,31 @@ internal static class PageChecks
     private const int FewestExamples = 2;
 
     public static IEnumerable<Problem> Check(CmdletDeclaration cmdlet, HelpPage page) =>
-        [.. Synopsis(page), .. MissingParameters(cmdlet, page), .. DescribedParameters(cmdlet, page), .. Examples(page), .. Outputs(cmdlet, page)];
+        [
+            .. Synopsis(page),
+            .. MissingParameters(cmdlet, page),
+            .. DescribedParameters(cmdlet, page),
+            .. Examples(page),
+            .. Outputs(cmdlet, page),
+        ];
 
     private static IEnumerable<Problem> Synopsis(HelpPage page)
     {
         if (page.Synopsis.Length == 0)
         {
-            yield return new Problem(page.Path, page.SynopsisLine, "the synopsis is empty; write one paragraph under the title");
+            yield return new Problem(
+                page.Path,
+                page.SynopsisLine,
+                "the synopsis is empty; write one paragraph under the title"
+            );
         }
         else if (page.Synopsis.Length > LongestSynopsis)
         {
-            yield return new Problem(page.Path, page.SynopsisLine, $"the synopsis has {page.Synopsis.Length} characters; shorten it to {LongestSynopsis}");
+            yield return new Problem(
+                page.Path,
+                page.SynopsisLine,
+                $"the synopsis has {page.Synopsis.Length} characters; shorten it to {LongestSynopsis}"
+            );
         }
     }
 
@@ -67,12 +81,20 @@ internal static class PageChecks
 
         foreach (HelpExample example in page.Examples.Where(example => example.Code.Length == 0))
         {
-            yield return new Problem(page.Path, example.Line, $"'{example.Title}' has no code; add a ```powershell block");
+            yield return new Problem(
+                page.Path,
+                example.Line,
+                $"'{example.Title}' has no code; add a ```powershell block"
+            );
         }
     }
 
     private static IEnumerable<Problem> Outputs(CmdletDeclaration cmdlet, HelpPage page) =>
         cmdlet
             .OutputTypes.Where(type => type != "System.Void" && !page.Outputs.Any(output => output.Name == type))
-            .Select(type => new Problem(page.Path, page.OutputsLine, $"output type {type} is not named; add '### {type}' under '## Outputs'"));
+            .Select(type => new Problem(
+                page.Path,
+                page.OutputsLine,
+                $"output type {type} is not named; add '### {type}' under '## Outputs'"
+            ));
 }

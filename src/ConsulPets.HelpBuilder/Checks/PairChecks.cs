@@ -6,7 +6,11 @@ namespace ConsulPets.HelpBuilder.Checks;
 /// <summary>Checks that each cmdlet has a page, and each page a cmdlet.</summary>
 internal static class PairChecks
 {
-    public static IEnumerable<Problem> Check(IReadOnlyList<CmdletDeclaration> cmdlets, IReadOnlyList<HelpPage> pages, string folder)
+    public static IEnumerable<Problem> Check(
+        IReadOnlyList<CmdletDeclaration> cmdlets,
+        IReadOnlyList<HelpPage> pages,
+        string folder
+    )
     {
         string[] cmdletNames = [.. cmdlets.Select(cmdlet => cmdlet.Name)];
         string[] pageNames = [.. pages.Select(page => page.Name)];
@@ -17,7 +21,11 @@ internal static class PairChecks
 
         foreach (string name in pageNames.Except(cmdletNames, StringComparer.Ordinal))
         {
-            yield return new Problem(PageFolder.PathOf(folder, name), 1, $"the assembly has no cmdlet {name}; delete or rename the page");
+            yield return new Problem(
+                PageFolder.PathOf(folder, name),
+                1,
+                $"the assembly has no cmdlet {name}; delete or rename the page"
+            );
         }
     }
 }

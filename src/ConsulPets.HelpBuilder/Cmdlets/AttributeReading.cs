@@ -6,7 +6,9 @@ namespace ConsulPets.HelpBuilder.Cmdlets;
 internal static class AttributeReading
 {
     public static IEnumerable<CustomAttributeData> Attributes(this MemberInfo member, string typeName) =>
-        member.GetCustomAttributesData().Where(attribute => attribute.AttributeType.FullName == $"System.Management.Automation.{typeName}");
+        member
+            .GetCustomAttributesData()
+            .Where(attribute => attribute.AttributeType.FullName == $"System.Management.Automation.{typeName}");
 
     public static T Named<T>(this CustomAttributeData attribute, string name, T otherwise)
     {
@@ -24,7 +26,9 @@ internal static class AttributeReading
     /// <summary>Returns the arguments of the constructor. The elements of an array are separate.</summary>
     public static IEnumerable<object> ConstructorValues(this CustomAttributeData attribute) =>
         attribute
-            .ConstructorArguments.SelectMany(argument => argument.Value is IEnumerable<CustomAttributeTypedArgument> many ? many : [argument])
+            .ConstructorArguments.SelectMany(argument =>
+                argument.Value is IEnumerable<CustomAttributeTypedArgument> many ? many : [argument]
+            )
             .Select(argument => argument.Value)
             .OfType<object>();
 }

@@ -3,7 +3,9 @@ using System.Runtime.InteropServices;
 
 namespace ConsulPets.HelpBuilder.Cmdlets;
 
-/// <summary>Reads cmdlets from the metadata of an assembly, so the build runs no code of the module and needs no PowerShell.</summary>
+/// <summary>
+/// Reads cmdlets from the metadata of an assembly, so the build runs no code of the module and needs no PowerShell.
+/// </summary>
 internal static class CmdletAssembly
 {
     public static IReadOnlyList<CmdletDeclaration> Read(string assembly, IReadOnlyList<string> references)
@@ -28,5 +30,6 @@ internal static class CmdletAssembly
         ];
     }
 
-    private static string[] Assemblies(string reference) => Directory.Exists(reference) ? Directory.GetFiles(reference, "*.dll") : [reference];
+    private static string[] Assemblies(string reference) =>
+        Directory.Exists(reference) ? Directory.GetFiles(reference, "*.dll") : [reference];
 }

@@ -13,7 +13,9 @@ internal static class CmdletReader
             return null;
         }
 
-        IEnumerable<ParameterDeclaration> standard = cmdlet.Named("SupportsShouldProcess", false) ? StandardParameters.ShouldProcess : [];
+        IEnumerable<ParameterDeclaration> standard = cmdlet.Named("SupportsShouldProcess", false)
+            ? StandardParameters.ShouldProcess
+            : [];
         return new CmdletDeclaration(
             (string)cmdlet.ConstructorArguments[0].Value!,
             (string)cmdlet.ConstructorArguments[1].Value!,
@@ -35,7 +37,11 @@ internal static class CmdletReader
         var properties = new Dictionary<string, PropertyInfo>(StringComparer.OrdinalIgnoreCase);
         for (Type? level = type; level is not null; level = level.BaseType)
         {
-            foreach (PropertyInfo property in level.GetProperties(BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly))
+            foreach (
+                PropertyInfo property in level.GetProperties(
+                    BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly
+                )
+            )
             {
                 properties.TryAdd(property.Name, property);
             }

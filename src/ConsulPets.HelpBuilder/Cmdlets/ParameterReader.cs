@@ -21,9 +21,17 @@ internal static class ParameterReader
             IsSwitch = type.FullName == ParameterDeclaration.SwitchType,
             IsArray = type.IsArray,
             Values = Values(property, type),
-            Aliases = [.. property.Attributes("AliasAttribute").SelectMany(alias => alias.ConstructorValues()).OfType<string>()],
+            Aliases =
+            [
+                .. property
+                    .Attributes("AliasAttribute")
+                    .SelectMany(alias => alias.ConstructorValues())
+                    .OfType<string>(),
+            ],
             SupportsWildcards = property.Attributes("SupportsWildcardsAttribute").Any(),
-            IsHidden = property.Attributes("HiddenAttribute").Any() || attributes.All(attribute => attribute.Named("DontShow", false)),
+            IsHidden =
+                property.Attributes("HiddenAttribute").Any()
+                || attributes.All(attribute => attribute.Named("DontShow", false)),
             Usages = [.. attributes.Select(Usage)],
         };
     }
@@ -45,8 +53,13 @@ internal static class ParameterReader
     // [ValidateSet] narrows an enumeration, so it has priority.
     private static string[] Values(PropertyInfo property, Type type)
     {
-        string[] allowed = [.. property.Attributes("ValidateSetAttribute").SelectMany(set => set.ConstructorValues()).OfType<string>()];
+        string[] allowed =
+        [
+            .. property.Attributes("ValidateSetAttribute").SelectMany(set => set.ConstructorValues()).OfType<string>(),
+        ];
         Type element = TypeNames.WithoutNullable(type.IsArray ? type.GetElementType()! : type);
-        return allowed.Length > 0 || !element.IsEnum ? allowed : [.. element.GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => field.Name)];
+        return allowed.Length > 0 || !element.IsEnum
+            ? allowed
+            : [.. element.GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => field.Name)];
     }
 }

@@ -19,8 +19,13 @@ internal static class ParameterSets
         return named.Length > 0 ? named : [ParameterUsage.AllSets];
     }
 
-    /// <summary>Returns the parameters in the order of PowerShell: by position, then by name, then WhatIf and Confirm.</summary>
-    public static IEnumerable<(ParameterDeclaration Parameter, ParameterUsage Usage)> Members(CmdletDeclaration cmdlet, string set) =>
+    /// <summary>
+    /// Returns the parameters in the order of PowerShell: by position, then by name, then WhatIf and Confirm.
+    /// </summary>
+    public static IEnumerable<(ParameterDeclaration Parameter, ParameterUsage Usage)> Members(
+        CmdletDeclaration cmdlet,
+        string set
+    ) =>
         cmdlet
             .ShownParameters.Select(parameter => (Parameter: parameter, Usage: UsageIn(parameter, set)))
             .Where(member => member.Usage is not null)
@@ -32,7 +37,8 @@ internal static class ParameterSets
     /// <summary>Returns the usage in the default set, with the pipeline input of all sets.</summary>
     public static ParameterUsage Summary(CmdletDeclaration cmdlet, ParameterDeclaration parameter)
     {
-        ParameterUsage main = UsageIn(parameter, cmdlet.DefaultParameterSet ?? ParameterUsage.AllSets) ?? parameter.Usages[0];
+        ParameterUsage main = UsageIn(parameter, cmdlet.DefaultParameterSet ?? ParameterUsage.AllSets)
+            ?? parameter.Usages[0];
         return main with
         {
             FromPipeline = parameter.Usages.Any(usage => usage.FromPipeline),

@@ -3,7 +3,8 @@ namespace ConsulPets.HelpBuilder.Cmdlets;
 /// <summary>The parameters that PowerShell adds to a cmdlet that supports ShouldProcess.</summary>
 internal static class StandardParameters
 {
-    public static IReadOnlyList<ParameterDeclaration> ShouldProcess { get; } = [Switch("Confirm", "cf"), Switch("WhatIf", "wi")];
+    public static IReadOnlyList<ParameterDeclaration> ShouldProcess { get; } =
+    [Switch("Confirm", "cf"), Switch("WhatIf", "wi")];
 
     private static ParameterDeclaration Switch(string name, string alias) =>
         new()

@@ -4,7 +4,9 @@ internal static class TypeNames
 {
     /// <summary>Returns the underlying type of a Nullable.</summary>
     public static Type WithoutNullable(Type type) =>
-        type.IsGenericType && type.GetGenericTypeDefinition().FullName == "System.Nullable`1" ? type.GetGenericArguments()[0] : type;
+        type.IsGenericType && type.GetGenericTypeDefinition().FullName == "System.Nullable`1"
+            ? type.GetGenericArguments()[0]
+            : type;
 
     /// <summary>Returns the name without namespaces: String[].</summary>
     public static string Short(Type type) => Write(type, part => part.Name);

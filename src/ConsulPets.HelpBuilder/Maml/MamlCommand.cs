@@ -19,7 +19,9 @@ internal static class MamlCommand
             Parameters(cmdlet, page),
             new XElement(Command + "inputTypes", page.Inputs.Select(type => Type(Command + "inputType", type))),
             new XElement(Command + "returnValues", page.Outputs.Select(type => Type(Command + "returnValue", type))),
-            page.Notes.Count == 0 ? null : new XElement(Prose + "alertSet", MamlText.Paragraphs(Prose + "alert", page.Notes)),
+            page.Notes.Count == 0
+                ? null
+                : new XElement(Prose + "alertSet", MamlText.Paragraphs(Prose + "alert", page.Notes)),
             new XElement(Command + "examples", page.Examples.Select(Example))
         );
 
@@ -42,17 +44,22 @@ internal static class MamlCommand
                     new XElement(Prose + "name", cmdlet.Name),
                     ParameterSets
                         .Members(cmdlet, set)
-                        .Select(member => MamlParameter.InSyntax(member.Parameter, member.Usage, page.Find(member.Parameter.Name)!))
+                        .Select(member =>
+                            MamlParameter.InSyntax(member.Parameter, member.Usage, page.Find(member.Parameter.Name)!)
+                        )
                 ))
         );
 
     private static XElement Parameters(CmdletDeclaration cmdlet, HelpPage page) =>
         new(
             Command + "parameters",
-            cmdlet.ShownParameters.Select(parameter => MamlParameter.InList(parameter, ParameterSets.Summary(cmdlet, parameter), page.Find(parameter.Name)!))
+            cmdlet.ShownParameters.Select(parameter =>
+                MamlParameter.InList(parameter, ParameterSets.Summary(cmdlet, parameter), page.Find(parameter.Name)!)
+            )
         );
 
-    private static XElement Type(XName name, HelpType type) => new(name, MamlText.Type(type.Name), MamlText.Description(type.Paragraphs));
+    private static XElement Type(XName name, HelpType type) =>
+        new(name, MamlText.Type(type.Name), MamlText.Description(type.Paragraphs));
 
     // Without the empty paragraph, Get-Help shows the next title directly under the text.
     private static XElement Example(HelpExample example) =>
@@ -64,5 +71,6 @@ internal static class MamlCommand
         );
 
     // With any entry in 'relatedLinks', Get-Help suggests -Online. The cmdlets have no online page.
-    private static string[] SeeAlso(HelpPage page) => page.Links.Count == 0 ? [] : [$"See also: {string.Join(", ", page.Links)}"];
+    private static string[] SeeAlso(HelpPage page) =>
+        page.Links.Count == 0 ? [] : [$"See also: {string.Join(", ", page.Links)}"];
 }

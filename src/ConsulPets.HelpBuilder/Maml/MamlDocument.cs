@@ -10,7 +10,13 @@ namespace ConsulPets.HelpBuilder.Maml;
 internal static class MamlDocument
 {
     public static XDocument Create(IEnumerable<(CmdletDeclaration Cmdlet, HelpPage Page)> pairs) =>
-        new(new XElement(Help + "helpItems", new XAttribute("schema", "maml"), pairs.Select(pair => MamlCommand.Create(pair.Cmdlet, pair.Page))));
+        new(
+            new XElement(
+                Help + "helpItems",
+                new XAttribute("schema", "maml"),
+                pairs.Select(pair => MamlCommand.Create(pair.Cmdlet, pair.Page))
+            )
+        );
 
     /// <summary>Returns the same bytes on every system: UTF-8 without a byte order mark, and LF line ends.</summary>
     public static byte[] ToBytes(XDocument document)

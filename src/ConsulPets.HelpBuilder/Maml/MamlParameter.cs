@@ -13,9 +13,15 @@ internal static class MamlParameter
         Create(parameter, usage, text, parameter.IsSwitch ? null : Value(parameter));
 
     /// <summary>Returns a parameter for the list, where a switch has an optional value.</summary>
-    public static XElement InList(ParameterDeclaration parameter, ParameterUsage usage, HelpParameter text) => Create(parameter, usage, text, Value(parameter));
+    public static XElement InList(ParameterDeclaration parameter, ParameterUsage usage, HelpParameter text) =>
+        Create(parameter, usage, text, Value(parameter));
 
-    private static XElement Create(ParameterDeclaration parameter, ParameterUsage usage, HelpParameter text, XElement? value) =>
+    private static XElement Create(
+        ParameterDeclaration parameter,
+        ParameterUsage usage,
+        HelpParameter text,
+        XElement? value
+    ) =>
         new(
             Command + "parameter",
             new XAttribute("required", Flag(usage.IsMandatory)),

@@ -11,5 +11,6 @@ internal static class MamlText
     public static XElement Paragraphs(XName name, IEnumerable<string> paragraphs) =>
         new(name, paragraphs.Select(paragraph => new XElement(Prose + "para", paragraph)));
 
-    public static XElement Type(string typeName) => new(Dev + "type", new XElement(Prose + "name", typeName), new XElement(Prose + "uri"));
+    public static XElement Type(string typeName) =>
+        new(Dev + "type", new XElement(Prose + "name", typeName), new XElement(Prose + "uri"));
 }

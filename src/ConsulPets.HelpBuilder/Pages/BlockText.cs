@@ -8,7 +8,8 @@ namespace ConsulPets.HelpBuilder.Pages;
 internal sealed class BlockText(string path, ICollection<Problem> problems)
 {
     /// <summary>Returns one paragraph for each block. A list, a table, or a block of code has several lines.</summary>
-    public IReadOnlyList<string> Paragraphs(IEnumerable<Block> blocks) => [.. blocks.Select(Paragraph).Where(paragraph => paragraph.Length > 0)];
+    public IReadOnlyList<string> Paragraphs(IEnumerable<Block> blocks) =>
+        [.. blocks.Select(Paragraph).Where(paragraph => paragraph.Length > 0)];
 
     public static string Code(LeafBlock block) => block.Lines.ToString().ReplaceLineEndings("\n").Trim('\n');
 
@@ -20,20 +21,26 @@ internal sealed class BlockText(string path, ICollection<Problem> problems)
             ListBlock list => List(list),
             Table table => Definitions(table),
             QuoteBlock quote => string.Join("\n\n", Paragraphs(quote)),
-            HtmlBlock { Type: HtmlBlockType.Comment } or ThematicBreakBlock or LinkReferenceDefinitionGroup => string.Empty,
+            HtmlBlock { Type: HtmlBlockType.Comment } or ThematicBreakBlock or LinkReferenceDefinitionGroup =>
+                string.Empty,
             _ => Refuse(block),
         };
 
     private string List(ListBlock list)
     {
-        int number = int.TryParse(list.OrderedStart, NumberStyles.None, CultureInfo.InvariantCulture, out int start) ? start : 1;
+        int number = int.TryParse(list.OrderedStart, NumberStyles.None, CultureInfo.InvariantCulture, out int start)
+            ? start
+            : 1;
         IEnumerable<string> items = list.OfType<ListItemBlock>()
             .Select(
                 (item, index) =>
                 {
-                    string mark = list.IsOrdered ? string.Create(CultureInfo.InvariantCulture, $"{number + index}. ") : "- ";
+                    string mark = list.IsOrdered
+                        ? string.Create(CultureInfo.InvariantCulture, $"{number + index}. ")
+                        : "- ";
                     string indent = new(' ', mark.Length);
-                    return mark + string.Join("\n", Paragraphs(item)).Replace("\n", $"\n{indent}", StringComparison.Ordinal);
+                    return mark
+                        + string.Join("\n", Paragraphs(item)).Replace("\n", $"\n{indent}", StringComparison.Ordinal);
                 }
             );
         return string.Join("\n", items);
@@ -42,8 +49,17 @@ internal sealed class BlockText(string path, ICollection<Problem> problems)
     // A terminal is too narrow for columns of text, so each row becomes a term and, under it, the other cells.
     private string Definitions(Table table)
     {
-        string[][] rows = [.. table.OfType<TableRow>().Select(row => row.OfType<TableCell>().Select(cell => string.Join(' ', Paragraphs(cell))).ToArray())];
-        return string.Join("\n\n", rows.Skip(1).Select(row => string.Join("\n    ", row.Select((cell, column) => Label(row.Length, column) + cell))));
+        string[][] rows =
+        [
+            .. table
+                .OfType<TableRow>()
+                .Select(row => row.OfType<TableCell>().Select(cell => string.Join(' ', Paragraphs(cell))).ToArray()),
+        ];
+        return string.Join(
+            "\n\n",
+            rows.Skip(1)
+                .Select(row => string.Join("\n    ", row.Select((cell, column) => Label(row.Length, column) + cell)))
+        );
 
         string Label(int columns, int column) => column == 0 || columns == 2 ? string.Empty : $"{rows[0][column]}: ";
     }

@@ -7,18 +7,36 @@ namespace ConsulPets.HelpBuilder.Pages;
 internal static partial class PageFolder
 {
     public static IReadOnlyList<HelpTopic> ReadTopics(string folder, ICollection<Problem> problems) =>
-        Read(folder, TopicName(), problems, (path, name, text) => new TopicReader(name, new BlockText(path, problems)).Read(text));
+        Read(folder, TopicName(), problems, (path, name, text) =>
+            new TopicReader(name, new BlockText(path, problems)).Read(text)
+        );
 
-    public static IReadOnlyList<HelpPage> ReadPages(string folder, IReadOnlyList<HelpParameter> sharedParameters, ICollection<Problem> problems) =>
-        Read(folder, CmdletName(), problems, (path, name, text) => new PageReader(path, name, sharedParameters, problems).Read(text));
+    public static IReadOnlyList<HelpPage> ReadPages(
+        string folder,
+        IReadOnlyList<HelpParameter> sharedParameters,
+        ICollection<Problem> problems
+    ) =>
+        Read(folder, CmdletName(), problems, (path, name, text) =>
+            new PageReader(path, name, sharedParameters, problems).Read(text)
+        );
 
     /// <summary>Returns the path of a page as problems show it.</summary>
     public static string PathOf(string folder, string name) => Path.Combine(folder, $"{name}.md").Replace('\\', '/');
 
-    private static List<T> Read<T>(string folder, Regex names, ICollection<Problem> problems, Func<string, string, string, T> read)
+    private static List<T> Read<T>(
+        string folder,
+        Regex names,
+        ICollection<Problem> problems,
+        Func<string, string, string, T> read
+    )
     {
         var pages = new List<T>();
-        foreach (string file in Directory.GetFiles(folder, "*.md").Where(file => names.IsMatch(Path.GetFileName(file))).Order(StringComparer.Ordinal))
+        foreach (
+            string file in Directory
+                .GetFiles(folder, "*.md")
+                .Where(file => names.IsMatch(Path.GetFileName(file)))
+                .Order(StringComparer.Ordinal)
+        )
         {
             string name = Path.GetFileNameWithoutExtension(file);
             string path = PathOf(folder, name);

@@ -4,10 +4,24 @@ using Markdig.Syntax.Inlines;
 namespace ConsulPets.HelpBuilder.Pages;
 
 /// <summary>Reads the page of a cmdlet. The README of this project describes the format.</summary>
-internal sealed class PageReader(string path, string name, IReadOnlyList<HelpParameter> sharedParameters, ICollection<Problem> problems)
+internal sealed class PageReader(
+    string path,
+    string name,
+    IReadOnlyList<HelpParameter> sharedParameters,
+    ICollection<Problem> problems
+)
 {
     private const string DefaultMark = "Default:";
-    private static readonly string[] SectionNames = ["Description", "Parameters", "Examples", "Inputs", "Outputs", "Notes", "Related"];
+    private static readonly string[] SectionNames =
+    [
+        "Description",
+        "Parameters",
+        "Examples",
+        "Inputs",
+        "Outputs",
+        "Notes",
+        "Related",
+    ];
     private readonly BlockText _blockText = new(path, problems);
 
     public HelpPage Read(string markdown)
@@ -16,7 +30,9 @@ internal sealed class PageReader(string path, string name, IReadOnlyList<HelpPar
         CheckSections(title);
         PageSection[] sections = [.. SectionNames.Select(sectionName => Find(title, sectionName))];
         Block? synopsis = title.Blocks.FirstOrDefault();
-        foreach (Block block in title.Blocks.Skip(1).Where(block => block is not (HtmlBlock or LinkReferenceDefinitionGroup)))
+        foreach (
+            Block block in title.Blocks.Skip(1).Where(block => block is not (HtmlBlock or LinkReferenceDefinitionGroup))
+        )
         {
             Report(block.Line + 1, "only the first paragraph is the synopsis; move the rest under '## Description'");
         }
@@ -41,16 +57,27 @@ internal sealed class PageReader(string path, string name, IReadOnlyList<HelpPar
         };
     }
 
-    /// <summary>Returns the parameter that a section describes. A last line 'Default: value' is its default value.</summary>
+    /// <summary>
+    /// Returns the parameter that a section describes. A last line 'Default: value' is its default value.
+    /// </summary>
     public static HelpParameter Parameter(PageSection section, BlockText blockText)
     {
-        string[] lines = section.Blocks.LastOrDefault() is ParagraphBlock last ? PlainText.Of(last.Inline, "\n").Split('\n') : [string.Empty];
+        string[] lines = section.Blocks.LastOrDefault() is ParagraphBlock last
+            ? PlainText.Of(last.Inline, "\n").Split('\n')
+            : [string.Empty];
         if (!lines[^1].StartsWith(DefaultMark, StringComparison.Ordinal))
         {
-            return new HelpParameter(section.Title.TrimStart('-'), section.Line, blockText.Paragraphs(section.Blocks), Default: null);
+            return new HelpParameter(
+                section.Title.TrimStart('-'),
+                section.Line,
+                blockText.Paragraphs(section.Blocks),
+                Default: null
+            );
         }
 
-        IEnumerable<string> paragraphs = blockText.Paragraphs(section.Blocks.SkipLast(1)).Append(string.Join(' ', lines[..^1]));
+        IEnumerable<string> paragraphs = blockText
+            .Paragraphs(section.Blocks.SkipLast(1))
+            .Append(string.Join(' ', lines[..^1]));
         return new HelpParameter(
             section.Title.TrimStart('-'),
             section.Line,
@@ -69,7 +96,10 @@ internal sealed class PageReader(string path, string name, IReadOnlyList<HelpPar
 
         if (page.Sections.Count > 1 && title is not null)
         {
-            Report(page.Sections.First(section => section != title).Line, "a page has one title; make this heading a '## ' one");
+            Report(
+                page.Sections.First(section => section != title).Line,
+                "a page has one title; make this heading a '## ' one"
+            );
         }
 
         return title ?? page;
@@ -82,7 +112,10 @@ internal sealed class PageReader(string path, string name, IReadOnlyList<HelpPar
         {
             if (section.Level != 2 || !SectionNames.Contains(section.Title, StringComparer.Ordinal))
             {
-                Report(section.Line, $"'{section.Title}' is not a section of a page; use {string.Join(", ", SectionNames)}");
+                Report(
+                    section.Line,
+                    $"'{section.Title}' is not a section of a page; use {string.Join(", ", SectionNames)}"
+                );
             }
             else if (!seen.Add(section.Title))
             {
@@ -92,16 +125,23 @@ internal sealed class PageReader(string path, string name, IReadOnlyList<HelpPar
     }
 
     private static PageSection Find(PageSection title, string sectionName) =>
-        title.Sections.FirstOrDefault(section => section.Level == 2 && section.Title == sectionName) ?? new PageSection(sectionName, 2, title.Line);
+        title.Sections.FirstOrDefault(section => section.Level == 2 && section.Title == sectionName)
+        ?? new PageSection(sectionName, 2, title.Line);
 
     private IReadOnlyList<string> Flat(PageSection section) =>
-        [.. _blockText.Paragraphs(section.Blocks), .. section.Sections.SelectMany(child => _blockText.Paragraphs(child.Blocks).Prepend(child.Title))];
+        [
+            .. _blockText.Paragraphs(section.Blocks),
+            .. section.Sections.SelectMany(child => _blockText.Paragraphs(child.Blocks).Prepend(child.Title)),
+        ];
 
     private List<PageSection> Entries(PageSection section)
     {
         foreach (Block block in section.Blocks.Where(block => block is not (HtmlBlock or LinkReferenceDefinitionGroup)))
         {
-            Report(block.Line + 1, $"text directly under '## {section.Title}' is not shown; put it under a '### ' heading");
+            Report(
+                block.Line + 1,
+                $"text directly under '## {section.Title}' is not shown; put it under a '### ' heading"
+            );
         }
 
         return section.Sections;
@@ -134,7 +174,9 @@ internal sealed class PageReader(string path, string name, IReadOnlyList<HelpPar
 
     // The text of a link to another page is a name that Get-Help finds.
     private static string Link(LinkInline link) =>
-        link.Url!.StartsWith("http", StringComparison.Ordinal) ? $"{PlainText.Of(link)}: {link.Url}" : PlainText.Of(link);
+        link.Url!.StartsWith("http", StringComparison.Ordinal)
+            ? $"{PlainText.Of(link)}: {link.Url}"
+            : PlainText.Of(link);
 
     private void Report(int line, string message) => problems.Add(new Problem(path, line, message));
 }

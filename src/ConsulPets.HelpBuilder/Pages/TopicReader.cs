@@ -19,7 +19,9 @@ internal sealed class TopicReader(string name, BlockText blockText)
             "SHORT DESCRIPTION",
             .. Lines(title, Indent),
             .. title.Sections.SelectMany(section =>
-                Lines(section, Indent).Concat(section.Sections.SelectMany(Entry)).Prepend(section.Title.ToUpperInvariant())
+                Lines(section, Indent)
+                    .Concat(section.Sections.SelectMany(Entry))
+                    .Prepend(section.Title.ToUpperInvariant())
             ),
         ];
         return new HelpTopic(
@@ -34,10 +36,15 @@ internal sealed class TopicReader(string name, BlockText blockText)
         );
     }
 
-    private IEnumerable<string> Entry(PageSection section) => Lines(section, Indent + Indent).Prepend(Indent + section.Title);
+    private IEnumerable<string> Entry(PageSection section) =>
+        Lines(section, Indent + Indent).Prepend(Indent + section.Title);
 
     private IEnumerable<string> Lines(PageSection section, string indent) =>
-        blockText.Paragraphs(section.Blocks).SelectMany(paragraph => paragraph.Split('\n').SelectMany(line => Wrap(indent + line)).Append(string.Empty));
+        blockText
+            .Paragraphs(section.Blocks)
+            .SelectMany(paragraph =>
+                paragraph.Split('\n').SelectMany(line => Wrap(indent + line)).Append(string.Empty)
+            );
 
     private static IEnumerable<string> Wrap(string line)
     {

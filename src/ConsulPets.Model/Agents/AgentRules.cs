@@ -71,7 +71,12 @@ internal static class AgentRules
 
     /// <param name="current">The members that the servers report now.</param>
     /// <param name="knownIds">The node IDs of the set's members, now and before the command.</param>
-    public static AgentState StateOf(KnownAgent agent, GossipAnswer answer, IReadOnlyList<ObservedMember> current, IReadOnlySet<string> knownIds)
+    public static AgentState StateOf(
+        KnownAgent agent,
+        GossipAnswer answer,
+        IReadOnlyList<ObservedMember> current,
+        IReadOnlySet<string> knownIds
+    )
     {
         if (answer.Kind != GossipAnswerKind.Members)
         {
@@ -100,7 +105,9 @@ internal static class AgentRules
         bool IsKnown(ObservedMember server) => server.NodeId is { } id && knownIds.Contains(id);
 
         bool IsCurrent(ObservedMember server) =>
-            current.Where(IsLiveServer).Any(member => member.NodeId == server.NodeId && member.GossipAddress == server.GossipAddress);
+            current
+                .Where(IsLiveServer)
+                .Any(member => member.NodeId == server.NodeId && member.GossipAddress == server.GossipAddress);
     }
 
     /// <summary>Returns the warning for agents that remain without servers. Null if there are none.</summary>
@@ -119,5 +126,6 @@ internal static class AgentRules
     public static string Describe(IEnumerable<KnownAgent> agents) =>
         Phrases.List([.. agents.Select(static agent => $"{agent.Name} ({agent.Address})")], most: 20);
 
-    private static bool IsLiveServer(ObservedMember member) => member is { IsServer: true, Status: ConsulMemberStatus.Alive };
+    private static bool IsLiveServer(ObservedMember member) =>
+        member is { IsServer: true, Status: ConsulMemberStatus.Alive };
 }

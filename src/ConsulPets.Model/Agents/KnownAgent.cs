@@ -48,5 +48,7 @@ internal sealed record KnownAgent(string Name, IPEndPoint Address, bool IsRecent
 
     /// <summary>Returns whether a member is alive, and has the name and the address of this agent.</summary>
     public bool Matches(ObservedMember member) =>
-        member is { IsServer: false, Status: ConsulMemberStatus.Alive } && member.Name == Name && member.GossipAddress == Address.ToString();
+        member is { IsServer: false, Status: ConsulMemberStatus.Alive }
+        && member.Name == Name
+        && member.GossipAddress == Address.ToString();
 }

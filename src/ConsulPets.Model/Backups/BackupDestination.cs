@@ -15,7 +15,9 @@ internal sealed partial record BackupDestination(string Path, string Secret)
     /// <summary>The number of backups to keep there.</summary>
     public int Keep { get; init; } = 30;
 
-    /// <summary>Whether rclone encrypts each backup before the upload. Null if that is unknown, as in a CronJob of version 0.4.</summary>
+    /// <summary>
+    /// Whether rclone encrypts each backup before the upload. Null if that is unknown, as in a CronJob of version 0.4.
+    /// </summary>
     public bool? IsEncrypted { get; init; }
 
     /// <summary>Returns "to safe:consul with encryption".</summary>
@@ -44,7 +46,8 @@ internal sealed partial record BackupDestination(string Path, string Secret)
                 path.Length == 0 || Remote().IsMatch(path)
                     ? "A destination needs -Destination and -DestinationSecret."
                     : $"The value of -Destination is not a remote with a path: {Mistake(path)}.",
-                "Specify remote:path, such as safe:consul, and a Secret that defines this remote. The help of Enable-ConsulBackup has examples.",
+                "Specify remote:path, such as safe:consul, and a Secret that defines this remote. "
+                    + "The help of Enable-ConsulBackup has examples.",
                 "-Destination"
             );
         }
@@ -58,7 +61,9 @@ internal sealed partial record BackupDestination(string Path, string Secret)
         };
     }
 
-    /// <summary>Returns the backups in a list of objects with their sizes, with the newest first. Other objects are ignored.</summary>
+    /// <summary>
+    /// Returns the backups in a list of objects with their sizes, with the newest first. Other objects are ignored.
+    /// </summary>
     public IEnumerable<ConsulBackup> Backups(string list)
     {
         HashSet<string> objects = [.. list.Split('\n').Select(static line => line.Split(' ')[0])];
@@ -82,9 +87,14 @@ internal sealed partial record BackupDestination(string Path, string Secret)
             _ when char.IsWhiteSpace(path[0]) => "it starts with a space",
             [_] => "it has no colon. Local folders are not supported",
             [_, ['/', '/', ..], ..] => "it is a URL. Omit the two slashes after the colon",
-            [var name, ..] when name.Length == 0 || name.Contains(',', StringComparison.Ordinal) => "it contains settings, which belong in the Secret",
-            [var name, ..] when name.FirstOrDefault(static one => !char.IsAsciiLetterOrDigit(one) && one != '_') is not '\0' and var wrong =>
-                $"the name of the remote contains '{wrong}'. That name is used in environment variables, so it can have only letters, digits, and underscores",
+            [var name, ..] when name.Length == 0 || name.Contains(',', StringComparison.Ordinal) =>
+                "it contains settings, which belong in the Secret",
+            [var name, ..]
+                when name.FirstOrDefault(static one => !char.IsAsciiLetterOrDigit(one) && one != '_')
+                    is not '\0'
+                        and var wrong =>
+                $"the name of the remote contains '{wrong}'. That name is used in environment variables, "
+                    + "so it can have only letters, digits, and underscores",
             _ => "it contains '$' or a control character, such as a line break",
         };
 
@@ -98,5 +108,13 @@ internal sealed partial record BackupDestination(string Path, string Secret)
     private static partial Regex Listed();
 }
 
-/// <summary>The parameters for a destination. Null keeps the present value, and an empty path or account removes it.</summary>
-internal sealed record GivenDestination(string? Path = null, string? Secret = null, string? ServiceAccount = null, string? Image = null, int? Keep = null);
+/// <summary>
+/// The parameters for a destination. Null keeps the present value, and an empty path or account removes it.
+/// </summary>
+internal sealed record GivenDestination(
+    string? Path = null,
+    string? Secret = null,
+    string? ServiceAccount = null,
+    string? Image = null,
+    int? Keep = null
+);

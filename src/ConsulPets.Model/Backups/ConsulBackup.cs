@@ -23,7 +23,10 @@ public sealed record ConsulBackup : ClusterObject
     /// <summary>The destination that has the backup. Null if it is on the volume.</summary>
     public string? Destination => Remote?.Path;
 
-    /// <summary>The folder at the destination: the original namespace, and one life of the data. Null if the backup is on the volume.</summary>
+    /// <summary>
+    /// The folder at the destination: the original namespace, and one life of the data. Null if the backup is on the
+    /// volume.
+    /// </summary>
     public string? Series { get; init; }
 
     /// <inheritdoc cref="ClusterObject.Namespace"/>
@@ -52,7 +55,9 @@ public sealed record ConsulBackup : ClusterObject
 
     internal BackupDestination? Remote { get; init; }
 
-    /// <summary>The name of the object with the manifest of the set. Null if the destination has none for this backup.</summary>
+    /// <summary>
+    /// The name of the object with the manifest of the set. Null if the destination has none for this backup.
+    /// </summary>
     internal string? Manifest { get; init; }
 
     /// <summary>The pet set with its namespace.</summary>

@@ -36,13 +36,17 @@ internal sealed record ObservedBackups
     /// <summary>Whether a run can change the Vault of the service mesh. Only a diagnosis finds this out.</summary>
     public bool HarmsVault { get; init; }
 
-    /// <summary>The controller that would revert a change of the CronJob. It is read only if <see cref="HarmsVault"/> is true.</summary>
+    /// <summary>
+    /// The controller that would revert a change of the CronJob. It is read only if <see cref="HarmsVault"/> is true.
+    /// </summary>
     public string? Controller { get; init; }
 
     /// <summary>Why the next run would get no Pod. Only a diagnosis finds this out.</summary>
     public BackupObstacle? Obstacle { get; init; }
 
-    /// <summary>Whether the manifest that each run uploads differs from the set. Only a diagnosis finds this out.</summary>
+    /// <summary>
+    /// Whether the manifest that each run uploads differs from the set. Only a diagnosis finds this out.
+    /// </summary>
     public bool HasOutdatedManifest { get; init; }
 
     /// <summary>Whether a scheduled run is active.</summary>
@@ -66,20 +70,34 @@ internal sealed record ObservedBackups
     /// <summary>The newest backup that a temporary server has restored.</summary>
     public ConsulBackup? Newest => Report?.Backups.FirstOrDefault(static backup => backup.IsTested);
 
-    /// <summary>Returns whether the latest run has left no result: it was interrupted, or its Pod was deleted. Newer backups can then exist.</summary>
+    /// <summary>
+    /// Returns whether the latest run has left no result: it was interrupted, or its Pod was deleted. Newer backups can
+    /// then exist.
+    /// </summary>
     public bool LacksResult(DateTimeOffset now) =>
-        LastRun is { } last && Report?.Problem is null && !(IsRunning && now - last < LongestRun) && !(last - Newest?.Time <= ClockDifference);
+        LastRun is { } last
+        && Report?.Problem is null
+        && !(IsRunning && now - last < LongestRun)
+        && !(last - Newest?.Time <= ClockDifference);
 
     /// <summary>Returns a sentence with the age of the newest tested backup.</summary>
     public string DescribeNewest(DateTimeOffset now) =>
-        Newest is { } tested ? $"The newest tested backup is {Age(now - tested.Time)} old." : "There is no tested backup.";
+        Newest is { } tested
+            ? $"The newest tested backup is {Age(now - tested.Time)} old."
+            : "There is no tested backup.";
 
     /// <summary>Returns sentences with the schedule, the next run, and the destination.</summary>
     public string DescribeSettings()
     {
-        string? next = NextRun is { } time ? Invariant($", and the next run is at {time.UtcDateTime:yyyy-MM-dd HH:mm} UTC") : null;
-        string uploads = Schedule.Destination is { } remote ? $"Each run uploads its backup {remote.Describe()}." : "The backups stay in the cluster.";
-        string? manifest = HasOutdatedManifest ? " The manifest beside the uploads is outdated. To update it, run Enable-ConsulBackup again." : null;
+        string? next = NextRun is { } time
+            ? Invariant($", and the next run is at {time.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
+            : null;
+        string uploads = Schedule.Destination is { } remote
+            ? $"Each run uploads its backup {remote.Describe()}."
+            : "The backups stay in the cluster.";
+        string? manifest = HasOutdatedManifest
+            ? " The manifest beside the uploads is outdated. To update it, run Enable-ConsulBackup again."
+            : null;
         return $"The schedule is '{Schedule.Cron}'{next}. {uploads}{manifest}";
     }
 

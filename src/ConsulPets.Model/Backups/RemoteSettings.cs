@@ -2,21 +2,28 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Backups;
 
-/// <summary>The entries of a Secret that defines remotes for rclone. No method returns a value, because values can be secret.</summary>
+/// <summary>
+/// The entries of a Secret that defines remotes for rclone. No method returns a value, because values can be secret.
+/// </summary>
 internal sealed partial class RemoteSettings(IReadOnlyDictionary<string, string> entries)
 {
     private const int LongestChain = 8;
 
     /// <summary>Returns the name of the entry for a setting of the remote in a path.</summary>
-    public static string EntryOf(string path, string setting) => $"RCLONE_CONFIG_{path.Split(':')[0].ToUpperInvariant()}_{setting}";
+    public static string EntryOf(string path, string setting) =>
+        $"RCLONE_CONFIG_{path.Split(':')[0].ToUpperInvariant()}_{setting}";
 
-    /// <summary>Returns whether the remote of a path, or a remote that it wraps, encrypts the content. The script destination.sh decides alike.</summary>
+    /// <summary>
+    /// Returns whether the remote of a path, or a remote that it wraps, encrypts the content. The script destination.sh
+    /// decides alike.
+    /// </summary>
     public bool Encrypts(string path)
     {
         string? remote = path;
         for (int depth = 0; depth < LongestChain && remote is not null; depth++)
         {
-            string? plain = Setting(remote, "NO_DATA_ENCRYPTION") ?? entries.GetValueOrDefault("RCLONE_CRYPT_NO_DATA_ENCRYPTION");
+            string? plain = Setting(remote, "NO_DATA_ENCRYPTION")
+                ?? entries.GetValueOrDefault("RCLONE_CRYPT_NO_DATA_ENCRYPTION");
             if (Setting(remote, "TYPE") == "crypt" && plain is not ['1' or 't' or 'T', ..])
             {
                 return true;
@@ -28,7 +35,10 @@ internal sealed partial class RemoteSettings(IReadOnlyDictionary<string, string>
         return false;
     }
 
-    /// <summary>Returns why the entries do not define the remote of a path, as the end of a sentence about the Secret. Null if they define it.</summary>
+    /// <summary>
+    /// Returns why the entries do not define the remote of a path, as the end of a sentence about the Secret. Null if
+    /// they define it.
+    /// </summary>
     public string? Undefined(string path)
     {
         string wanted = EntryOf(path, "TYPE");
@@ -37,14 +47,24 @@ internal sealed partial class RemoteSettings(IReadOnlyDictionary<string, string>
             return null;
         }
 
-        string[] remotes = [.. entries.Keys.Select(static name => TypeEntry().Match(name)).Where(static match => match.Success).Select(RemoteOf).Order()];
-        string? otherCase = entries.Keys.FirstOrDefault(name => name != wanted && name.Equals(wanted, StringComparison.OrdinalIgnoreCase));
+        string[] remotes =
+        [
+            .. entries
+                .Keys.Select(static name => TypeEntry().Match(name))
+                .Where(static match => match.Success)
+                .Select(RemoteOf)
+                .Order(),
+        ];
+        string? otherCase = entries.Keys.FirstOrDefault(name =>
+            name != wanted && name.Equals(wanted, StringComparison.OrdinalIgnoreCase)
+        );
         string? envFile = entries.FirstOrDefault(static entry => EnvFile().IsMatch(entry.Value)).Key;
         string? configFile = entries.FirstOrDefault(static entry => ConfigFile().IsMatch(entry.Value)).Key;
         string cause = (otherCase, envFile, configFile, remotes) switch
         {
             (not null, _, _, _) => $"Its entry {otherCase} must be written in capital letters",
-            (_, not null, _, _) => $"Its entry '{envFile}' is a whole file of variables. Create the Secret with --from-env-file instead of --from-file",
+            (_, not null, _, _) => $"Its entry '{envFile}' is a whole file of variables. "
+                + "Create the Secret with --from-env-file instead of --from-file",
             (_, _, not null, _) => $"Its entry '{configFile}' is a configuration file of rclone, which is not read. "
                 + "Each setting needs its own entry: 'type' in the section [s3] becomes RCLONE_CONFIG_S3_TYPE",
             (_, _, _, [_, ..]) => $"It defines only {Phrases.List(remotes)}",
@@ -53,7 +73,9 @@ internal sealed partial class RemoteSettings(IReadOnlyDictionary<string, string>
         return $"has no entry {wanted}. {cause}";
     }
 
-    /// <summary>Returns sentences about values that look mistyped. Some of them can work, so use this only to explain a failure.</summary>
+    /// <summary>
+    /// Returns sentences about values that look mistyped. Some of them can work, so use this only to explain a failure.
+    /// </summary>
     public IEnumerable<string> Flaws() =>
         from entry in entries.OrderBy(static entry => entry.Key, StringComparer.Ordinal)
         let flaw = Flaw(entry.Key, entry.Value)
@@ -68,12 +90,14 @@ internal sealed partial class RemoteSettings(IReadOnlyDictionary<string, string>
             [.., '\n' or '\r'] => "ends with a line break, as from 'echo' without -n",
             ['"', .., '"'] or ['\'', .., '\''] => "is in quotes, which become a part of it",
             _ when value != value.Trim() => "starts or ends with a space",
-            _ when Password().Match(name) is { Success: true } password && Setting(RemoteOf(password), "TYPE") == "crypt" && !Obscured().IsMatch(value) =>
-                "is not obscured. Store the output of 'rclone obscure <password>'",
+            _ when Password().Match(name) is { Success: true } password
+                    && Setting(RemoteOf(password), "TYPE") == "crypt"
+                    && !Obscured().IsMatch(value) => "is not obscured. Store the output of 'rclone obscure <password>'",
             _ => null,
         };
 
-    private string? Setting(string path, string setting) => entries.GetValueOrDefault(EntryOf(path, setting)) is [_, ..] value ? value : null;
+    private string? Setting(string path, string setting) =>
+        entries.GetValueOrDefault(EntryOf(path, setting)) is [_, ..] value ? value : null;
 
     private static string RemoteOf(Match entry) => $"{entry.Groups["remote"].Value.ToLowerInvariant()}:";
 
@@ -87,7 +111,10 @@ internal sealed partial class RemoteSettings(IReadOnlyDictionary<string, string>
     [GeneratedRegex("^[A-Za-z0-9_-]{22,}$", RegexOptions.CultureInvariant)]
     private static partial Regex Obscured();
 
-    [GeneratedRegex(@"^\W?(export )?RCLONE_CONFIG_\w+=", RegexOptions.CultureInvariant | RegexOptions.Multiline | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        @"^\W?(export )?RCLONE_CONFIG_\w+=",
+        RegexOptions.CultureInvariant | RegexOptions.Multiline | RegexOptions.ExplicitCapture
+    )]
     private static partial Regex EnvFile();
 
     [GeneratedRegex(@"^type *=", RegexOptions.CultureInvariant | RegexOptions.Multiline)]

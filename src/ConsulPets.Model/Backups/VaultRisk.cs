@@ -1,8 +1,9 @@
 namespace ConsulPets.Backups;
 
 /// <summary>
-/// Decides whether a CronJob of versions 0.2 to 0.5.0 can harm a Vault. Its temporary server blocks only HTTPS. If it starts the service mesh with the settings
-/// in a backup, it replaces the signing certificate of the real servers (hashicorp/consul, agent/connect/ca/provider_vault.go).
+/// Decides whether a CronJob of versions 0.2 to 0.5.0 can harm a Vault. Its temporary server blocks only HTTPS. If it
+/// starts the service mesh with the settings in a backup, it replaces the signing certificate of the real servers
+/// (hashicorp/consul, agent/connect/ca/provider_vault.go).
 /// </summary>
 internal static class VaultRisk
 {
@@ -18,7 +19,8 @@ internal static class VaultRisk
 
     /// <summary>Returns whether a script of a CronJob lets its temporary server send plain HTTP requests.</summary>
     public static bool AllowsHttp(string script) =>
-        script.Contains("consul agent", StringComparison.Ordinal) && !script.Contains("HTTP_PROXY=", StringComparison.Ordinal);
+        script.Contains("consul agent", StringComparison.Ordinal)
+        && !script.Contains("HTTP_PROXY=", StringComparison.Ordinal);
 
     /// <summary>Returns whether a temporary server with an image starts the service mesh by default.</summary>
     public static bool StartsMesh(string image, PetSetObservation set)
@@ -26,13 +28,22 @@ internal static class VaultRisk
         Version? running = set.Consul?.VersionOf(set.Consul.Leader?.Id);
         ImageReference reference = ImageReference.Parse(image);
         Version? tagged = reference.IsConsul ? reference.Version : null;
-        return (ImageReference.AreSame(image, set.Workload.Image) ? running ?? tagged : tagged ?? running) >= MeshByDefault;
+        return (ImageReference.AreSame(image, set.Workload.Image) ? running ?? tagged : tagged ?? running)
+            >= MeshByDefault;
     }
 
-    /// <summary>Returns whether the Pod of a backup can log in to a Vault. That Pod has no sidecar, and only the files of the image.</summary>
+    /// <summary>
+    /// Returns whether the Pod of a backup can log in to a Vault. That Pod has no sidecar, and only the files of the
+    /// image.
+    /// </summary>
     public static bool CanLogIn(ObservedVault vault) =>
         Uri.TryCreate(vault.Address, UriKind.Absolute, out Uri? address)
         && address is { Scheme: "http", IsLoopback: false }
-        && vault.Files.All(static file => file.StartsWith("/etc/ssl/", StringComparison.Ordinal) || file.StartsWith("/etc/pki/", StringComparison.Ordinal))
-        && (!Credentials.TryGetValue(vault.AuthMethod, out string[]? names) || names.Any(vault.AuthParameters.Contains));
+        && vault.Files.All(static file =>
+            file.StartsWith("/etc/ssl/", StringComparison.Ordinal)
+            || file.StartsWith("/etc/pki/", StringComparison.Ordinal)
+        )
+        && (
+            !Credentials.TryGetValue(vault.AuthMethod, out string[]? names) || names.Any(vault.AuthParameters.Contains)
+        );
 }

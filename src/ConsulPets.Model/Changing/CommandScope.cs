@@ -6,7 +6,10 @@ namespace ConsulPets.Changing;
 /// <param name="KubeConfig">Null if the user did not specify one.</param>
 internal sealed record CommandScope(string? Namespace = null, string? Context = null, string? KubeConfig = null)
 {
-    /// <summary>Returns a command of this module, kubectl, or helm as text, with the options for namespace, context, and kubeconfig that it lacks.</summary>
+    /// <summary>
+    /// Returns a command of this module, kubectl, or helm as text, with the options for namespace, context, and
+    /// kubeconfig that it lacks.
+    /// </summary>
     public string Locate(ShellCommand command)
     {
         CommandScope scope = command.Scope ?? this;
@@ -18,6 +21,10 @@ internal sealed record CommandScope(string? Namespace = null, string? Context = 
             "helm" => [("--namespace", space), ("--kube-context", scope.Context), ("--kubeconfig", scope.KubeConfig)],
             _ => [("-Namespace", space), ("-Context", scope.Context), ("-KubeConfig", scope.KubeConfig)],
         };
-        return command.With(options.Where(one => !string.IsNullOrEmpty(one.Value) && !command.Has(one.Name)).Select(static one => (one.Name, one.Value!)));
+        return command.With(
+            options
+                .Where(one => !string.IsNullOrEmpty(one.Value) && !command.Has(one.Name))
+                .Select(static one => (one.Name, one.Value!))
+        );
     }
 }

@@ -4,7 +4,9 @@ namespace ConsulPets.Changing;
 /// <param name="Steps">Empty if there is nothing to do.</param>
 internal sealed record ConsulPetPlan(string Target, IReadOnlyList<ConsulPetStep> Steps, PlanRefusal? Refusal = null)
 {
-    /// <summary>What the steps change in objects that can come from Git, in the words of <see cref="GitOpsRules"/>.</summary>
+    /// <summary>
+    /// What the steps change in objects that can come from Git, in the words of <see cref="GitOpsRules"/>.
+    /// </summary>
     public IReadOnlyList<string> Writes { get; init; } = [];
 
     /// <summary>The server after which the run pauses. Null if it completes the operation.</summary>
@@ -43,11 +45,27 @@ internal sealed record PlanRefusal(ErrorId ErrorId, string Message, Advice Advic
 
     /// <summary>Returns a refusal that recommends commands: "To roll back, run: Undo-ConsulPetSet consul".</summary>
     /// <param name="suggestions">The commands, each with its purpose in the infinitive.</param>
-    public static PlanRefusal Suggest(ObservedWorkload workload, ErrorId errorId, string message, params (string Purpose, Suggestion Command)[] suggestions)
+    public static PlanRefusal Suggest(
+        ObservedWorkload workload,
+        ErrorId errorId,
+        string message,
+        params (string Purpose, Suggestion Command)[] suggestions
+    )
     {
         // A set from Git is rolled back there.
-        suggestions = [.. suggestions.Where((one, index) => index == 0 || workload.Controller is null || one.Command is not Suggestion.Undo)];
-        IEnumerable<Advice> advice = suggestions.Select(one => Advice.Run($"To {one.Purpose}", one.Command.For(workload)));
-        return new(errorId, message, advice.DefaultIfEmpty(string.Empty).Aggregate(static (first, next) => first + ". " + next));
+        suggestions =
+        [
+            .. suggestions.Where(
+                (one, index) => index == 0 || workload.Controller is null || one.Command is not Suggestion.Undo
+            ),
+        ];
+        IEnumerable<Advice> advice = suggestions.Select(one =>
+            Advice.Run($"To {one.Purpose}", one.Command.For(workload))
+        );
+        return new(
+            errorId,
+            message,
+            advice.DefaultIfEmpty(string.Empty).Aggregate(static (first, next) => first + ". " + next)
+        );
     }
 }

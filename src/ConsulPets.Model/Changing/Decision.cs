@@ -1,6 +1,8 @@
 namespace ConsulPets.Changing;
 
-/// <summary>What a planner decides: the next step, a reason to wait, or a refusal. None of them if nothing is left to do.</summary>
+/// <summary>
+/// What a planner decides: the next step, a reason to wait, or a refusal. None of them if nothing is left to do.
+/// </summary>
 /// <param name="Target">The server or the volume that the step changes. Null if it changes the set.</param>
 /// <param name="Others">The other servers that the step concerns.</param>
 internal sealed record Decision<TStep>(

@@ -17,7 +17,12 @@ internal static class GitOpsRules
     /// <summary>Refuses a change that the controller is known to revert, or that a hidden one can revert.</summary>
     /// <param name="name">The name of the object that the command changes.</param>
     /// <param name="writes">What the command changes, for example <see cref="Template"/>.</param>
-    public static PlanRefusal? Refusal(string name, CommandScope scope, GitOpsController? controller, IReadOnlyList<string> writes)
+    public static PlanRefusal? Refusal(
+        string name,
+        CommandScope scope,
+        GitOpsController? controller,
+        IReadOnlyList<string> writes
+    )
     {
         if (controller is null || writes.Except(controller.Exempt).ToArray() is not [_, ..] reverted)
         {
@@ -28,50 +33,66 @@ internal static class GitOpsRules
         {
             return new PlanRefusal(
                 ErrorId.PetSetIsManaged,
-                $"{controller.Title} applies '{name}' from Git, and can revert {Describe(reverted)}. This account cannot see whether the controller is paused, "
+                $"{controller.Title} applies '{name}' from Git, and can revert {Describe(reverted)}. "
+                    + "This account cannot see whether the controller is paused, "
                     + "for example because the controller runs in another cluster. Nothing was changed.",
-                "Make the change in Git, and roll it out with Update-ConsulPetSet. Or pause the controller, retry with -Force, and commit the change "
-                    + "before you resume the controller. "
-                    + $"If the set is no longer applied from Git, remove its annotation '{GitOpsController.Mark}'. The steps are in {Runbook}."
+                "Make the change in Git, and roll it out with Update-ConsulPetSet. "
+                    + "Or pause the controller, retry with -Force, and commit the change before you resume the "
+                    + "controller. If the set is no longer applied from Git, "
+                    + $"remove its annotation '{GitOpsController.Mark}'. The steps are in {Runbook}."
             );
         }
 
         return controller.Mode == SyncMode.ByItself
             ? new PlanRefusal(
                 ErrorId.PetSetIsManaged,
-                $"{controller.Title} applies '{name}' from Git, and would revert {Describe(reverted)}. Nothing was changed.",
+                $"{controller.Title} applies '{name}' from Git, and would revert {Describe(reverted)}. "
+                    + "Nothing was changed.",
                 Alternatives(scope, controller, reverted)
             )
             : null;
     }
 
-    /// <summary>Returns a remark if nothing shows a controller, but the account cannot rule one out. Otherwise null.</summary>
+    /// <summary>
+    /// Returns a remark if nothing shows a controller, but the account cannot rule one out. Otherwise null.
+    /// </summary>
     public static string? Unchecked(string name, Fact<GitOpsController> found, IReadOnlyList<string> writes) =>
         found is { Value: null, Failure: { } failure } && writes is not [Strategy]
             ? $"Cannot check whether Argo CD applies '{name}' and would revert {Describe(writes)}. "
                 + $"If Argo CD applies the set, pause Argo CD first. {failure.RecommendedAction}"
             : null;
 
-    /// <summary>Returns the warning for a change that is not refused. Null if the controller does not interfere.</summary>
+    /// <summary>
+    /// Returns the warning for a change that is not refused. Null if the controller does not interfere.
+    /// </summary>
     /// <param name="values">The values that Git needs afterwards, as far as they are known.</param>
-    public static string? Warning(CommandScope scope, GitOpsController controller, IReadOnlyList<string> writes, IReadOnlyList<string>? values = null)
+    public static string? Warning(
+        CommandScope scope,
+        GitOpsController controller,
+        IReadOnlyList<string> writes,
+        IReadOnlyList<string>? values = null
+    )
     {
         if (writes is [Strategy] && controller.Mode is SyncMode.AtNextSync or SyncMode.Paused)
         {
             return null;
         }
 
-        string commit = $"When this command has succeeded, make the same change in Git{(values is [_, ..] ? $" ({string.Join(", ", values)})" : null)}.";
+        string commit =
+            "When this command has succeeded, "
+            + $"make the same change in Git{(values is [_, ..] ? $" ({string.Join(", ", values)})" : null)}.";
         string resume = "Resume the controller only after it has that commit.";
         string what = Describe(writes);
         return controller.Mode switch
         {
-            _ when writes is [Strategy] =>
-                $"{controller.Title} can revert each step of this rollout. To prevent that, set the update strategy OnDelete in Git.",
+            _ when writes is [Strategy] => $"{controller.Title} can revert each step of this rollout. "
+                + "To prevent that, set the update strategy OnDelete in Git.",
             SyncMode.Paused => $"{controller.Title} is paused, and reverts {what} when it resumes. {commit} {resume}",
-            SyncMode.AtNextSync => $"{controller.Title} reverts {what} at its next sync. Do not sync or commit now. {commit}",
+            SyncMode.AtNextSync =>
+                $"{controller.Title} reverts {what} at its next sync. Do not sync or commit now. {commit}",
             SyncMode.ByItself when writes.Except(controller.Exempt).Any() =>
-                $"{controller.Title} reverts {what} by itself. {commit} {resume} To pause it now, run: {Pause(scope, controller)}",
+                $"{controller.Title} reverts {what} by itself. {commit} {resume} To pause it now, run: "
+                    + $"{Pause(scope, controller)}",
             _ => $"{controller.Title} can revert {what}, even while this command runs. "
                 + $"Pause the controller first. {commit} {resume} The steps are in {Runbook}.",
         };
@@ -92,9 +113,11 @@ internal static class GitOpsRules
         (
             writes switch
             {
-                [Strategy] => "Set the update strategy OnDelete in Git, then retry. Or pause the controller, and retry.",
-                _ when writes.Contains(Template) => "Make the change in Git with the update strategy OnDelete, and roll it out with Update-ConsulPetSet. "
-                    + "Or pause the controller, retry, and commit the change before you resume the controller.",
+                [Strategy] =>
+                    "Set the update strategy OnDelete in Git, then retry. Or pause the controller, and retry.",
+                _ when writes.Contains(Template) => "Make the change in Git with the update strategy OnDelete, "
+                    + "and roll it out with Update-ConsulPetSet. Or pause the controller, retry, "
+                    + "and commit the change before you resume the controller.",
                 _ => "Pause the controller, retry, and make the same change in Git before you resume the controller.",
             }
         )
@@ -105,10 +128,12 @@ internal static class GitOpsRules
         )
         + $" The steps are in {Runbook}. To pause, run: {Pause(scope, controller)}";
 
-    private static string Describe(IReadOnlyList<string> writes) => string.Join(" and ", writes is [Strategy] ? writes : writes.Except([Strategy]));
+    private static string Describe(IReadOnlyList<string> writes) =>
+        string.Join(" and ", writes is [Strategy] ? writes : writes.Except([Strategy]));
 
-    // Argo CD knows "enabled" from 3.1 on. Unlike its annotation skip-reconcile, this keeps it reading Git, so that it resumes with the newest commit.
-    // A parent Kustomization removes the fields of kubectl's own manager, but not those of this one (fluxcd/kustomize-controller, docs/spec/v1).
+    // Argo CD knows "enabled" from 3.1 on. Unlike its annotation skip-reconcile, this keeps it reading Git, so that it
+    // resumes with the newest commit. A parent Kustomization removes the fields of kubectl's own manager, but not those
+    // of this one (fluxcd/kustomize-controller, docs/spec/v1).
     private static string Pause(CommandScope scope, GitOpsController controller)
     {
         const string ArgoPatch = """{"spec":{"syncPolicy":{"automated":{"enabled":false,"selfHeal":false}}}}""";
@@ -117,7 +142,10 @@ internal static class GitOpsRules
         ShellCommand patch =
             controller.Kind == GitOpsController.Application
                 ? ShellCommand.Of($"applications.argoproj.io {controller.Name} --type merge -p {ArgoPatch}")
-                : ShellCommand.Of($"{controller.Kind.ToLowerInvariant()} {controller.Name} --field-manager flux-client-side-apply --type merge -p {FluxPatch}");
+                : ShellCommand.Of(
+                    $"{controller.Kind.ToLowerInvariant()} {controller.Name} --field-manager "
+                        + $"flux-client-side-apply --type merge -p {FluxPatch}"
+                );
         return scope.Locate($"kubectl patch {patch}");
     }
 }

@@ -11,7 +11,8 @@ internal sealed record PodMutation(string PodName, string Changes)
     public PlanRefusal Refusal() =>
         new(
             ErrorId.AdmissionWouldRestart,
-            $"An admission webhook would stop a container of '{PodName}' if the command patched that Pod: {Changes}. " + "The command has not sent this patch.",
+            $"An admission webhook would stop a container of '{PodName}' if the command patched that Pod: {Changes}. "
+                + "The command has not sent this patch.",
             "Run the command again. Its new plan replaces the affected Pods one at a time."
         );
 
@@ -21,7 +22,8 @@ internal sealed record PodMutation(string PodName, string Changes)
         string message =
             $"An admission webhook has changed '{PodName}', although a dry run did not show that: {Changes}. "
             + "The kubelet stops the changed container, so the command has patched no further Pod.";
-        const string Purpose = "When the set is healthy, run the command again, an update with -ReplacePods. To check the set";
+        const string Purpose =
+            "When the set is healthy, run the command again, an update with -ReplacePods. To check the set";
         return new(ErrorId.AdmissionCausedRestart, message, Advice.Run(Purpose, $"Test-ConsulPetSet {setName}"));
     }
 }

@@ -1,23 +1,31 @@
 namespace ConsulPets.Changing;
 
 /// <summary>
-/// A command that a check or an error suggests. People copy the first one, and scripts run them all, so each must be safe on its own. The simulation in the
-/// tests runs those that change servers or volumes.
+/// A command that a check or an error suggests. People copy the first one, and scripts run them all, so each must be
+/// safe on its own. The simulation in the tests runs those that change servers or volumes.
 /// </summary>
 internal abstract record Suggestion
 {
     private Suggestion() { }
 
-    /// <summary>Whether the command is an operation on the whole set. Nothing else may change the set until it is complete.</summary>
+    /// <summary>
+    /// Whether the command is an operation on the whole set. Nothing else may change the set until it is complete.
+    /// </summary>
     public bool IsOperation => this is Resize or Resume or Suspend or Update or Undo or Reset or Protect;
 
-    /// <summary>Whether the command would interfere with an operation. One that removes dead voters does not, because the operation waits for it.</summary>
+    /// <summary>
+    /// Whether the command would interfere with an operation. One that removes dead voters does not, because the
+    /// operation waits for it.
+    /// </summary>
     public bool Interferes => IsOperation || this is SetMinQuorum;
 
     /// <summary>Whether the command changes something.</summary>
     public bool IsCure => this is not (Show or Wait or Preview);
 
-    /// <summary>Returns the command that patches a Service. With a name as its argument, kubectl would need "get", which the operator role lacks.</summary>
+    /// <summary>
+    /// Returns the command that patches a Service. With a name as its argument, kubectl would need "get", which the
+    /// operator role lacks.
+    /// </summary>
     public static Suggestion PatchService(string name, string patch) =>
         new Configure(
             $"kubectl patch --filename=- --type=merge --patch {patch}",
@@ -33,7 +41,12 @@ internal abstract record Suggestion
     public ShellCommand For(ObservedWorkload workload)
     {
         ShellCommand command = For(workload.Name);
-        command.Scope = this is Show { IsClusterWide: true } ? workload.Scope with { Namespace = null } : workload.Scope;
+        command.Scope = this is Show { IsClusterWide: true }
+            ? workload.Scope with
+            {
+                Namespace = null,
+            }
+            : workload.Scope;
         return command;
     }
 
@@ -52,20 +65,29 @@ internal abstract record Suggestion
             Wait wait => ShellCommand.Of($"Wait-ConsulPetSet {set} -For {wait.Condition}"),
             Configure configure => configure.Command,
             SetMinQuorum autopilot => ShellCommand.Of($"Set-ConsulAutopilot {set} -MinQuorum {autopilot.Number}"),
-            Restart { Servers: { } servers } restart => ShellCommand.Of($"Restart-ConsulPet {servers} -PetSet {set}{restart.Waits:-Wait}"),
+            Restart { Servers: { } servers } restart => ShellCommand.Of(
+                $"Restart-ConsulPet {servers} -PetSet {set}{restart.Waits:-Wait}"
+            ),
             Restart => ShellCommand.Of($"Restart-ConsulPetSet {set}"),
-            DeletePods pods => ShellCommand.Of($"kubectl delete pod{pods.Servers.Select(static server => ShellCommand.Of($" {server}"))}"),
+            DeletePods pods => ShellCommand.Of(
+                $"kubectl delete pod{pods.Servers.Select(static server => ShellCommand.Of($" {server}"))}"
+            ),
             Reset reset => ShellCommand.Of($"Reset-ConsulPet {reset.Servers} -PetSet {set}"),
             Resize(int size, VolumePolicy volumes) => ShellCommand.Of(
-                $"Resize-ConsulPetSet {set} -Replicas {size}{size % 2 == 0:-Force}{volumes == VolumePolicy.Delete:-VolumePolicy Delete}"
+                $"Resize-ConsulPetSet {set} -Replicas "
+                    + $"{size}{size % 2 == 0:-Force}{volumes == VolumePolicy.Delete:-VolumePolicy Delete}"
             ),
             Resume resume => ShellCommand.Of($"Resume-ConsulPetSet {set}{resume.Replicas:-Replicas}"),
             Suspend => ShellCommand.Of($"Suspend-ConsulPetSet {set}"),
-            Update update => ShellCommand.Of($"Update-ConsulPetSet {set}{update.Image:-Image}{update.UnhealthyFirst:-UnhealthyFirst}"),
+            Update update => ShellCommand.Of(
+                $"Update-ConsulPetSet {set}{update.Image:-Image}{update.UnhealthyFirst:-UnhealthyFirst}"
+            ),
             Change change => ShellCommand.Of($"Update-ConsulPetSet {set}{change.Arguments}"),
             Undo undo => ShellCommand.Of($"Undo-ConsulPetSet {set}{(int?)undo.Revision:-ToRevision}"),
             Protect protect => protect.Goal.Command(set),
-            Preview { Command: Resize resize } when resize.Replicas % 2 == 0 => ShellCommand.Of($"{resize.For(set)} -WhatIf"),
+            Preview { Command: Resize resize } when resize.Replicas % 2 == 0 => ShellCommand.Of(
+                $"{resize.For(set)} -WhatIf"
+            ),
             Preview preview => ShellCommand.Of($"{preview.Command.For(set)} -Force -WhatIf"),
             Repair => ShellCommand.Of($"Repair-ConsulQuorum {set}"),
             RemoveStale => ShellCommand.Of($"Find-StalePet {set} | Remove-StalePet"),
@@ -79,7 +101,9 @@ internal abstract record Suggestion
     /// <summary>A check suggests it only while something advances.</summary>
     public sealed record Wait(WaitCondition Condition) : Suggestion;
 
-    /// <summary>A command that neither stops a server nor deletes data: for certificates, backups, and disruption budgets.</summary>
+    /// <summary>
+    /// A command that neither stops a server nor deletes data: for certificates, backups, and disruption budgets.
+    /// </summary>
     /// <param name="Input">The text that the command reads.</param>
     public sealed record Configure(ShellCommand Command, string? Input = null) : Suggestion;
 
@@ -89,7 +113,10 @@ internal abstract record Suggestion
     /// <param name="Waits">Whether the command waits until named servers vote again.</param>
     public sealed record Restart(IReadOnlyList<string>? Servers = null, bool Waits = true) : Suggestion;
 
-    /// <summary>Starts servers again in a set without a leader, in which a restart cannot check quorum. The servers keep their data.</summary>
+    /// <summary>
+    /// Starts servers again in a set without a leader, in which a restart cannot check quorum. The servers keep their
+    /// data.
+    /// </summary>
     public sealed record DeletePods(IReadOnlyList<string> Servers) : Suggestion;
 
     /// <summary>Deletes the data of servers. The others must have it.</summary>
@@ -119,7 +146,9 @@ internal abstract record Suggestion
     /// <summary>Shows the plan of a command that needs -Force, which only a person may decide to use.</summary>
     public sealed record Preview(Suggestion Command) : Suggestion;
 
-    /// <summary>Repairs a set that has no leader, or connects a server that runs alone or is reported as leaving.</summary>
+    /// <summary>
+    /// Repairs a set that has no leader, or connects a server that runs alone or is reported as leaving.
+    /// </summary>
     public sealed record Repair : Suggestion;
 
     /// <summary>Removes members and Raft peers, but no volumes.</summary>

@@ -7,7 +7,8 @@ namespace ConsulPets.Changing;
 /// <param name="StartsRollout">Whether Kubernetes then replaces Pods by itself.</param>
 internal sealed record TemplateMutation(string SetName, string Changes, string TemplateHash, bool StartsRollout)
 {
-    public string Description => $"An admission webhook changes the Pod template of '{SetName}' at the next write: {Changes}.";
+    public string Description =>
+        $"An admission webhook changes the Pod template of '{SetName}' at the next write: {Changes}.";
 
     /// <summary>The note in the plan of a command that stores the changes, but does not roll them out.</summary>
     public string Note =>
@@ -20,7 +21,8 @@ internal sealed record TemplateMutation(string SetName, string Changes, string T
     public PlanRefusal Refusal(string? image = null)
     {
         const string Effect = "The servers would get that change unchecked, so the command has not sent this write.";
-        const string Purpose = "Exempt the set from the webhook, or roll its change out first. To do that one server at a time";
+        const string Purpose =
+            "Exempt the set from the webhook, or roll its change out first. To do that one server at a time";
         Advice advice = Advice.Run(Purpose, new Suggestion.Update(image).For(SetName));
         return new(ErrorId.AdmissionWouldRestart, $"{Description} {Effect}", advice);
     }
@@ -28,7 +30,9 @@ internal sealed record TemplateMutation(string SetName, string Changes, string T
     /// <summary>Returns the error for a write whose dry run did not show the changes.</summary>
     public PlanRefusal AfterWrite()
     {
-        string message = $"An admission webhook has changed the Pod template of '{SetName}', although a dry run did not show that: {Changes}.";
+        string message =
+            $"An admission webhook has changed the Pod template of '{SetName}', "
+            + $"although a dry run did not show that: {Changes}.";
         if (StartsRollout)
         {
             message += " The command has paused the rollout, but Kubernetes may already be replacing one Pod.";

@@ -6,7 +6,9 @@ using System.Web;
 
 namespace ConsulPets.Consul;
 
-/// <summary>A request that a user wrote for Consul's HTTP API. Its address always stays below <c>v1/</c> of the agent.</summary>
+/// <summary>
+/// A request that a user wrote for Consul's HTTP API. Its address always stays below <c>v1/</c> of the agent.
+/// </summary>
 internal sealed partial class ApiRequest
 {
     private readonly string path;
@@ -19,16 +21,22 @@ internal sealed partial class ApiRequest
         string[] parts = pathAndQuery.Split('?', 2);
         string name = Root().Replace(Uri.UnescapeDataString(parts[0]), string.Empty);
 
-        // Proxies remove such segments. With an empty variable, "kv/app/$name/?recurse" would then mean all keys of "app".
+        // Proxies remove such segments. With an empty variable, "kv/app/$name/?recurse" would then mean all keys of
+        // "app".
         if (AmbiguousSegment().IsMatch(name))
         {
-            throw Invalid("-Path cannot be a URL, or contain '.', '..', or an empty segment.", "Specify a path of Consul's API, for example: kv/app/config");
+            throw Invalid(
+                "-Path cannot be a URL, or contain '.', '..', or an empty segment.",
+                "Specify a path of Consul's API, for example: kv/app/config"
+            );
         }
 
         path = string.Join('/', name.Split('/').Select(Uri.EscapeDataString));
 
         // A URL ends at '#', and Go ignores a parameter with ';'.
-        query = parts is [_, var text] ? $"?{text}".Replace("#", "%23", StringComparison.Ordinal).Replace(";", "%3B", StringComparison.Ordinal) : string.Empty;
+        query = parts is [_, var text]
+            ? $"?{text}".Replace("#", "%23", StringComparison.Ordinal).Replace(";", "%3B", StringComparison.Ordinal)
+            : string.Empty;
         options = HttpUtility.ParseQueryString(query);
         if (Has("token"))
         {
@@ -53,29 +61,48 @@ internal sealed partial class ApiRequest
 
     public bool IsEndless => path is "agent/monitor" or "agent/metrics/stream";
 
-    /// <summary>The longest wait for the response to begin. Consul extends the wait of a blocking query by up to a sixteenth.</summary>
-    public TimeSpan Timeout => TimeSpan.FromMinutes(path == "snapshot" ? 10 : 1 + (Math.Min(Wait.TotalMinutes, 24 * 60) * 17 / 16));
+    /// <summary>
+    /// The longest wait for the response to begin. Consul extends the wait of a blocking query by up to a sixteenth.
+    /// </summary>
+    public TimeSpan Timeout =>
+        TimeSpan.FromMinutes(path == "snapshot" ? 10 : 1 + (Math.Min(Wait.TotalMinutes, 24 * 60) * 17 / 16));
 
     private TimeSpan Wait =>
-        ConsulDuration.Parse(options["wait"] ?? string.Empty) is { Ticks: > 0 } wait ? wait : TimeSpan.FromMinutes(Has("index") || Has("hash") ? 5 : 0);
+        ConsulDuration.Parse(options["wait"] ?? string.Empty) is { Ticks: > 0 } wait
+            ? wait
+            : TimeSpan.FromMinutes(Has("index") || Has("hash") ? 5 : 0);
 
-    /// <summary>Returns whether a response reports bad health. Consul uses the same statuses when it throttles requests.</summary>
-    public static bool IsHealthReport(int status, string body) => status is 429 or 503 && body is ['{' or '[', ..] or "warning" or "critical";
+    /// <summary>
+    /// Returns whether a response reports bad health. Consul uses the same statuses when it throttles requests.
+    /// </summary>
+    public static bool IsHealthReport(int status, string body) =>
+        status is 429 or 503 && body is ['{' or '[', ..] or "warning" or "critical";
 
-    /// <summary>Returns whether the request deletes all keys, or restores a snapshot. An empty variable is enough for the first.</summary>
-    public bool ReplacesAll(byte[]? body) => DeletedPrefixes(body).Contains(string.Empty) || (IsWrite && path == "snapshot");
+    /// <summary>
+    /// Returns whether the request deletes all keys, or restores a snapshot. An empty variable is enough for the first.
+    /// </summary>
+    public bool ReplacesAll(byte[]? body) =>
+        DeletedPrefixes(body).Contains(string.Empty) || (IsWrite && path == "snapshot");
 
     /// <summary>Returns the prefixes whose keys the request deletes.</summary>
     public IReadOnlyList<string> DeletedPrefixes(byte[]? body) =>
-        Method == "DELETE" && path.Split('/', 2) is ["kv", .. var prefix] && Has("recurse") ? [Uri.UnescapeDataString(string.Concat(prefix))]
+        Method == "DELETE" && path.Split('/', 2) is ["kv", .. var prefix] && Has("recurse")
+            ? [Uri.UnescapeDataString(string.Concat(prefix))]
         : IsTransaction ? DeletedTrees(body)
         : [];
 
-    /// <summary>Returns a request for at least the keys with a prefix, in the same datacenter, partition, and namespace.</summary>
+    /// <summary>
+    /// Returns a request for at least the keys with a prefix, in the same datacenter, partition, and namespace.
+    /// </summary>
     public ApiRequest ListKeys(string prefix)
     {
-        string name = string.Concat(prefix.TakeWhile((_, index) => new KeyEntry(prefix[..(index + 1)], []).FitsUrl && prefix[index] != '\\'));
-        IEnumerable<string> scope = query.TrimStart('?').Split('&').Where(static option => option.Split('=')[0] is "dc" or "ns" or "partition");
+        string name = string.Concat(
+            prefix.TakeWhile((_, index) => new KeyEntry(prefix[..(index + 1)], []).FitsUrl && prefix[index] != '\\')
+        );
+        IEnumerable<string> scope = query
+            .TrimStart('?')
+            .Split('&')
+            .Where(static option => option.Split('=')[0] is "dc" or "ns" or "partition");
         return new ApiRequest("GET", $"kv/{Uri.EscapeDataString(name)}?{string.Join('&', scope.Prepend("keys"))}");
     }
 
@@ -84,17 +111,22 @@ internal sealed partial class ApiRequest
     {
         const int Shown = 10;
         string names = string.Join(", ", keys.Take(Shown).Select(static key => $"'{new KeyEntry(key, [])}'"));
-        return $"It deletes {Phrases.Count(keys.Count, "key")}{(keys.Count == 0 ? null : ": ")}{names}{(keys.Count > Shown ? ", and so on" : null)}.";
+        return "It deletes "
+            + $"{Phrases.Count(keys.Count, "key")}{(keys.Count == 0 ? null : ": ")}{names}{(keys.Count > Shown ? ", and so on" : null)}.";
     }
 
     public override string ToString() => $"{Method} /{LegacyToken().Replace(Address, "[hidden]")}";
 
-    // As Go reads JSON: names ignore case, the last value that is not null wins, and text after the first value is ignored.
+    // As Go reads JSON: names ignore case, the last value that is not null wins, and text after the first value is
+    // ignored.
     private static string[] DeletedTrees(byte[]? body)
     {
         try
         {
-            var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(body ?? [])), new JsonReaderOptions { MaxDepth = 10_000 });
+            var reader = new Utf8JsonReader(
+                Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(body ?? [])),
+                new JsonReaderOptions { MaxDepth = 10_000 }
+            );
             JsonElement root = JsonElement.ParseValue(ref reader);
             return
             [
@@ -113,13 +145,16 @@ internal sealed partial class ApiRequest
             from parent in parents
             where parent.ValueKind == JsonValueKind.Object
             from field in parent.EnumerateObject()
-            where field.Name.Equals(name, StringComparison.OrdinalIgnoreCase) && field.Value.ValueKind != JsonValueKind.Null
+            where
+                field.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
+                && field.Value.ValueKind != JsonValueKind.Null
             select field.Value;
     }
 
     private bool Has(string option) => options[option] is not null || options.GetValues(null)?.Contains(option) == true;
 
-    private static ConsulPetsException Invalid(string message, string action) => new(ErrorId.InvalidArgument, message, action, "Path") { EndsCommand = true };
+    private static ConsulPetsException Invalid(string message, string action) =>
+        new(ErrorId.InvalidArgument, message, action, "Path") { EndsCommand = true };
 
     [GeneratedRegex("^/?(v1/)?")]
     private static partial Regex Root();

@@ -21,7 +21,8 @@ internal sealed record AutopilotConfiguration
     public required long ModifyIndex { get; init; }
 
     /// <summary>
-    /// The complete response in JSON. A write must send all fields: Consul resets missing ones, and a newer version can have fields that are unknown here.
+    /// The complete response in JSON. A write must send all fields: Consul resets missing ones, and a newer version can
+    /// have fields that are unknown here.
     /// </summary>
     public required string Document { get; init; }
 
@@ -45,4 +46,8 @@ internal sealed record AutopilotSettings(int MinQuorum, TimeSpan ServerStabiliza
 }
 
 /// <summary>Autopilot's health report.</summary>
-internal sealed record AutopilotVerdict(bool Healthy, int FailureTolerance, IReadOnlyList<ConsulAutopilotServer> Servers);
+internal sealed record AutopilotVerdict(
+    bool Healthy,
+    int FailureTolerance,
+    IReadOnlyList<ConsulAutopilotServer> Servers
+);

@@ -15,7 +15,10 @@ public sealed record ConsulApiResponse
     public required IReadOnlyDictionary<string, string> Headers { get; init; }
 
     /// <summary>The index for the next blocking query. Null if the endpoint has none.</summary>
-    public long? Index => long.TryParse(Headers.GetValueOrDefault("X-Consul-Index"), CultureInfo.InvariantCulture, out long index) ? index : null;
+    public long? Index =>
+        long.TryParse(Headers.GetValueOrDefault("X-Consul-Index"), CultureInfo.InvariantCulture, out long index)
+            ? index
+            : null;
 
     /// <summary>The body as objects, text, or bytes. Null if it is empty or was saved to a file.</summary>
     public object? Content { get; init; }

@@ -6,11 +6,15 @@ internal sealed record ConsulBuild(Version Number, bool IsEnterprise = false)
 {
     public Version Series => new(Number.Major, Number.Minor);
 
-    /// <summary>Reads a version as Consul reports it: <c>1.15.0-beta1</c>, <c>2.1.0dev</c>, <c>1.21.4+ent</c>. Returns null for other text.</summary>
+    /// <summary>
+    /// Reads a version as Consul reports it: <c>1.15.0-beta1</c>, <c>2.1.0dev</c>, <c>1.21.4+ent</c>. Returns null for
+    /// other text.
+    /// </summary>
     public static ConsulBuild? Parse(string? text) =>
         text is not null
         && Version.TryParse(
-            string.Concat(text.TakeWhile(static character => char.IsAsciiDigit(character) || character == '.')).TrimEnd('.'),
+            string.Concat(text.TakeWhile(static character => char.IsAsciiDigit(character) || character == '.'))
+                .TrimEnd('.'),
             out Version? number
         )
             ? new(number, text.Contains("+ent", StringComparison.Ordinal))

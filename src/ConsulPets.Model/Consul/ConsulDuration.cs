@@ -4,7 +4,8 @@ using System.Globalization;
 namespace ConsulPets;
 
 /// <summary>
-/// Durations as Consul writes them: <c>200ms</c>, <c>10s</c>, <c>1m30s</c>, <c>-1ns</c> (pkg.go.dev/time, ParseDuration).
+/// Durations as Consul writes them: <c>200ms</c>, <c>10s</c>, <c>1m30s</c>, <c>-1ns</c> (pkg.go.dev/time,
+/// ParseDuration).
 /// </summary>
 public static class ConsulDuration
 {
@@ -43,7 +44,15 @@ public static class ConsulDuration
         while (!rest.IsEmpty)
         {
             int digits = rest.IndexOfAnyExcept(Digits);
-            if (digits <= 0 || !decimal.TryParse(rest[..digits], NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out decimal amount))
+            if (
+                digits <= 0
+                || !decimal.TryParse(
+                    rest[..digits],
+                    NumberStyles.AllowDecimalPoint,
+                    CultureInfo.InvariantCulture,
+                    out decimal amount
+                )
+            )
             {
                 return null;
             }
@@ -62,12 +71,16 @@ public static class ConsulDuration
         return Math.Abs(ticks) > TimeSpan.MaxValue.Ticks ? null : TimeSpan.FromTicks((long)ticks);
     }
 
-    /// <summary>Returns the text in the largest unit without a fraction: <c>10s</c>, <c>200ms</c>, <c>1500ns</c>.</summary>
+    /// <summary>
+    /// Returns the text in the largest unit without a fraction: <c>10s</c>, <c>200ms</c>, <c>1500ns</c>.
+    /// </summary>
     public static string Text(TimeSpan duration)
     {
         long ticks = duration.Ticks;
-        return ticks % TimeSpan.TicksPerSecond == 0 ? string.Create(CultureInfo.InvariantCulture, $"{ticks / TimeSpan.TicksPerSecond}s")
-            : ticks % TimeSpan.TicksPerMillisecond == 0 ? string.Create(CultureInfo.InvariantCulture, $"{ticks / TimeSpan.TicksPerMillisecond}ms")
+        return ticks % TimeSpan.TicksPerSecond == 0
+                ? string.Create(CultureInfo.InvariantCulture, $"{ticks / TimeSpan.TicksPerSecond}s")
+            : ticks % TimeSpan.TicksPerMillisecond == 0
+                ? string.Create(CultureInfo.InvariantCulture, $"{ticks / TimeSpan.TicksPerMillisecond}ms")
             : string.Create(CultureInfo.InvariantCulture, $"{(decimal)ticks * 100:0}ns");
     }
 

@@ -1,12 +1,15 @@
 namespace ConsulPets.Consul;
 
 /// <summary>
-/// What is known about the releases of Consul. For a new series, add a row to <see cref="Series"/>, and its record types to <see cref="Records"/>. The sources
-/// are developer.hashicorp.com/consul/docs/upgrade, and the changelog and the issues of hashicorp/consul.
+/// What is known about the releases of Consul. For a new series, add a row to <see cref="Series"/>, and its record
+/// types to <see cref="Records"/>. The sources are developer.hashicorp.com/consul/docs/upgrade, and the changelog and
+/// the issues of hashicorp/consul.
 /// </summary>
 internal static class ConsulVersions
 {
-    /// <summary>How many series one step can advance. Consul Enterprise can also advance from one long-term series to the next.</summary>
+    /// <summary>
+    /// How many series one step can advance. Consul Enterprise can also advance from one long-term series to the next.
+    /// </summary>
     public const int LongestStep = 2;
 
     /// <summary>The first record type that only Consul Enterprise can read.</summary>
@@ -36,7 +39,9 @@ internal static class ConsulVersions
         new("2.1.0"),
     ];
 
-    /// <summary>Before Consul Enterprise enters or passes a series, an earlier series needs at least this patch.</summary>
+    /// <summary>
+    /// Before Consul Enterprise enters or passes a series, an earlier series needs at least this patch.
+    /// </summary>
     public static readonly (Version Series, Version Patch)[] EnterprisePatches =
     [
         (new(1, 10), new(1, 8, 13)),
@@ -55,24 +60,38 @@ internal static class ConsulVersions
     /// <summary>What clients notice when the servers enter a series.</summary>
     public static readonly (Version Series, string Effect)[] Effects =
     [
-        (new(2, 1), "the proxies of a service mesh close their long connections once, and API gateways with TLS.Enabled change from HTTP to HTTPS"),
+        (
+            new(2, 1),
+            "the proxies of a service mesh close their long connections once, "
+                + "and API gateways with TLS.Enabled change from HTTP to HTTPS"
+        ),
     ];
 
-    /// <summary>Releases with a serious defect. An update refuses those that can affect every cluster, and warns about the others.</summary>
+    /// <summary>
+    /// Releases with a serious defect. An update refuses those that can affect every cluster, and warns about the
+    /// others.
+    /// </summary>
     public static readonly (string[] Versions, bool AffectsAll, string Problem)[] Defects =
     [
         (["1.7.0", "1.7.1"], false, "rejects the sessions of older clients"),
         (["1.8.15", "1.9.9", "1.10.2"], false, "cannot use Raft unless each CA file contains the intermediate CAs"),
         (["1.9.0", "1.9.1"], true, "can crash, and can hold elections forever"),
         (["1.11.0", "1.11.1", "1.11.2", "1.11.3"], false, "cannot load its data if node names differ only in case"),
-        (["1.11.9", "1.11.10", "1.12.5", "1.13.2", "1.14.10", "1.15.6", "1.16.2"], false, "cannot use Vault as the CA of the service mesh"),
+        (
+            ["1.11.9", "1.11.10", "1.12.5", "1.13.2", "1.14.10", "1.15.6", "1.16.2"],
+            false,
+            "cannot use Vault as the CA of the service mesh"
+        ),
         (["1.12.1"], true, "times out when clients read keys"),
         (["1.13.0"], true, "cannot load proxies that an older version has stored"),
         (["1.15.0", "1.15.1"], false, "can crash with the log store 'wal'"),
         (["1.22.4"], true, "was withdrawn, because it ends long requests after 30 seconds"),
     ];
 
-    /// <summary>The last record type that each series has added (agent/structs/structs.go, MessageType). A server crashes on a later one.</summary>
+    /// <summary>
+    /// The last record type that each series has added (agent/structs/structs.go, MessageType). A server crashes on a
+    /// later one.
+    /// </summary>
     public static readonly (Version Series, byte LastType)[] Records =
     [
         (new(1, 6), 29),
@@ -86,7 +105,9 @@ internal static class ConsulVersions
         (new(2, 1), 45),
     ];
 
-    /// <summary>The kinds of configuration entries that each series has added. A server crashes on a later one.</summary>
+    /// <summary>
+    /// The kinds of configuration entries that each series has added. A server crashes on a later one.
+    /// </summary>
     public static readonly (Version Series, string[] Kinds)[] Entries =
     [
         (new(1, 8), ["ingress-gateway", "terminating-gateway"]),
@@ -100,12 +121,15 @@ internal static class ConsulVersions
         (new(2, 1), ["inference-gateway"]),
     ];
 
-    /// <summary>The first series that can use the log store <c>wal</c>, and the first that does so on a new volume. Others ignore it.</summary>
+    /// <summary>
+    /// The first series that can use the log store <c>wal</c>, and the first that does so on a new volume. Others
+    /// ignore it.
+    /// </summary>
     public static readonly (Version Optional, Version Default) Wal = (new(1, 15), new(1, 20));
 
     /// <summary>
-    /// Returns whether a server drops the intentions, proxies, and config entries of services that it applies before its start is complete. No release with a
-    /// fix is known. See docs/compatibility.md.
+    /// Returns whether a server drops the intentions, proxies, and config entries of services that it applies before
+    /// its start is complete. No release with a fix is known. See docs/compatibility.md.
     /// </summary>
     public static bool DropsWritesAtStart(Version? version) => version >= new Version(1, 22);
 
@@ -113,7 +137,9 @@ internal static class ConsulVersions
 
     /// <summary>Returns whether a server is known to read a record type.</summary>
     public static bool CanRead(ConsulBuild build, byte type) =>
-        type >= FirstEnterpriseRecord ? build.IsEnterprise : type <= Records.LastOrDefault(row => row.Series <= build.Series, Records[0]).LastType;
+        type >= FirstEnterpriseRecord
+            ? build.IsEnterprise
+            : type <= Records.LastOrDefault(row => row.Series <= build.Series, Records[0]).LastType;
 }
 
 /// <param name="LongTermStop">The patch of Consul Enterprise, if the series has long-term support.</param>
@@ -121,5 +147,6 @@ internal sealed record ConsulSeries(string Stop, string? LongTermStop = null)
 {
     public Version Number => StopFor(isEnterprise: false).Series;
 
-    public ConsulBuild StopFor(bool isEnterprise) => new(Version.Parse(isEnterprise ? LongTermStop ?? Stop : Stop), isEnterprise);
+    public ConsulBuild StopFor(bool isEnterprise) =>
+        new(Version.Parse(isEnterprise ? LongTermStop ?? Stop : Stop), isEnterprise);
 }

@@ -20,7 +20,10 @@ internal sealed record ImageReference(string Repository, string? Tag, string? Di
     private string[] Words => $"{Name}-{Tag}".Split('-', '_', '.');
 
     /// <summary>The version in the tag; null if there is none.</summary>
-    public Version? Version => Tag is { } tag && System.Version.TryParse(tag.TrimStart('v').Split('-', '+', '_')[0], out Version? version) ? version : null;
+    public Version? Version =>
+        Tag is { } tag && System.Version.TryParse(tag.TrimStart('v').Split('-', '+', '_')[0], out Version? version)
+            ? version
+            : null;
 
     /// <summary>Returns whether two names differ at most in the prefix of Docker Hub.</summary>
     public static bool AreSame(string? one, string? other) => Short(one) == Short(other);
@@ -31,10 +34,17 @@ internal sealed record ImageReference(string Repository, string? Tag, string? Di
 
         // A colon before the last slash belongs to the registry's port.
         int colon = parts[0].IndexOf(':', parts[0].LastIndexOf('/') + 1);
-        return new ImageReference(colon < 0 ? parts[0] : parts[0][..colon], colon < 0 ? null : parts[0][(colon + 1)..], parts.Length == 2 ? parts[1] : null);
+        return new ImageReference(
+            colon < 0 ? parts[0] : parts[0][..colon],
+            colon < 0 ? null : parts[0][(colon + 1)..],
+            parts.Length == 2 ? parts[1] : null
+        );
     }
 
-    /// <summary>Returns the image of another version, with the same repository and suffix. Docker Hub's <c>consul</c> ends at 1.15.</summary>
+    /// <summary>
+    /// Returns the image of another version, with the same repository and suffix. Docker Hub's <c>consul</c> ends at
+    /// 1.15.
+    /// </summary>
     public string WithVersion(Version version)
     {
         string suffix =

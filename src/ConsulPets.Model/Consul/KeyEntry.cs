@@ -20,7 +20,9 @@ internal sealed record KeyEntry(string Name, byte[] Value)
 
     public ulong Flags { get; init; }
 
-    /// <summary>The index of the last change. For a write, the index that the key must have, or 0 if it must not exist.</summary>
+    /// <summary>
+    /// The index of the last change. For a write, the index that the key must have, or 0 if it must not exist.
+    /// </summary>
     public long Index { get; init; }
 
     public bool IsLocked { get; init; }
@@ -34,14 +36,23 @@ internal sealed record KeyEntry(string Name, byte[] Value)
     public bool HasBinaryName { get; init; }
 
     /// <summary>The most bytes that a write takes in a transaction, which contains the value as Base64.</summary>
-    public int EncodedSize => OperationBytes + JsonEncodedText.Encode(Name).EncodedUtf8Bytes.Length + ((Value.Length + 2) / 3 * 4);
+    public int EncodedSize =>
+        OperationBytes + JsonEncodedText.Encode(Name).EncodedUtf8Bytes.Length + ((Value.Length + 2) / 3 * 4);
 
-    /// <summary>Whether a URL can name the key. Proxies and Consul reject other names, or normalize them and write another key.</summary>
+    /// <summary>
+    /// Whether a URL can name the key. Proxies and Consul reject other names, or normalize them and write another key.
+    /// </summary>
     public bool FitsUrl =>
-        Name == Name.Trim() && !Name.Contains('%') && !$"/{Name}".Contains("//", StringComparison.Ordinal) && !Name.Split('/').Intersect([".", ".."]).Any();
+        Name == Name.Trim()
+        && !Name.Contains('%')
+        && !$"/{Name}".Contains("//", StringComparison.Ordinal)
+        && !Name.Split('/').Intersect([".", ".."]).Any();
 
     public bool HasContentOf(KeyEntry? other) => Flags == other?.Flags && Value.AsSpan().SequenceEqual(other.Value);
 
     /// <summary>Returns the name without characters that control a terminal.</summary>
-    public override string ToString() => string.Concat(Name.Select(static letter => char.IsControl(letter) ? $"\\x{(int)letter:x2}" : letter.ToString()));
+    public override string ToString() =>
+        string.Concat(
+            Name.Select(static letter => char.IsControl(letter) ? $"\\x{(int)letter:x2}" : letter.ToString())
+        );
 }

@@ -16,7 +16,8 @@ internal sealed record RaftQuorum(int Voters, int HealthyVoters)
 
     /// <summary>The numbers as a sentence.</summary>
     public string Summary =>
-        $"{HealthyVoters} of {Phrases.Count(Voters, "voter")} {(Voters == 1 ? "is" : "are")} healthy, " + $"and {Phrases.Required(Required)}.";
+        $"{HealthyVoters} of {Phrases.Count(Voters, "voter")} {(Voters == 1 ? "is" : "are")} healthy, "
+        + $"and {Phrases.Required(Required)}.";
 
     /// <summary>The majority of a number of voters.</summary>
     public static int Majority(int voters)
@@ -25,16 +26,21 @@ internal sealed record RaftQuorum(int Voters, int HealthyVoters)
         return (voters / 2) + 1;
     }
 
-    /// <summary>Returns whether voters can be removed: the current configuration must agree, and the remaining one needs its own quorum.</summary>
+    /// <summary>
+    /// Returns whether voters can be removed: the current configuration must agree, and the remaining one needs its own
+    /// quorum.
+    /// </summary>
     public bool CanRemove(int voters, int healthyVoters) =>
         HasQuorum && Voters > voters && new RaftQuorum(Voters - voters, HealthyVoters - healthyVoters).HasQuorum;
 
-    /// <summary>Healthy voters stop without leaving: a lost node, SIGKILL, or <c>leave_on_terminate</c> is off.</summary>
+    /// <summary>
+    /// Healthy voters stop without leaving: a lost node, SIGKILL, or <c>leave_on_terminate</c> is off.
+    /// </summary>
     public RaftQuorum AfterStop(int healthyVoters) => this with { HealthyVoters = HealthyVoters - healthyVoters };
 
     /// <summary>
-    /// Healthy voters leave one after another (<c>leave_on_terminate</c>, <c>consul leave</c>). Each must be removed by the voters of before
-    /// (hashicorp/consul, agent/consul/server.go, Leave).
+    /// Healthy voters leave one after another (<c>leave_on_terminate</c>, <c>consul leave</c>). Each must be removed by
+    /// the voters of before (hashicorp/consul, agent/consul/server.go, Leave).
     /// </summary>
     /// <returns>Null if quorum is lost on the way.</returns>
     public RaftQuorum? AfterLeave(int healthyVoters)

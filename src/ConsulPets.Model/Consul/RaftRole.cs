@@ -12,6 +12,8 @@ public static class RaftRole
     /// <summary>Counts for quorum.</summary>
     public const string Voter = nameof(Voter);
 
-    /// <summary>Receives data, but does not count for quorum. Autopilot makes a new server a voter after some seconds.</summary>
+    /// <summary>
+    /// Receives data, but does not count for quorum. Autopilot makes a new server a voter after some seconds.
+    /// </summary>
     public const string NonVoter = nameof(NonVoter);
 }

@@ -25,8 +25,14 @@ internal static class UpgradeSteps
             return false;
         }
 
-        Version[] longTerm = [.. ConsulVersions.Series.Where(static series => series.LongTermStop is not null).Select(static series => series.Number)];
-        return ConsulVersions.Series.Count(series => series.Number > from.Series && series.Number < to.Series) < ConsulVersions.LongestStep
+        Version[] longTerm =
+        [
+            .. ConsulVersions
+                .Series.Where(static series => series.LongTermStop is not null)
+                .Select(static series => series.Number),
+        ];
+        return ConsulVersions.Series.Count(series => series.Number > from.Series && series.Number < to.Series)
+                < ConsulVersions.LongestStep
             || (from.IsEnterprise && longTerm.Zip(longTerm.Skip(1)).Contains((from.Series, to.Series)));
     }
 }

@@ -4,20 +4,28 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Creation;
 
 /// <summary>A value that the user specified, and that the existing set does not have.</summary>
-/// <param name="Parameter">The parameter of New-ConsulPetSet, or the path of a manifest's field that no parameter sets.</param>
+/// <param name="Parameter">
+/// The parameter of New-ConsulPetSet, or the path of a manifest's field that no parameter sets.
+/// </param>
 /// <param name="Value">The specified value.</param>
 internal sealed record GivenDifference(string Parameter, JsonNode? Value = null);
 
 /// <summary>
-/// Decides whether a creation is already done because the set exists. Only values that the user specified count, so the same command succeeds after a resize or
-/// an update, and with a later version that has other defaults.
+/// Decides whether a creation is already done because the set exists. Only values that the user specified count, so the
+/// same command succeeds after a resize or an update, and with a later version that has other defaults.
 /// </summary>
 internal static class ExistingSetRules
 {
-    /// <summary>The settings of Autopilot in -ServerConfig. Consul reads them only while the first leader is elected.</summary>
+    /// <summary>
+    /// The settings of Autopilot in -ServerConfig. Consul reads them only while the first leader is elected.
+    /// </summary>
     public const string Autopilot = "Autopilot";
 
-    private static readonly string[] InTemplate = ["ServerConfig", .. PodSetting.All.Select(static setting => setting.Parameter)];
+    private static readonly string[] InTemplate =
+    [
+        "ServerConfig",
+        .. PodSetting.All.Select(static setting => setting.Parameter),
+    ];
     private static readonly string[] OfVolumes = ["StorageSize", "StorageClass"];
 
     private static readonly Dictionary<string, SecurityFeature> OfSecurity = new(StringComparer.Ordinal)
@@ -39,19 +47,31 @@ internal static class ExistingSetRules
         var unchangeable = new List<string>();
         var features = new SortedSet<SecurityFeature>();
         differences = [.. differences.DistinctBy(static one => one.Parameter)];
-        foreach (GivenDifference difference in differences.Where(static one => !InTemplate.Contains(one.Parameter) && !OfVolumes.Contains(one.Parameter)))
+        foreach (
+            GivenDifference difference in differences.Where(static one =>
+                !InTemplate.Contains(one.Parameter) && !OfVolumes.Contains(one.Parameter)
+            )
+        )
         {
             switch (difference)
             {
                 case { Parameter: "Replicas", Value: { } size }:
                     commands.Add(
-                        set.Replicas == 0 ? ("start the suspended set", new Suggestion.Resume()) : ("change its size", new Suggestion.Resize((int)size))
+                        set.Replicas == 0
+                            ? ("start the suspended set", new Suggestion.Resume())
+                            : ("change its size", new Suggestion.Resize((int)size))
                     );
                     break;
                 case { Parameter: Autopilot, Value: JsonObject settings }:
-                    commands.Add(("change Autopilot", new Suggestion.Configure($"Set-ConsulAutopilot {set.Name}{AutopilotArguments(settings)}")));
+                    commands.Add(
+                        (
+                            "change Autopilot",
+                            new Suggestion.Configure($"Set-ConsulAutopilot {set.Name}{AutopilotArguments(settings)}")
+                        )
+                    );
                     break;
-                case { Value: { } isWanted } when OfSecurity.TryGetValue(difference.Parameter, out SecurityFeature feature) && (bool)isWanted:
+                case { Value: { } isWanted }
+                    when OfSecurity.TryGetValue(difference.Parameter, out SecurityFeature feature) && (bool)isWanted:
                     features.Add(feature);
                     break;
                 default:
@@ -68,14 +88,16 @@ internal static class ExistingSetRules
         AddChange("change its volumes", OfVolumes);
         AddChange("update it", InTemplate);
         string names = string.Join(", ", differences.Select(static one => one.Parameter));
-        string message = $"'{set.FullName}' exists, and has other values for: {names}. This command does not change a running set.";
+        string message =
+            $"'{set.FullName}' exists, and has other values for: {names}. This command does not change a running set.";
         PlanRefusal refusal = PlanRefusal.Suggest(set, ErrorId.PetSetExists, message, [.. commands]);
         return unchangeable.Count == 0
             ? refusal
             : refusal with
             {
                 Advice =
-                    $"No command changes these values of a running set: {string.Join(", ", unchangeable)}. Omit them, or use another name."
+                    $"No command changes these values of a running set: {string.Join(", ", unchangeable)}. "
+                    + $"Omit them, or use another name."
                     + (commands.Count == 0 ? string.Empty : $" {refusal.RecommendedAction}"),
             };
 
@@ -83,7 +105,9 @@ internal static class ExistingSetRules
         {
             ShellCommand[] arguments =
             [
-                .. differences.Where(one => parameters.Contains(one.Parameter)).Select(static one => ShellCommand.Parameter(one.Parameter, one.Value)),
+                .. differences
+                    .Where(one => parameters.Contains(one.Parameter))
+                    .Select(static one => ShellCommand.Parameter(one.Parameter, one.Value)),
             ];
             if (arguments.Length > 0)
             {
@@ -92,7 +116,10 @@ internal static class ExistingSetRules
         }
     }
 
-    /// <summary>Returns whether Raft has the specified settings of Autopilot. Set-ConsulAutopilot does not change the configuration files.</summary>
+    /// <summary>
+    /// Returns whether Raft has the specified settings of Autopilot. Set-ConsulAutopilot does not change the
+    /// configuration files.
+    /// </summary>
     public static bool HasAutopilot(AutopilotConfiguration live, WrittenAutopilot given) =>
         live.CleanupDeadServers == (given.CleanupDeadServers ?? live.CleanupDeadServers)
         && live.LastContactThreshold == (given.LastContactThreshold ?? live.LastContactThreshold)
@@ -103,6 +130,9 @@ internal static class ExistingSetRules
     // min_quorum becomes -MinQuorum.
     private static IEnumerable<ShellCommand> AutopilotArguments(JsonObject settings) =>
         settings.Select(static setting =>
-            ShellCommand.Parameter(string.Concat(setting.Key.Split('_').Select(CultureInfo.InvariantCulture.TextInfo.ToTitleCase)), setting.Value)
+            ShellCommand.Parameter(
+                string.Concat(setting.Key.Split('_').Select(CultureInfo.InvariantCulture.TextInfo.ToTitleCase)),
+                setting.Value
+            )
         );
 }

@@ -3,12 +3,13 @@ using ConsulPets.Manifests;
 namespace ConsulPets.Creation;
 
 /// <summary>
-/// Rules for a set whose Pods Kubernetes rejects. Creating such a set does no harm, and a script can raise the quota afterwards, so the rejection is neither a
-/// refusal nor a warning.
+/// Rules for a set whose Pods Kubernetes rejects. Creating such a set does no harm, and a script can raise the quota
+/// afterwards, so the rejection is neither a refusal nor a warning.
 /// </summary>
 internal static class RejectedPods
 {
-    private const string Example = "-Resources @{ requests = @{ cpu = '100m'; memory = '128Mi' }; limits = @{ cpu = '1'; memory = '512Mi' } }";
+    private const string Example =
+        "-Resources @{ requests = @{ cpu = '100m'; memory = '128Mi' }; limits = @{ cpu = '1'; memory = '512Mi' } }";
 
     // From the admission plugin LimitRanger. The last one means that its default limit is below the request.
     private static readonly string[] OfLimitRange = [" usage per ", " ratio per ", ".resources."];
@@ -20,16 +21,21 @@ internal static class RejectedPods
 
     /// <summary>Returns the note for a quota that allows one server, but not all.</summary>
     public static string NoteForAll(string reason, int servers, bool isFromManifest) =>
-        $"Kubernetes would reject some Pods, because the quota is too small for all {Phrases.Count(servers, "server")}: {Phrases.Sentence(reason)} "
+        "Kubernetes would reject some Pods, because the quota is too small for all "
+        + $"{Phrases.Count(servers, "server")}: {Phrases.Sentence(reason)} "
         + Cure(reason, isFromManifest);
 
     /// <summary>
-    /// Returns the change of the Pod template for a set that has no Pods; null if anything else differs. Such a set can have data, but no server can stop,
-    /// and neither the image nor the configuration changes. An update cannot help, because it needs the servers.
+    /// Returns the change of the Pod template for a set that has no Pods; null if anything else differs. Such a set can
+    /// have data, but no server can stop, and neither the image nor the configuration changes. An update cannot help,
+    /// because it needs the servers.
     /// </summary>
     public static TemplateChange? Correction(PetSetObservation set, IReadOnlyList<GivenDifference> differences)
     {
-        if (set is not { Pods.Count: 0, Workload: { Replicas: > 0, Partition: 0, Tool: null } } || differences.Count == 0)
+        if (
+            set is not { Pods.Count: 0, Workload: { Replicas: > 0, Partition: 0, Tool: null } }
+            || differences.Count == 0
+        )
         {
             return null;
         }
@@ -49,16 +55,23 @@ internal static class RejectedPods
         return change;
     }
 
-    /// <summary>Returns whether a manifest differs in a field that PodSecurity checks, and that no parameter sets.</summary>
+    /// <summary>
+    /// Returns whether a manifest differs in a field that PodSecurity checks, and that no parameter sets.
+    /// </summary>
     public static bool IsSecurityContext(GivenDifference difference) =>
-        difference.Parameter.Split(", spec.template.spec.") is [_, string path] && path.Contains("securityContext", StringComparison.Ordinal);
+        difference.Parameter.Split(", spec.template.spec.") is [_, string path]
+        && path.Contains("securityContext", StringComparison.Ordinal);
 
     private static string Cure(string reason, bool isFromManifest)
     {
         string resources = isFromManifest ? "other resources in the manifest" : "-Resources";
-        if (reason.Contains("must specify", StringComparison.Ordinal) && reason.Contains("quota: ", StringComparison.Ordinal))
+        if (
+            reason.Contains("must specify", StringComparison.Ordinal)
+            && reason.Contains("quota: ", StringComparison.Ordinal)
+        )
         {
-            return $"Run the command again with {(isFromManifest ? "these resources in the manifest." : $"these values, for example: {Example}")}";
+            return "Run the command again with "
+                + $"{(isFromManifest ? "these resources in the manifest." : $"these values, for example: {Example}")}";
         }
 
         if (reason.Contains("quota: ", StringComparison.Ordinal))
@@ -73,6 +86,8 @@ internal static class RejectedPods
 
         return reason.Contains("service account", StringComparison.Ordinal)
             ? "The servers start after you create the service account."
-            : $"Change the policy of the namespace, or {(isFromManifest ? "the Pod template in the manifest" : "run the command again with other values")}.";
+            : "Change the policy of the namespace, "
+                + "or "
+                + $"{(isFromManifest ? "the Pod template in the manifest" : "run the command again with other values")}.";
     }
 }

@@ -1,26 +1,38 @@
+using System.Globalization;
 using static System.FormattableString;
 
 namespace ConsulPets.Creation;
 
 /// <summary>What the removal of a set deletes in addition to its workload.</summary>
-/// <param name="Objects">Whether the servers stop, so that their objects are deleted and their backups are paused.</param>
+/// <param name="Objects">
+/// Whether the servers stop, so that their objects are deleted and their backups are paused.
+/// </param>
 /// <param name="Services">Whether these objects include the Services.</param>
 /// <param name="OrphanedPods">Whether to delete the Pods that an earlier removal has kept.</param>
 /// <param name="Secrets">Whether to delete the keys and tokens.</param>
 internal sealed record RemovalScope(bool Objects, bool Services, bool OrphanedPods, bool Volumes, bool Secrets);
 
-/// <summary>Decides what the removal of a set deletes, and what this means for the other sets in its Consul cluster.</summary>
+/// <summary>
+/// Decides what the removal of a set deletes, and what this means for the other sets in its Consul cluster.
+/// </summary>
 internal static class RemovalRules
 {
     /// <param name="set">Null if the workload is already deleted.</param>
     /// <param name="sharesSecrets">Whether another set uses a Secret of this one.</param>
     public static RemovalScope Scope(bool keepPets, bool purgeVolumes, PetSetObservation? set, bool sharesSecrets)
     {
-        // The servers of other sets can join through a Service of this one, and have the same keys. A new set needs the keys of the volumes that it adopts.
+        // The servers of other sets can join through a Service of this one, and have the same keys. A new set needs the
+        // keys of the volumes that it adopts.
         bool isAlone = set is not { Neighbors.Count: > 0 };
         return keepPets
             ? new(Objects: false, Services: false, OrphanedPods: false, Volumes: false, Secrets: false)
-            : new(Objects: true, Services: isAlone, OrphanedPods: set is null, Volumes: purgeVolumes, Secrets: purgeVolumes && isAlone && !sharesSecrets);
+            : new(
+                Objects: true,
+                Services: isAlone,
+                OrphanedPods: set is null,
+                Volumes: purgeVolumes,
+                Secrets: purgeVolumes && isAlone && !sharesSecrets
+            );
     }
 
     /// <summary>Refuses a removal that finds only volumes, unless the user asked to delete them.</summary>
@@ -30,11 +42,15 @@ internal static class RemovalRules
             ? new(
                 ErrorId.PetSetNotFound,
                 $"Only the volumes of '{set}' are left: {string.Join(", ", claims)}.",
-                "Use -PurgeVolumes to delete the volumes, or use them for a new set with New-ConsulPetSet -AdoptVolumes."
+                "Use -PurgeVolumes to delete the volumes, "
+                    + "or use them for a new set with New-ConsulPetSet -AdoptVolumes."
             )
             : null;
 
-    /// <summary>Refuses a removal that promises to keep the data, if too few servers would keep it for a new set to elect a leader.</summary>
+    /// <summary>
+    /// Refuses a removal that promises to keep the data, if too few servers would keep it for a new set to elect a
+    /// leader.
+    /// </summary>
     /// <param name="servers">The number of Pods that the removal deletes.</param>
     public static PlanRefusal? DataRefusal(string set, ObservedWorkload? workload, PodBoundData bound, int servers)
     {
@@ -66,11 +82,18 @@ internal static class RemovalRules
             return $"The servers of {others} are in the same Consul cluster. Whether they keep quorum is unknown.";
         }
 
-        int removed = set.Pods.Count(pod => matcher.Peer(matcher.Member(pod)?.NodeId) is { IsVoter: true } peer && set.Consul.IsHealthy(peer.Id));
+        int removed = set.Pods.Count(pod =>
+            matcher.Peer(matcher.Member(pod)?.NodeId) is { IsVoter: true } peer && set.Consul.IsHealthy(peer.Id)
+        );
         RaftQuorum left = quorum with { HealthyVoters = quorum.HealthyVoters - removed };
         return left.HasQuorum
-            ? $"The servers of {others} are in the same Consul cluster and keep quorum. The Services remain, because these servers can use them."
-            : Invariant($"The servers of {others} are in the same Consul cluster and lose quorum: {left.HealthyVoters} of {quorum.Voters} voters remain. ")
+            ? $"The servers of {others} are in the same Consul cluster and keep quorum. "
+                + "The Services remain, because these servers can use them."
+            : string.Create(
+                CultureInfo.InvariantCulture,
+                $"The servers of {others} are in the same Consul cluster and lose quorum: "
+                    + $"{left.HealthyVoters} of {quorum.Voters} voters remain. "
+            )
                 + "The Services remain, because these servers can use them. "
                 + "To let the servers of this set leave one at a time, use Suspend-ConsulPetSet first.";
     }

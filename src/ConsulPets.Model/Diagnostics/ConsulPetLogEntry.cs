@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace ConsulPets;
 
 /// <summary>The severity of a line in a log.</summary>
@@ -39,7 +41,9 @@ public sealed record ConsulPetLogEntry : ClusterObject
 
     internal ConsulLogLevel Severity { get; init; } = ConsulLogLevel.Info;
 
-    /// <summary>The part of Consul, for example <c>agent.server.raft</c>, or the name of another container. Can be empty.</summary>
+    /// <summary>
+    /// The part of Consul, for example <c>agent.server.raft</c>, or the name of another container. Can be empty.
+    /// </summary>
     public string Component { get; init; } = string.Empty;
 
     /// <summary>The text, with its fields as <c>name=value</c>.</summary>
@@ -48,5 +52,9 @@ public sealed record ConsulPetLogEntry : ClusterObject
     /// <summary>Returns one line for a file or for Select-String.</summary>
     /// <returns>Time, server, level, component, and message.</returns>
     public override string ToString() =>
-        FormattableString.Invariant($"{Time:yyyy-MM-dd'T'HH:mm:ss.fffK} {Pet} {Level} {Component}{(Component.Length > 0 ? ": " : string.Empty)}{Message}");
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{Time:yyyy-MM-dd'T'HH:mm:ss.fffK} {Pet} {Level} "
+                + $"{Component}{(Component.Length > 0 ? ": " : string.Empty)}{Message}"
+        );
 }

@@ -70,7 +70,9 @@ public sealed record ConsulPetState
     /// <summary>How many entries its Raft log is behind the longest one. Null if it is unknown.</summary>
     public long? LogLag { get; init; }
 
-    /// <summary>Whether it runs, and Autopilot calls it healthy. Null if that is unknown, for example without a leader.</summary>
+    /// <summary>
+    /// Whether it runs, and Autopilot calls it healthy. Null if that is unknown, for example without a leader.
+    /// </summary>
     public bool? Healthy { get; init; }
 
     /// <summary>Whether the Pod is ready.</summary>

@@ -5,8 +5,9 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Diagnostics;
 
 /// <summary>
-/// Removes secrets from files that leave the cluster. It first learns from all objects, because a log can repeat a secret without its name. An ACL token
-/// looks like any other UUID, so only the IDs of objects and servers stay. Each other UUID gets a number.
+/// Removes secrets from files that leave the cluster. It first learns from all objects, because a log can repeat a
+/// secret without its name. An ACL token looks like any other UUID, so only the IDs of objects and servers stay. Each
+/// other UUID gets a number.
 /// </summary>
 internal sealed partial class SecretFilter
 {
@@ -29,7 +30,11 @@ internal sealed partial class SecretFilter
         SecretPatterns.Hide(entry, Add);
 
         // In a log, a time separates the lines of a value. Those with spaces or quotation marks are settings.
-        foreach (string line in entry.Split('\n', StringSplitOptions.TrimEntries).Where(static line => !line.AsSpan().ContainsAny(' ', '"')))
+        foreach (
+            string line in entry
+                .Split('\n', StringSplitOptions.TrimEntries)
+                .Where(static line => !line.AsSpan().ContainsAny(' ', '"'))
+        )
         {
             Add(line);
         }
@@ -62,7 +67,9 @@ internal sealed partial class SecretFilter
 
     public JsonNode? Clean(JsonNode? node) =>
         Map(node, string.Empty, (name, value) =>
-            IsSecret(name, value) || (name == Unknown && value is not ("" or "true" or "false")) ? SecretPatterns.Hidden : Clean(value)
+            IsSecret(name, value) || (name == Unknown && value is not ("" or "true" or "false"))
+                ? SecretPatterns.Hidden
+                : Clean(value)
         );
 
     // Unknown values come last, because one can be the word that shows a secret, such as "password".
@@ -76,22 +83,30 @@ internal sealed partial class SecretFilter
         values
             .Where(text.Contains)
             .OrderByDescending(static value => value.Length)
-            .Aggregate(text, static (rest, value) => rest.Replace(value, SecretPatterns.Hidden, StringComparison.Ordinal));
+            .Aggregate(text, static (rest, value) =>
+                rest.Replace(value, SecretPatterns.Hidden, StringComparison.Ordinal)
+            );
 
-    private static string HideByForm(string text) => Structure().Replace(SecretPatterns.Hide(text), $"${{keep}}{SecretPatterns.Hidden}");
+    private static string HideByForm(string text) =>
+        Structure().Replace(SecretPatterns.Hide(text), $"${{keep}}{SecretPatterns.Hidden}");
 
     // The name of a variable or header is in the field beside its value.
     private static string NameOf(string parent, JsonObject map, string field)
     {
         string name = field == "value" ? $"{map["name"]}" : field;
         bool isFreeText =
-            parent is "annotations" or "data" or "Header" or "header" || (parent, field) is ("env" or "httpHeaders" or "AddHeaders", "value" or "Value");
-        return isFreeText && !KnownName().IsMatch($"{parent}:{name}") && !IsSecret(name, $"{map[field]}") ? Unknown : name;
+            parent is "annotations" or "data" or "Header" or "header"
+            || (parent, field) is ("env" or "httpHeaders" or "AddHeaders", "value" or "Value");
+        return isFreeText && !KnownName().IsMatch($"{parent}:{name}") && !IsSecret(name, $"{map[field]}")
+            ? Unknown
+            : name;
     }
 
     // The module's own annotations contain only the names of Secrets.
     private static bool IsSecret(string name, string value) =>
-        SecretPatterns.IsSecretName(name) && !SecretPatterns.IsHarmless(value) && !name.StartsWith("consulpets.io/", StringComparison.Ordinal);
+        SecretPatterns.IsSecretName(name)
+        && !SecretPatterns.IsHarmless(value)
+        && !name.StartsWith("consulpets.io/", StringComparison.Ordinal);
 
     // Copies an object, and changes each string. An option precedes its argument.
     private static JsonNode? Map(JsonNode? node, string name, Func<string, string, string> change) =>
@@ -99,26 +114,38 @@ internal sealed partial class SecretFilter
         {
             JsonObject map => new JsonObject(
                 map.Where(field => !IsOmitted(name, field.Key, field.Value))
-                    .Select(field => KeyValuePair.Create(field.Key, Map(field.Value, NameOf(name, map, field.Key), change)))
+                    .Select(field =>
+                        KeyValuePair.Create(field.Key, Map(field.Value, NameOf(name, map, field.Key), change))
+                    )
             ),
             JsonArray list => new JsonArray([
-                .. list.Select((item, index) => Map(item, index > 0 && IsOption(list[index - 1]) ? $"{list[index - 1]}" : name, change)),
+                .. list.Select(
+                    (item, index) =>
+                        Map(item, index > 0 && IsOption(list[index - 1]) ? $"{list[index - 1]}" : name, change)
+                ),
             ]),
             JsonValue value when value.TryGetValue(out string? text) => change(name, text),
             _ => node?.DeepClone(),
         };
 
-    private static bool IsOption(JsonNode? item) => item is JsonValue && item.ToString() is ['-', ..] text && !text.Contains('=', StringComparison.Ordinal);
+    private static bool IsOption(JsonNode? item) =>
+        item is JsonValue && item.ToString() is ['-', ..] text && !text.Contains('=', StringComparison.Ordinal);
 
-    // kubectl and other tools keep a copy of the applied manifest in an annotation. It can contain secrets that the object no longer has.
+    // kubectl and other tools keep a copy of the applied manifest in an annotation. It can contain secrets that the
+    // object no longer has.
     private static bool IsOmitted(string parent, string field, JsonNode? value) =>
-        field is "managedFields" or "binaryData" || (parent == "annotations" && ManifestCopy().IsMatch($"{field} {value}"));
+        field is "managedFields" or "binaryData"
+        || (parent == "annotations" && ManifestCopy().IsMatch($"{field} {value}"));
 
     private void Add(string secret)
     {
         if (secret.Length >= ShortestSecret)
         {
-            secrets.UnionWith([secret, Uri.EscapeDataString(secret), Convert.ToBase64String(Encoding.UTF8.GetBytes(secret))]);
+            secrets.UnionWith([
+                secret,
+                Uri.EscapeDataString(secret),
+                Convert.ToBase64String(Encoding.UTF8.GetBytes(secret)),
+            ]);
         }
     }
 
@@ -138,7 +165,8 @@ internal sealed partial class SecretFilter
     )]
     private static partial Regex KnownName();
 
-    // Any part of these can be a secret: HTTP headers in JSON or HCL, the rest of a URL (except paths of Consul's API), and a connection string.
+    // Any part of these can be a secret: HTTP headers in JSON or HCL, the rest of a URL (except paths of Consul's API),
+    // and a connection string.
     [GeneratedRegex(
         """(?<keep>\b(?:add_headers|header)\\*"?[\s=:]{0,20})(?:\[(?>"[^"]*"|[^\]])*\]?|\{(?>"[^"]*"|[^}])*\}?)"""
             + """|(?<keep>https?://(?>[^\s/?"'\\]+)(?>/v1/(?:acl|agent|catalog|health|operator|snapshot|status)\b[\w/.-]*|)[/?])[^\s"'\\]+"""

@@ -21,10 +21,15 @@ internal static class StateProjection
         ConsulPetState[] servers = Servers(observation);
 
         // Autopilot calls a stopped server healthy for some seconds, which would promise a tolerance that is gone.
-        HashSet<string> unhealthy = [.. servers.Where(static server => server.Healthy == false).Select(static server => server.Name)];
+        HashSet<string> unhealthy =
+        [
+            .. servers.Where(static server => server.Healthy == false).Select(static server => server.Name),
+        ];
         int stopped = observation
             .ToRaftPeers()
-            .Count(peer => peer.IsVoter && observation.Consul!.IsHealthy(peer.NodeId) && unhealthy.Contains(peer.Pod ?? peer.Name));
+            .Count(peer =>
+                peer.IsVoter && observation.Consul!.IsHealthy(peer.NodeId) && unhealthy.Contains(peer.Pod ?? peer.Name)
+            );
         return new ConsulPetSetState
         {
             Name = set.Name,
@@ -46,31 +51,54 @@ internal static class StateProjection
                 null => "unknown",
                 [] => "not scheduled",
                 [{ Schedule.IsDisabled: true } found, ..] => $"Disabled. {found.DescribeNewest(observation.Taken)}",
-                [{ Report.Problem: not null } found, ..] => $"The last run failed. {found.DescribeNewest(observation.Taken)}",
+                [{ Report.Problem: not null } found, ..] =>
+                    $"The last run failed. {found.DescribeNewest(observation.Taken)}",
                 [var found, ..] => found.DescribeNewest(observation.Taken),
             },
             CertificateExpires = next?.NotAfter.LocalDateTime,
             Certificate =
-                next is null ? (certificates is null || observation.Pods.Any(static pod => pod.TlsPort is not null) ? "unknown" : "none")
+                next is null
+                    ? (
+                        certificates is null || observation.Pods.Any(static pod => pod.TlsPort is not null)
+                            ? "unknown"
+                            : "none"
+                    )
                 : next.NotAfter < observation.Taken ? Printable($"expired ({next.Owner})")
-                : Printable($"expires in {Phrases.Count((next.NotAfter - observation.Taken).Days, "day")} ({next.Owner})"),
+                : Printable(
+                    $"expires in {Phrases.Count((next.NotAfter - observation.Taken).Days, "day")} ({next.Owner})"
+                ),
             Servers = servers,
         };
     }
 
-    /// <summary>Adds the history: the previous one, the Events from Kubernetes, and what has changed since the previous state.</summary>
-    public static ConsulPetSetState After(this ConsulPetSetState state, ConsulPetSetState? previous, IReadOnlyList<ConsulPetSetEvent> recorded)
+    /// <summary>
+    /// Adds the history: the previous one, the Events from Kubernetes, and what has changed since the previous state.
+    /// </summary>
+    public static ConsulPetSetState After(
+        this ConsulPetSetState state,
+        ConsulPetSetState? previous,
+        IReadOnlyList<ConsulPetSetEvent> recorded
+    )
     {
         // A controller repeats its complaint every few seconds, which would push everything else off the screen.
         HashSet<string> repeated = [.. recorded.Select(static item => Printable(item.Message))];
         IReadOnlyList<ConsulPetSetEvent> known = previous?.Events ?? [];
         ConsulPetSetEvent[] added =
         [
-            .. recorded.Concat(previous is null ? [] : Changes(previous, state)).Select(static item => item with { Message = Printable(item.Message) }),
+            .. recorded
+                .Concat(previous is null ? [] : Changes(previous, state))
+                .Select(static item => item with { Message = Printable(item.Message) }),
         ];
         return state with
         {
-            Events = [.. known.Where(item => !repeated.Contains(item.Message)).Concat(added).OrderBy(static item => item.Time).TakeLast(KeptEvents)],
+            Events =
+            [
+                .. known
+                    .Where(item => !repeated.Contains(item.Message))
+                    .Concat(added)
+                    .OrderBy(static item => item.Time)
+                    .TakeLast(KeptEvents),
+            ],
             NewEvents = added,
         };
     }
@@ -95,16 +123,26 @@ internal static class StateProjection
     /// <summary>Returns text as one line that cannot control a terminal.</summary>
     public static string Printable(string text) =>
         string.Concat(
-            text.Select(static one => char.IsControl(one) || char.IsSeparator(one) || char.GetUnicodeCategory(one) == UnicodeCategory.Format ? ' ' : one)
+            text.Select(static one =>
+                char.IsControl(one) || char.IsSeparator(one) || char.GetUnicodeCategory(one) == UnicodeCategory.Format
+                    ? ' '
+                    : one
+            )
         );
 
     private static IEnumerable<ConsulPetSetEvent> Changes(ConsulPetSetState previous, ConsulPetSetState state)
     {
         foreach (ConsulPetState server in state.Servers)
         {
-            if (server.Healthy is { } healthy && healthy != previous.Servers.FirstOrDefault(other => other.Name == server.Name)?.Healthy)
+            if (
+                server.Healthy is { } healthy
+                && healthy != previous.Servers.FirstOrDefault(other => other.Name == server.Name)?.Healthy
+            )
             {
-                yield return Event(healthy ? $"{server.Name} is healthy" : $"{server.Name} is not healthy: {server.Reason}", !healthy);
+                yield return Event(
+                    healthy ? $"{server.Name} is healthy" : $"{server.Name} is not healthy: {server.Reason}",
+                    !healthy
+                );
             }
         }
 
@@ -112,7 +150,10 @@ internal static class StateProjection
         {
             string lost = state.Status == PetSetStatus.NoLeader ? "There is no leader" : "The leader is unknown";
             string before = previous.Leader is null ? string.Empty : $" (was {previous.Leader})";
-            yield return Event((state.Leader is null ? lost : $"{state.Leader} is the leader") + before, state.Leader is null);
+            yield return Event(
+                (state.Leader is null ? lost : $"{state.Leader} is the leader") + before,
+                state.Leader is null
+            );
         }
 
         ConsulPetSetEvent Event(string message, bool isWarning) =>
@@ -139,17 +180,25 @@ internal static class StateProjection
                 Healthy = false,
                 Reason = "no Pod",
             });
-        return [.. observation.Pods.Zip(pets, Server).Concat(missing).OrderBy(static server => server.Name, PetNameOrder.Instance)];
+        return
+        [
+            .. observation
+                .Pods.Zip(pets, Server)
+                .Concat(missing)
+                .OrderBy(static server => server.Name, PetNameOrder.Instance),
+        ];
 
         long? IndexOf(ConsulPet pet) =>
-            matcher.Health(pet.NodeId)?.LastIndex ?? observation.Servers.FirstOrDefault(server => server.Pod == pet.Name)?.Log?.Index;
+            matcher.Health(pet.NodeId)?.LastIndex
+            ?? observation.Servers.FirstOrDefault(server => server.Pod == pet.Name)?.Log?.Index;
 
         ConsulPetState Server(ObservedPod pod, ConsulPet pet)
         {
             bool runs = pod is { Running: true, Deleting: false };
             bool? healthy =
                 !runs ? false
-                : observation.Consul is { Health: not null, FilteredByAcls: false } ? matcher.Health(pet.NodeId)?.Healthy == true
+                : observation.Consul is { Health: not null, FilteredByAcls: false }
+                    ? matcher.Health(pet.NodeId)?.Healthy == true
                 : null;
             return new ConsulPetState
             {

@@ -15,7 +15,9 @@ internal enum LineStyle
 internal sealed record FrameLine(string Text, LineStyle Style = LineStyle.Plain, bool IsChanged = false);
 
 /// <summary>One screen of the live view.</summary>
-/// <param name="Recent">The states of the last seconds, oldest first. The last one is shown, and what differs in the others stands out.</param>
+/// <param name="Recent">
+/// The states of the last seconds, oldest first. The last one is shown, and what differs in the others stands out.
+/// </param>
 /// <param name="Problem">Why the state is outdated. Null if it is current.</param>
 internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> Recent, string? Problem)
 {
@@ -37,18 +39,35 @@ internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> Recent, strin
 
     private ConsulPetSetState State => Recent[^1];
 
-    /// <summary>Returns printable lines that fit a window. If it is too low, events are left out first, and servers last.</summary>
+    /// <summary>
+    /// Returns printable lines that fit a window. If it is too low, events are left out first, and servers last.
+    /// </summary>
     public IReadOnlyList<FrameLine> Lines(int width, int height)
     {
         FrameLine[] table = [.. Table(width)];
-        List<FrameLine> lines = [.. Summary().SelectMany(line => Wrap(line, width)).Take(Math.Max(2, height - table.Length)), .. table, new(string.Empty)];
+        List<FrameLine> lines =
+        [
+            .. Summary().SelectMany(line => Wrap(line, width)).Take(Math.Max(2, height - table.Length)),
+            .. table,
+            new(string.Empty),
+        ];
         foreach (ConsulPetSetEvent item in State.Events.Reverse().Take(12))
         {
             LineStyle style = item.IsWarning ? LineStyle.Notice : LineStyle.Plain;
-            lines.AddRange(Wrap(new(Invariant($"{item.Time:HH:mm:ss}     {item.Message}"), style, !Recent[0].Events.Contains(item)), width));
+            lines.AddRange(
+                Wrap(
+                    new(Invariant($"{item.Time:HH:mm:ss}     {item.Message}"), style, !Recent[0].Events.Contains(item)),
+                    width
+                )
+            );
         }
 
-        return [.. lines.Take(height).Select(line => line with { Text = Fit((line.IsChanged ? "* " : "  ") + line.Text, width) })];
+        return
+        [
+            .. lines
+                .Take(height)
+                .Select(line => line with { Text = Fit((line.IsChanged ? "* " : "  ") + line.Text, width) }),
+        ];
     }
 
     /// <summary>Returns printable text with at most this length.</summary>
@@ -66,7 +85,10 @@ internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> Recent, strin
     private IEnumerable<FrameLine> Summary()
     {
         string context = State.Context is null ? string.Empty : $" in {State.Context}";
-        yield return new(Invariant($"{State.Time:HH:mm:ss}     {State.Namespace}/{State.Name}{context}"), LineStyle.Heading);
+        yield return new(
+            Invariant($"{State.Time:HH:mm:ss}     {State.Namespace}/{State.Name}{context}"),
+            LineStyle.Heading
+        );
         if (Problem is not null)
         {
             yield return new($"OUTDATED     {Problem}", LineStyle.Bad);
@@ -80,7 +102,9 @@ internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> Recent, strin
             _ => LineStyle.Notice,
         };
         yield return Field("Status", static state => $"{state.Status}: {state.Message}".TrimEnd(' ', ':'), status);
-        yield return Field("Leader", static state => state.Leader ?? (state.Status is PetSetStatus.Unreachable or PetSetStatus.Unknown ? "unknown" : "none"));
+        yield return Field("Leader", static state =>
+            state.Leader ?? (state.Status is PetSetStatus.Unreachable or PetSetStatus.Unknown ? "unknown" : "none")
+        );
         yield return Field("Tolerance", static state => state.Status == PetSetStatus.NoLeader ? "0 (no leader)"
             : state.Voters is null ? "unknown"
             : Invariant($"{state.FailureTolerance} ({state.HealthyVoters} of {state.Voters} voters are healthy)"));
@@ -105,7 +129,12 @@ internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> Recent, strin
         [
             .. Columns
                 .Where(column => width >= column.From)
-                .Select(column => State.Servers.Select(server => Invariant($"{column.Value(server) ?? "-"}")).Prepend(column.Heading).ToArray()),
+                .Select(column =>
+                    State
+                        .Servers.Select(server => Invariant($"{column.Value(server) ?? "-"}"))
+                        .Prepend(column.Heading)
+                        .ToArray()
+                ),
         ];
         int[] widths = [.. columns.Select(static cells => cells.Max(static cell => cell.Length))];
         while (widths.Sum() + (2 * widths.Length) + ReasonWidth > width && widths.Max() > 8)
@@ -121,17 +150,23 @@ internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> Recent, strin
                         server.Healthy == false ? LineStyle.Bad
                             : server.Reason is null ? LineStyle.Plain
                             : LineStyle.Notice,
-                        Recent.Any(state => !state.Servers.Select(StateProjection.WithoutLag).Contains(StateProjection.WithoutLag(server)))
+                        Recent.Any(state =>
+                            !state
+                                .Servers.Select(StateProjection.WithoutLag)
+                                .Contains(StateProjection.WithoutLag(server))
+                        )
                     )
             )
             .Prepend(new(Row(0) + "Reason", LineStyle.Heading));
 
-        string Row(int row) => string.Concat(columns.Zip(widths, (cells, length) => Shorten(cells[row], length).PadRight(length + 2)));
+        string Row(int row) =>
+            string.Concat(columns.Zip(widths, (cells, length) => Shorten(cells[row], length).PadRight(length + 2)));
 
         // Names differ at their end, except for the domain of a node.
         static string Shorten(string cell, int length) =>
             cell.Length <= length ? cell
-            : cell.Contains('.', StringComparison.Ordinal) && !cell.Contains(':', StringComparison.Ordinal) ? Shorten(cell.Split('.')[0], length)
+            : cell.Contains('.', StringComparison.Ordinal) && !cell.Contains(':', StringComparison.Ordinal)
+                ? Shorten(cell.Split('.')[0], length)
             : "…" + cell[^(length - 1)..];
     }
 }

@@ -2,21 +2,30 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace ConsulPets;
 
-/// <summary>What a user can do. The commands are still apart from the text, so that a cmdlet can add the parameters that locate the cluster.</summary>
+/// <summary>
+/// What a user can do. The commands are still apart from the text, so that a cmdlet can add the parameters that locate
+/// the cluster.
+/// </summary>
 /// <param name="Command">The command after the text.</param>
 /// <param name="Rest">What follows the command.</param>
 internal sealed record Advice(string Text, ShellCommand? Command = null, Advice? Rest = null)
 {
     /// <summary>The suggestions that the commands come from.</summary>
-    public IEnumerable<Suggestion> Suggestions => (Rest?.Suggestions ?? []).Prepend(Command?.Source).OfType<Suggestion>();
+    public IEnumerable<Suggestion> Suggestions =>
+        (Rest?.Suggestions ?? []).Prepend(Command?.Source).OfType<Suggestion>();
 
     /// <summary>The sentences that lead to no command.</summary>
-    public string WithoutCommands => $"{(Command is null ? Text.TrimStart('.').Trim() : null)} {Rest?.WithoutCommands}".Trim();
+    public string WithoutCommands =>
+        $"{(Command is null ? Text.TrimStart('.').Trim() : null)} {Rest?.WithoutCommands}".Trim();
 
     [return: NotNullIfNotNull(nameof(text))]
     public static implicit operator Advice?(string? text) => text is null ? null : new(text);
 
-    public static Advice operator +(Advice first, Advice second) => first with { Rest = first.Rest is null ? second : first.Rest + second };
+    public static Advice operator +(Advice first, Advice second) =>
+        first with
+        {
+            Rest = first.Rest is null ? second : first.Rest + second,
+        };
 
     /// <summary>Returns "To list the servers, run: Get-ConsulPet".</summary>
     public static Advice Run(string purpose, ShellCommand command) => new($"{purpose}, run: ", command);

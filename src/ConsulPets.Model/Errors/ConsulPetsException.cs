@@ -6,10 +6,21 @@ namespace ConsulPets;
 /// <param name="recommendedAction">What to do, with the exact command.</param>
 /// <param name="target">The affected object, by the name that the user knows.</param>
 /// <param name="innerException">The cause, if another exception is one.</param>
-public sealed class ConsulPetsException(ErrorId errorId, string message, string recommendedAction, object? target, Exception? innerException = null)
-    : Exception(PlainText.Of(message), innerException)
+public sealed class ConsulPetsException(
+    ErrorId errorId,
+    string message,
+    string recommendedAction,
+    object? target,
+    Exception? innerException = null
+) : Exception(PlainText.Of(message), innerException)
 {
-    internal ConsulPetsException(ErrorId errorId, string message, Advice advice, object? target, Exception? innerException = null)
+    internal ConsulPetsException(
+        ErrorId errorId,
+        string message,
+        Advice advice,
+        object? target,
+        Exception? innerException = null
+    )
         : this(errorId, message, advice.ToString(), target, innerException) => Advice = advice;
 
     /// <summary>The ID, for example <c>PetSetNotFound</c>.</summary>
@@ -19,7 +30,9 @@ public sealed class ConsulPetsException(ErrorId errorId, string message, string 
     public ErrorKind Kind => ErrorKindAttribute.Of(errorId);
 
     /// <summary>Whether a retry can succeed without a change.</summary>
-    public bool IsTemporary => Kind is ErrorKind.ConnectionError or ErrorKind.ResourceUnavailable || ErrorId is ErrorId.KubernetesBusy or ErrorId.ConsulBusy;
+    public bool IsTemporary =>
+        Kind is ErrorKind.ConnectionError or ErrorKind.ResourceUnavailable
+        || ErrorId is ErrorId.KubernetesBusy or ErrorId.ConsulBusy;
 
     /// <summary>What to do next.</summary>
     public string RecommendedAction => PlainText.Of(Advice.ToString());
@@ -27,7 +40,9 @@ public sealed class ConsulPetsException(ErrorId errorId, string message, string 
     /// <summary>The affected object.</summary>
     public object? Target => target;
 
-    /// <summary>Whether the command cannot process further input either (no kubeconfig, no connection, account rejected).</summary>
+    /// <summary>
+    /// Whether the command cannot process further input either (no kubeconfig, no connection, account rejected).
+    /// </summary>
     public bool EndsCommand { get; init; }
 
     /// <summary>Whether the message already names why the set is not healthy.</summary>

@@ -9,5 +9,6 @@ internal sealed class ErrorKindAttribute(ErrorKind kind) : Attribute
 {
     public ErrorKind Kind => kind;
 
-    public static ErrorKind Of(ErrorId id) => typeof(ErrorId).GetField(id.ToString())!.GetCustomAttribute<ErrorKindAttribute>()!.Kind;
+    public static ErrorKind Of(ErrorId id) =>
+        typeof(ErrorId).GetField(id.ToString())!.GetCustomAttribute<ErrorKindAttribute>()!.Kind;
 }

@@ -6,8 +6,9 @@ using System.Text.Json.Nodes;
 namespace ConsulPets;
 
 /// <summary>
-/// A command that is safe to paste into PowerShell. It is written as an interpolated string: the literal parts are syntax, and a word with a value in it is
-/// one argument, whatever the value contains. A format names an optional parameter: <c>$"Update-ConsulPetSet {set}{image:-Image}{force:-Force}"</c>.
+/// A command that is safe to paste into PowerShell. It is written as an interpolated string: the literal parts are
+/// syntax, and a word with a value in it is one argument, whatever the value contains. A format names an optional
+/// parameter: <c>$"Update-ConsulPetSet {set}{image:-Image}{force:-Force}"</c>.
 /// </summary>
 [InterpolatedStringHandler]
 internal sealed class ShellCommand(int literalLength, int formattedCount)
@@ -18,7 +19,8 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
     public string Name => words[0].Syntax;
 
     /// <summary>The names of the parameters, without the hyphen.</summary>
-    public IEnumerable<string> Parameters => words.Where(static word => word is { Syntax: ['-', ..], Value: null }).Select(static word => word.Syntax[1..]);
+    public IEnumerable<string> Parameters =>
+        words.Where(static word => word is { Syntax: ['-', ..], Value: null }).Select(static word => word.Syntax[1..]);
 
     /// <summary>The suggestion that has returned the command. Null if it was written as text.</summary>
     public Suggestion? Source { get; set; }
@@ -32,7 +34,9 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
     public static ShellCommand Parameter(string name, JsonNode? value)
     {
         var parameter = new ShellCommand(0, 0);
-        parameter.AppendLiteral($" -{name}{(value?.GetValueKind() is JsonValueKind.True or JsonValueKind.False ? ':' : ' ')}");
+        parameter.AppendLiteral(
+            $" -{name}{(value?.GetValueKind() is JsonValueKind.True or JsonValueKind.False ? ':' : ' ')}"
+        );
         parameter.AppendFormatted(value);
         return parameter;
     }
@@ -50,7 +54,8 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
 
     public void AppendFormatted(Enum value) => AppendLiteral(value.ToString());
 
-    public void AppendFormatted(IEnumerable<string> values) => Extend(new(string.Join(", ", values.Select(ShellText.Argument))));
+    public void AppendFormatted(IEnumerable<string> values) =>
+        Extend(new(string.Join(", ", values.Select(ShellText.Argument))));
 
     public void AppendFormatted(JsonNode? value) => Extend(new(ShellText.Argument(value)));
 
@@ -68,19 +73,31 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
         }
     }
 
-    public void AppendFormatted(bool isPresent, string format) => AppendLiteral(isPresent ? $" {format}" : string.Empty);
+    public void AppendFormatted(bool isPresent, string format) =>
+        AppendLiteral(isPresent ? $" {format}" : string.Empty);
 
-    public void AppendFormatted(int? value, string format) => AppendLiteral(value is null ? string.Empty : FormattableString.Invariant($" {format} {value}"));
+    public void AppendFormatted(int? value, string format) =>
+        AppendLiteral(value is null ? string.Empty : FormattableString.Invariant($" {format} {value}"));
 
-    public void AppendFormatted(string? value, string format) => words.AddRange(value is null ? [] : [new(format), new(string.Empty, value)]);
+    public void AppendFormatted(string? value, string format) =>
+        words.AddRange(value is null ? [] : [new(format), new(string.Empty, value)]);
 
     public bool Has(string parameter) => words.Contains(new(parameter));
 
-    /// <summary>Returns the text with more options for the first command of a pipeline. After "--", they would belong to the command in a Pod.</summary>
+    /// <summary>
+    /// Returns the text with more options for the first command of a pipeline. After "--", they would belong to the
+    /// command in a Pod.
+    /// </summary>
     public string With(IEnumerable<(string Name, string Value)> options)
     {
-        int end = words.FindIndex(static word => word is { Syntax: "|" or "--" or ">", Value: null }) is > 0 and var index ? index : words.Count;
-        IEnumerable<Word> added = options.SelectMany(static option => new Word[] { new(option.Name), new(string.Empty, option.Value) });
+        int end = words.FindIndex(static word => word is { Syntax: "|" or "--" or ">", Value: null })
+            is > 0
+                and var index
+            ? index
+            : words.Count;
+        IEnumerable<Word> added = options.SelectMany(static option =>
+            new Word[] { new(option.Name), new(string.Empty, option.Value) }
+        );
         string? input = Source is Suggestion.Configure { Input: { } text } ? $"{ShellText.Argument(text)} | " : null;
         return input + string.Join(' ', words.Take(end).Concat(added).Concat(words.Skip(end)));
     }
@@ -96,7 +113,9 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
     {
         Word last = words[^1];
         string syntax = last.Syntax + next.Syntax;
-        int option = syntax.StartsWith("--", StringComparison.Ordinal) ? syntax.IndexOf('=', StringComparison.Ordinal) + 1 : 0;
+        int option = syntax.StartsWith("--", StringComparison.Ordinal)
+            ? syntax.IndexOf('=', StringComparison.Ordinal) + 1
+            : 0;
         words[^1] =
             last.Value is not null ? last with { Value = last.Value + next.Syntax + next.Value }
             : next.Value is null ? new(syntax)

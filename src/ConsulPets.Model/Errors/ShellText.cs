@@ -11,17 +11,20 @@ internal static partial class ShellText
     public static string Argument(string text) => text == "--%" ? $"({Quoted(text)})" : Value(text);
 
     /// <summary>Returns a value, in quotes if PowerShell needs them.</summary>
-    public static string Value(string text) => BareWord().IsMatch(text) && PlainText.Of(text) == text ? text : Quoted(text);
+    public static string Value(string text) =>
+        BareWord().IsMatch(text) && PlainText.Of(text) == text ? text : Quoted(text);
 
     /// <summary>Returns an argument, for example <c>@{ log_level = 'DEBUG' }</c>.</summary>
-    public static string Argument(JsonNode? value) => value?.GetValueKind() == JsonValueKind.String ? Argument(value.GetValue<string>()) : Literal(value);
+    public static string Argument(JsonNode? value) =>
+        value?.GetValueKind() == JsonValueKind.String ? Argument(value.GetValue<string>()) : Literal(value);
 
     private static string Literal(JsonNode? value) =>
         value switch
         {
             null => "$null",
             JsonObject { Count: 0 } => "@{}",
-            JsonObject map => $"@{{ {string.Join("; ", map.Select(static entry => $"{Key(entry.Key)} = {Literal(entry.Value)}"))} }}",
+            JsonObject map =>
+                $"@{{ {string.Join("; ", map.Select(static entry => $"{Key(entry.Key)} = {Literal(entry.Value)}"))} }}",
             JsonArray list => $"@({string.Join(", ", list.Select(Literal))})",
             _ => value.GetValueKind() switch
             {
@@ -33,9 +36,14 @@ internal static partial class ShellText
         };
 
     private static string Key(string key) =>
-        key.Length > 0 && !char.IsAsciiDigit(key[0]) && key.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter == '_') ? key : Quoted(key);
+        key.Length > 0
+        && !char.IsAsciiDigit(key[0])
+        && key.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter == '_')
+            ? key
+            : Quoted(key);
 
-    // Typographic quotation marks also end a string. What a view would change is written as code points, so that the command still has the exact value.
+    // Typographic quotation marks also end a string. What a view would change is written as code points, so that the
+    // command still has the exact value.
     private static string Quoted(string text) =>
         text.Contains('\n', StringComparison.Ordinal) || PlainText.Of(text) != text
             ? $"\"{string.Concat(text.Select(static one => char.IsAsciiLetterOrDigit(one) || one is ' ' or '-' or '.' ? $"{one}" : $"`u{{{(int)one:x}}}"))}\""

@@ -9,7 +9,12 @@ internal static class CAOutline
         bool isIssuedByChart = workload.Credentials.IsIssuedByChart;
         (bool IsNeeded, string Action, string Target, string Reason)[] steps =
         [
-            (observation.Rotation is null, "save a new CA in Secret", workload.Credentials.CAKey!.Name, "so that it cannot be lost"),
+            (
+                observation.Rotation is null,
+                "save a new CA in Secret",
+                workload.Credentials.CAKey!.Name,
+                "so that it cannot be lost"
+            ),
             (
                 observation.Rotation is not { IsPromoted: true },
                 "trust both CAs on all servers of",
@@ -22,8 +27,18 @@ internal static class CAOutline
                 workload.Name,
                 isIssuedByChart ? "from the new CA, as the next 'helm upgrade' does" : "from the new CA"
             ),
-            (!trustOnly, "stop trusting the previous CA on all servers of", workload.Name, "no server has a certificate from it"),
+            (
+                !trustOnly,
+                "stop trusting the previous CA on all servers of",
+                workload.Name,
+                "no server has a certificate from it"
+            ),
         ];
-        return [.. steps.Where(static step => step.IsNeeded).Select(static step => new ConsulPetStep(step.Action, step.Target, step.Reason))];
+        return
+        [
+            .. steps
+                .Where(static step => step.IsNeeded)
+                .Select(static step => new ConsulPetStep(step.Action, step.Target, step.Reason)),
+        ];
     }
 }

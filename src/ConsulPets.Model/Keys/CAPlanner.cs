@@ -21,7 +21,10 @@ public enum CAStep
     /// <summary>Rotates the servers' certificate, which the new CA issues.</summary>
     Reissue,
 
-    /// <summary>Removes the previous CA from the certificates that servers or clients trust, when no server uses a certificate from it.</summary>
+    /// <summary>
+    /// Removes the previous CA from the certificates that servers or clients trust, when no server uses a certificate
+    /// from it.
+    /// </summary>
     Drop,
 
     /// <summary>Deletes the record of the previous CA. The rotation is complete.</summary>
@@ -32,12 +35,24 @@ public enum CAStep
 /// <param name="Previous">The subject of the CA to remove.</param>
 /// <param name="Next">The subject of the new CA.</param>
 /// <param name="IsPromoted">Whether the new CA issues the certificates.</param>
-/// <param name="IsReissued">Whether the certificate in the Secret is from the new CA, and no rotation of it is in progress.</param>
+/// <param name="IsReissued">
+/// Whether the certificate in the Secret is from the new CA, and no rotation of it is in progress.
+/// </param>
 /// <param name="IsNextTrusted">Whether all stored copies for servers and clients contain the new CA.</param>
 /// <param name="IsPreviousTrusted">Whether any of them contains the previous CA.</param>
-internal sealed record CARotation(string Previous, string Next, bool IsPromoted, bool IsReissued, bool IsNextTrusted, bool IsPreviousTrusted)
+internal sealed record CARotation(
+    string Previous,
+    string Next,
+    bool IsPromoted,
+    bool IsReissued,
+    bool IsNextTrusted,
+    bool IsPreviousTrusted
+)
 {
-    /// <summary>Whether HashiCorp's Helm chart already uses the new CA, but still the previous key. Until this ends, 'helm upgrade' fails.</summary>
+    /// <summary>
+    /// Whether HashiCorp's Helm chart already uses the new CA, but still the previous key. Until this ends, 'helm
+    /// upgrade' fails.
+    /// </summary>
     public bool IsPromoting { get; init; }
 }
 
@@ -45,11 +60,21 @@ internal sealed record CARotation(string Previous, string Next, bool IsPromoted,
 /// <param name="TrustedCAs">The subjects of the CAs in its file. Null if it did not respond.</param>
 /// <param name="IsLoaded">Whether this run has made it load that file.</param>
 /// <param name="HasNextCertificate">Whether its certificate is from the new CA.</param>
-internal sealed record ServerTrust(string Pet, IReadOnlyList<string>? TrustedCAs, bool IsLoaded, bool HasNextCertificate);
+internal sealed record ServerTrust(
+    string Pet,
+    IReadOnlyList<string>? TrustedCAs,
+    bool IsLoaded,
+    bool HasNextCertificate
+);
 
 /// <param name="Rotation">Null if no rotation is in progress.</param>
 /// <param name="CatalogNodes">The names of the nodes in Consul's catalog. Null if there is no leader.</param>
-internal sealed record CAObservation(PetSetObservation Set, CARotation? Rotation, IReadOnlyList<ServerTrust> Servers, IReadOnlyList<string>? CatalogNodes)
+internal sealed record CAObservation(
+    PetSetObservation Set,
+    CARotation? Rotation,
+    IReadOnlyList<ServerTrust> Servers,
+    IReadOnlyList<string>? CatalogNodes
+)
 {
     /// <summary>Whether the current CA has expired. Then there is no leader until the rotation is complete.</summary>
     public bool IsExpired { get; init; }
@@ -60,13 +85,16 @@ internal sealed record CAObservation(PetSetObservation Set, CARotation? Rotation
     /// <summary>The client agents whose Pods were read.</summary>
     public IReadOnlyList<AgentTrust> Agents { get; init; } = [];
 
-    /// <summary>The Pods of consul-k8s, with the new CA as the one that they need. Null after that CA has begun to issue certificates.</summary>
+    /// <summary>
+    /// The Pods of consul-k8s, with the new CA as the one that they need. Null after that CA has begun to issue
+    /// certificates.
+    /// </summary>
     public MeshView? Mesh { get; init; }
 }
 
 /// <summary>
-/// Decides the next step of a CA rotation. All servers trust both CAs before any of them gets a certificate from the new one, and until none has a certificate
-/// from the previous one. So they can always connect to each other.
+/// Decides the next step of a CA rotation. All servers trust both CAs before any of them gets a certificate from the
+/// new one, and until none has a certificate from the previous one. So they can always connect to each other.
 /// </summary>
 internal static class CAPlanner
 {
@@ -107,16 +135,21 @@ internal static class CAPlanner
 
         return rotation switch
         {
-            null when observation.Servers.FirstOrDefault(static server => server.TrustedCAs is null) is { } silent => new(
-                Waiting: $"{silent.Pet} does not respond"
-            ),
+            null when observation.Servers.FirstOrDefault(static server => server.TrustedCAs is null) is { } silent =>
+                new(Waiting: $"{silent.Pet} does not respond"),
             null => CAStep.Save,
             { IsPromoting: true } => CAStep.Promote,
             { IsNextTrusted: false } => CAStep.Trust,
-            { IsPromoted: false } => Load(observation, [rotation.Previous, rotation.Next], trustOnly ? null : CAStep.Promote),
+            { IsPromoted: false } => Load(
+                observation,
+                [rotation.Previous, rotation.Next],
+                trustOnly ? null : CAStep.Promote
+            ),
             _ when trustOnly => new(),
             { IsReissued: false } => CAStep.Reissue,
-            _ when observation.Servers.Any(static server => server is { TrustedCAs: not null, HasNextCertificate: false }) => CAStep.Reissue,
+            _ when observation.Servers.Any(static server =>
+                    server is { TrustedCAs: not null, HasNextCertificate: false }
+                ) => CAStep.Reissue,
             { IsPreviousTrusted: true } => Load(observation, null, CAStep.Drop),
             _ => Load(observation, [rotation.Next], CAStep.Complete),
         };
@@ -127,7 +160,10 @@ internal static class CAPlanner
     {
         string[] both = [observation.Rotation!.Previous, observation.Rotation.Next];
         bool isUpdated(ServerTrust server) =>
-            trusted is null || both.All(subject => server.TrustedCAs?.Count(name => name == subject) == trusted.Count(name => name == subject));
+            trusted is null
+            || both.All(subject =>
+                server.TrustedCAs?.Count(name => name == subject) == trusted.Count(name => name == subject)
+            );
         LoadedFiles[] servers =
         [
             .. observation.Servers.Select(server => new LoadedFiles(
@@ -140,26 +176,41 @@ internal static class CAPlanner
         return ReloadPlanner.Decide(observation.Set, servers, "its previous CA certificates", CAStep.Reload, next);
     }
 
-    // Other servers would need the new CA before the rotation, and new certificates before its end. Open connections hide the damage until a restart.
+    // Other servers would need the new CA before the rotation, and new certificates before its end. Open connections
+    // hide the damage until a restart.
     private static PlanRefusal? SharedRefusal(CAObservation observation)
     {
         PetSetObservation set = observation.Set;
-        string[] others = [.. OtherServers.InDatacenter(set).Concat(OtherServers.InOtherDatacenters(set)).Select(static member => member.Name)];
+        string[] others =
+        [
+            .. OtherServers
+                .InDatacenter(set)
+                .Concat(OtherServers.InOtherDatacenters(set))
+                .Select(static member => member.Name),
+        ];
         return others.Length == 0 || observation.IsExpired
             ? null
             : new PlanRefusal(
                 ErrorId.CAIsShared,
-                $"'{set.Workload.Name}' shares its CA with servers of other sets or datacenters, which a rotation would disconnect: {Phrases.List(others)}.",
-                "Rotate the CA for all servers together. The steps are in docs/runbooks/federation.md in the module folder. "
+                $"'{set.Workload.Name}' shares its CA with servers of other sets or datacenters, "
+                    + $"which a rotation would disconnect: {Phrases.List(others)}.",
+                "Rotate the CA for all servers together. "
+                    + "The steps are in docs/runbooks/federation.md in the module folder. "
                     + "If a server will never return, remove it with 'consul force-leave -prune', and retry. "
-                    + Advice.Run("To replace only the certificate of these servers", $"Update-ConsulServerCertificate {set.Workload.Name}")
+                    + Advice.Run(
+                        "To replace only the certificate of these servers",
+                        $"Update-ConsulServerCertificate {set.Workload.Name}"
+                    )
             );
     }
 
     private static PlanRefusal? Refusal(CAObservation observation)
     {
         string set = observation.Set.Workload.Name;
-        if (ConsulPreconditions.Refusal(observation.Set) is { ErrorId: ErrorId.ConsulResultsFiltered or ErrorId.PetSetIsSuspended } unknown)
+        if (
+            ConsulPreconditions.Refusal(observation.Set) is
+            { ErrorId: ErrorId.ConsulResultsFiltered or ErrorId.PetSetIsSuspended } unknown
+        )
         {
             return unknown;
         }
@@ -170,22 +221,32 @@ internal static class CAPlanner
             : new PlanRefusal(
                 ErrorId.CAHasClients,
                 $"The rotation could disconnect these clients of '{set}': {Phrases.List(clients)}.",
-                "Let the servers trust both CAs first. Then add the new CA certificate to the clients, and run the command again without -TrustOnly. "
+                "Let the servers trust both CAs first. Then add the new CA certificate to the clients, "
+                    + "and run the command again without -TrustOnly. "
                     + Advice.Run("To start", $"Update-ConsulCA {set} -TrustOnly")
             );
     }
 
-    // The catalog contains client agents, and the nodes of Consul's service mesh. The Deployments of HashiCorp's Helm chart are not in it.
-    // They read the CA certificate when they start, and the injector passes it to new sidecars.
+    // The catalog contains client agents, and the nodes of Consul's service mesh. The Deployments of HashiCorp's Helm
+    // chart are not in it. They read the CA certificate when they start, and the injector passes it to new sidecars.
     private static IEnumerable<string> Clients(CAObservation observation)
     {
         ObservedMember[] servers = [.. observation.Set.Consul?.Members.Where(static member => member.IsServer) ?? []];
-        IEnumerable<string> nodes = (observation.CatalogNodes ?? []).Except(servers.Select(static server => server.Name), StringComparer.OrdinalIgnoreCase);
+        IEnumerable<string> nodes = (observation.CatalogNodes ?? []).Except(
+            servers.Select(static server => server.Name),
+            StringComparer.OrdinalIgnoreCase
+        );
         if (observation.Mesh is { Pods: [_, ..] pods })
         {
-            return [.. MeshFaults.Workloads(pods), .. nodes.Where(static node => !node.EndsWith(VirtualNode.Suffix, StringComparison.Ordinal))];
+            return
+            [
+                .. MeshFaults.Workloads(pods),
+                .. nodes.Where(static node => !node.EndsWith(VirtualNode.Suffix, StringComparison.Ordinal)),
+            ];
         }
 
-        return observation.Set.Workload.Credentials.IsCAOfChart ? nodes.Prepend("the Deployments of the Helm release") : nodes;
+        return observation.Set.Workload.Credentials.IsCAOfChart
+            ? nodes.Prepend("the Deployments of the Helm release")
+            : nodes;
     }
 }

@@ -2,7 +2,9 @@ namespace ConsulPets.Keys;
 
 /// <summary>What the Pod of a client agent shows about its certificates during a rotation of the CA.</summary>
 /// <param name="LacksNextCA">Whether it has a copy of the previous CA certificate, and none of the new one.</param>
-/// <param name="HasPreviousCertificate">Whether its own certificate is from the previous CA, and the servers verify that certificate.</param>
+/// <param name="HasPreviousCertificate">
+/// Whether its own certificate is from the previous CA, and the servers verify that certificate.
+/// </param>
 internal sealed record AgentTrust(string Name, bool LacksNextCA, bool HasPreviousCertificate);
 
 /// <summary>What rotations mean for client agents.</summary>
@@ -15,13 +17,16 @@ internal static class ClientAgents
                 .OrderBy(static member => member.Name, StringComparer.Ordinal),
         ];
 
-    /// <summary>Returns the note for the plan and the result of a rotation of the gossip key. None without agents.</summary>
+    /// <summary>
+    /// Returns the note for the plan and the result of a rotation of the gossip key. None without agents.
+    /// </summary>
     public static IEnumerable<string> Notes(GossipKeyObservation observation)
     {
         if (Names(observation.Set) is { } agents)
         {
-            yield return $"These client agents get the new key from Consul: {agents}. An agent that starts without its data cannot join with the previous key, "
-                + $"so let it read the entry '{observation.AgentEntry}' of the Secret '{observation.Set.Workload.Credentials.GossipKey?.Name}'.";
+            yield return $"These client agents get the new key from Consul: {agents}. "
+                + "An agent that starts without its data cannot join with the previous key, so let it read the entry "
+                + $"'{observation.AgentEntry}' of the Secret '{observation.Set.Workload.Credentials.GossipKey?.Name}'.";
         }
     }
 
@@ -32,39 +37,63 @@ internal static class ClientAgents
         {
             yield return trustOnly
                 ? $"Before the rotation continues, these client agents must load both CA certificates: {agents}. "
-                    + $"Agents without 'auto_encrypt' also need new certificates of their own. {HowToIssue(observation)}"
-                : $"These client agents can reconnect only if they trust the new CA, and have 'auto_encrypt' or a certificate from the new CA: {agents}.";
+                    + "Agents without 'auto_encrypt' also need new certificates of their own. "
+                    + $"{HowToIssue(observation)}"
+                : "These client agents can reconnect only if they trust the new CA, "
+                    + $"and have 'auto_encrypt' or a certificate from the new CA: {agents}.";
         }
     }
 
-    /// <summary>Returns a refusal if the next part of the rotation would disconnect an agent. Open connections hide that until a server restarts.</summary>
+    /// <summary>
+    /// Returns a refusal if the next part of the rotation would disconnect an agent. Open connections hide that until a
+    /// server restarts.
+    /// </summary>
     public static PlanRefusal? Refusal(CAObservation observation)
     {
-        if (observation is not { IsExpired: false, Rotation: { IsNextTrusted: true, IsPreviousTrusted: true, IsPromoting: false } rotation })
+        if (
+            observation
+            is not {
+                IsExpired: false,
+                Rotation: { IsNextTrusted: true, IsPreviousTrusted: true, IsPromoting: false } rotation
+            }
+        )
         {
             return null;
         }
 
         ObservedWorkload workload = observation.Set.Workload;
-        string[] distrusting = [.. observation.Agents.Where(static agent => agent.LacksNextCA).Select(static agent => agent.Name)];
+        string[] distrusting =
+        [
+            .. observation.Agents.Where(static agent => agent.LacksNextCA).Select(static agent => agent.Name),
+        ];
         if (distrusting.Length > 0 && !rotation.IsPromoted)
         {
             CredentialReference both = workload.Credentials.CACertificate!;
             return Refuse(
                 $"their Pods have only the previous CA certificate: {Phrases.List(distrusting)}",
-                $"Copy both CA certificates to the agents from the entry '{both.Key}' of the {both.Kind} '{both.Name}', and reload the agents."
+                $"Copy both CA certificates to the agents from the entry '{both.Key}' of the {both.Kind} "
+                    + $"'{both.Name}', and reload the agents."
             );
         }
 
-        // The agents of HashiCorp's Helm chart get a certificate when they start, from the CA that issues certificates at that time.
-        string[] outdated = [.. observation.Agents.Where(static agent => agent.HasPreviousCertificate).Select(static agent => agent.Name)];
+        // The agents of HashiCorp's Helm chart get a certificate when they start, from the CA that issues certificates
+        // at that time.
+        string[] outdated =
+        [
+            .. observation
+                .Agents.Where(static agent => agent.HasPreviousCertificate)
+                .Select(static agent => agent.Name),
+        ];
         bool isDue = rotation.IsPromoted ? rotation.IsReissued : !workload.Credentials.IsCAOfChart;
-        return outdated.Length > 0 && isDue ? Refuse($"their certificates are from the previous CA: {Phrases.List(outdated)}", HowToIssue(observation)) : null;
+        return outdated.Length > 0 && isDue
+            ? Refuse($"their certificates are from the previous CA: {Phrases.List(outdated)}", HowToIssue(observation))
+            : null;
 
         PlanRefusal Refuse(string reason, string remedy) =>
             new(
                 ErrorId.AgentsNotPrepared,
-                $"The rotation would disconnect client agents of '{workload.Name}', because {reason}. The servers still trust both CAs.",
+                $"The rotation would disconnect client agents of '{workload.Name}', because {reason}. "
+                    + "The servers still trust both CAs.",
                 $"{remedy} " + Advice.Run("To continue afterward", $"Update-ConsulCA {workload.Name}")
             );
     }
@@ -75,13 +104,17 @@ internal static class ClientAgents
         bool isPromoted = observation.Rotation is { IsPromoted: true };
         if (credentials.IsCAOfChart && isPromoted)
         {
-            return "Restart the agents of the Helm release, which get a certificate when they start. Issue certificates for other agents from the new CA.";
+            return "Restart the agents of the Helm release, which get a certificate when they start. "
+                + "Issue certificates for other agents from the new CA.";
         }
 
         string entry = isPromoted ? "ca" : "next";
-        string source = observation.IsSupplied ? "your new CA" : $"the entries '{entry}.crt' and '{entry}.key' of the Secret '{credentials.CAKey?.Name}'";
+        string source = observation.IsSupplied
+            ? "your new CA"
+            : $"the entries '{entry}.crt' and '{entry}.key' of the Secret '{credentials.CAKey?.Name}'";
         return $"Issue the certificates with 'consul tls cert create -client' from {source}, and reload the agents.";
     }
 
-    private static string? Names(PetSetObservation set) => Of(set) is [_, ..] agents ? Phrases.List([.. agents.Select(static agent => agent.Name)]) : null;
+    private static string? Names(PetSetObservation set) =>
+        Of(set) is [_, ..] agents ? Phrases.List([.. agents.Select(static agent => agent.Name)]) : null;
 }

@@ -30,7 +30,9 @@ public sealed record ConsulServerCertificate : ClusterObject
     /// <summary>Whole days until the certificate expires. Negative if it has expired.</summary>
     public required int DaysLeft { get; init; }
 
-    /// <summary>Whether it is the certificate in the Secret of the pet set. Null if the account cannot read the Secret.</summary>
+    /// <summary>
+    /// Whether it is the certificate in the Secret of the pet set. Null if the account cannot read the Secret.
+    /// </summary>
     public bool? IsCurrent { get; init; }
 
     /// <inheritdoc/>

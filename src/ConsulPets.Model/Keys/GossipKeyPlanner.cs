@@ -26,14 +26,16 @@ public enum GossipKeyStep
     /// <summary>Stores the key in use, because the Secret contains another one. This is no rotation.</summary>
     Correct,
 
-    /// <summary>Stores the new key in the Secret of another set of the same Consul cluster, before the previous key is removed.</summary>
+    /// <summary>
+    /// Stores the new key in the Secret of another set of the same Consul cluster, before the previous key is removed.
+    /// </summary>
     Share,
 }
 
 /// <summary>
-/// Decides the next step of a gossip key rotation, so that all members can always read each other's messages. The order is Consul's own
-/// (developer.hashicorp.com/consul/tutorials, "Rotate gossip encryption keys"). The state is in the Secret, so an interrupted rotation continues when the
-/// command is run again.
+/// Decides the next step of a gossip key rotation, so that all members can always read each other's messages. The order
+/// is Consul's own (developer.hashicorp.com/consul/tutorials, "Rotate gossip encryption keys"). The state is in the
+/// Secret, so an interrupted rotation continues when the command is run again.
 /// </summary>
 internal static class GossipKeyPlanner
 {
@@ -44,7 +46,9 @@ internal static class GossipKeyPlanner
                 ErrorId.OperationInProgress,
                 $"Cannot rotate the gossip key of '{workload.Name}', because gossip encryption is not enforced yet.",
                 "Enforce gossip encryption first. "
-                    + Advice.Run("To see the steps", $"Protect-ConsulPetSet {workload.Name} -Gossip -Enforce -WhatIf").In(workload.Scope)
+                    + Advice
+                        .Run("To see the steps", $"Protect-ConsulPetSet {workload.Name} -Gossip -Enforce -WhatIf")
+                        .In(workload.Scope)
             )
             : null;
 
@@ -71,22 +75,29 @@ internal static class GossipKeyPlanner
         if (
             previous is not null
             && observation.InUse == current
-            && observation.Others.FirstOrDefault(other => other.Value is { } keys && keys.Current != current).Key is { } outdated
+            && observation.Others.FirstOrDefault(other => other.Value is { } keys && keys.Current != current).Key
+                is { } outdated
         )
         {
             return new(GossipKeyStep.Share, outdated);
         }
 
-        // The servers took their key from volumes that are older than the Secret. This also helps if a new server could not join.
+        // The servers took their key from volumes that are older than the Secret. This also helps if a new server could
+        // not join.
         if (next is null && previous is null && observation.InUse is { } used && used != current)
         {
             return GossipKeyStep.Correct;
         }
 
-        if ((SharedRefusal(observation) ?? (next is null && previous is null ? OtherSetRefusal(observation) : null)) is { } shared)
+        if (
+            (SharedRefusal(observation) ?? (next is null && previous is null ? OtherSetRefusal(observation) : null)) is
+            { } shared
+        )
         {
             // A rotation would update the entry for client agents too.
-            return observation.Stored is { IsKeyringOutdated: true, Next: null, Previous: null } && observation.InUse == current
+            return
+                observation.Stored is { IsKeyringOutdated: true, Next: null, Previous: null }
+                && observation.InUse == current
                 ? GossipKeyStep.Correct
                 : shared;
         }
@@ -106,9 +117,13 @@ internal static class GossipKeyPlanner
         return previous switch
         {
             // A client agent that started during the rotation has both keys, and encrypts with the previous one.
-            not null when !isUsed && observation.InUse is null && observation.Pools.All(pool => pool.AllHave(current)) => GossipKeyStep.Use,
+            not null
+                when !isUsed && observation.InUse is null && observation.Pools.All(pool => pool.AllHave(current)) =>
+                GossipKeyStep.Use,
             not null when !isUsed => new(Waiting: "some members do not use the new key yet"),
-            not null => observation.Pools.Any(pool => pool.Keys.ContainsKey(previous)) ? GossipKeyStep.Remove : GossipKeyStep.Finish,
+            not null => observation.Pools.Any(pool => pool.Keys.ContainsKey(previous))
+                ? GossipKeyStep.Remove
+                : GossipKeyStep.Finish,
             null when isUsed => GossipKeyStep.Save,
             null => new PlanRefusal(
                 ErrorId.GossipKeyDiffers,
@@ -132,17 +147,22 @@ internal static class GossipKeyPlanner
     private static PlanRefusal? Refusal(GossipKeyObservation observation)
     {
         string set = observation.Set.Workload.Name;
-        if (ConsulPreconditions.Refusal(observation.Set) is { ErrorId: ErrorId.ConsulResultsFiltered or ErrorId.ConsulPermissionDenied } denied)
+        if (
+            ConsulPreconditions.Refusal(observation.Set) is
+            { ErrorId: ErrorId.ConsulResultsFiltered or ErrorId.ConsulPermissionDenied } denied
+        )
         {
             return denied;
         }
 
         if (observation.Pools.Any(static pool => pool.PrimaryKeys is null))
         {
-            // HashiCorp's upgrade path leads from older versions to 1.8 first (developer.hashicorp.com/consul/docs/upgrade/instructions).
+            // HashiCorp's upgrade path leads from older versions to 1.8 first
+            // (developer.hashicorp.com/consul/docs/upgrade/instructions).
             return new PlanRefusal(
                 ErrorId.KeyringUnavailable,
-                $"The Consul version of '{set}' does not report which gossip key its members use. Consul 1.8 and later do.",
+                $"The Consul version of '{set}' does not report which gossip key its members use. "
+                    + "Consul 1.8 and later do.",
                 Advice.Run("To update Consul first", new Suggestion.Update("consul:1.8").For(set))
             );
         }
@@ -153,7 +173,10 @@ internal static class GossipKeyPlanner
     private static PlanRefusal? SharedRefusal(GossipKeyObservation observation)
     {
         string set = observation.Set.Workload.Name;
-        string[] datacenters = [.. observation.Pools.Select(static pool => pool.Datacenter).Distinct().Order(StringComparer.Ordinal)];
+        string[] datacenters =
+        [
+            .. observation.Pools.Select(static pool => pool.Datacenter).Distinct().Order(StringComparer.Ordinal),
+        ];
         return datacenters.Length > 1
             ? new PlanRefusal(
                 ErrorId.GossipKeyIsShared,
@@ -172,8 +195,10 @@ internal static class GossipKeyPlanner
             {
                 return new PlanRefusal(
                     ErrorId.GossipKeyIsShared,
-                    $"'{set}' shares its gossip key with '{other}', but this command cannot store a new key for that set.",
-                    "To see why, use -Verbose. You can also rotate the key with 'consul keyring', and then write the new key wherever the sets store their key."
+                    $"'{set}' shares its gossip key with '{other}', "
+                        + "but this command cannot store a new key for that set.",
+                    "To see why, use -Verbose. You can also rotate the key with 'consul keyring', "
+                        + "and then write the new key wherever the sets store their key."
                 );
             }
 
@@ -181,7 +206,8 @@ internal static class GossipKeyPlanner
             {
                 return new PlanRefusal(
                     ErrorId.OperationInProgress,
-                    $"A rotation of the gossip key is not complete in '{other}', which belongs to the same Consul cluster as '{set}'.",
+                    $"A rotation of the gossip key is not complete in '{other}', "
+                        + $"which belongs to the same Consul cluster as '{set}'.",
                     Advice.Run("To complete it", $"Update-ConsulGossipKey {other}").In(observation.Set.Workload.Scope)
                 );
             }
@@ -223,6 +249,8 @@ internal static class GossipKeyPlanner
 
         int alive = members.Count(static member => member.Status == ConsulMemberStatus.Alive);
         string place = pool.IsSeparate ? $" in {pool.Name}" : string.Empty;
-        return !pool.IsWan && pool.Nodes < alive ? Invariant($"{pool.Nodes} of {alive} members{place} reported their keys") : null;
+        return !pool.IsWan && pool.Nodes < alive
+            ? Invariant($"{pool.Nodes} of {alive} members{place} reported their keys")
+            : null;
     }
 }

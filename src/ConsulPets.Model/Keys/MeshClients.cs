@@ -5,10 +5,20 @@ namespace ConsulPets.Keys;
 /// <summary>What a rotation of the CA means for the injector, the gateways, and the sidecars of consul-k8s.</summary>
 internal static class MeshClients
 {
-    /// <summary>Returns a refusal if a certificate from the new CA would cut off a workload. Open connections hide that until a server restarts.</summary>
+    /// <summary>
+    /// Returns a refusal if a certificate from the new CA would cut off a workload. Open connections hide that until a
+    /// server restarts.
+    /// </summary>
     public static PlanRefusal? Refusal(CAObservation observation)
     {
-        if (observation is not { IsExpired: false, Mesh: { } view, Rotation: { IsNextTrusted: true, IsPromoted: false, IsPromoting: false } })
+        if (
+            observation
+            is not {
+                IsExpired: false,
+                Mesh: { } view,
+                Rotation: { IsNextTrusted: true, IsPromoted: false, IsPromoting: false }
+            }
+        )
         {
             return null;
         }
@@ -18,20 +28,32 @@ internal static class MeshClients
         {
             return new(
                 ErrorId.AgentsNotPrepared,
-                $"The rotation would disconnect these workloads from '{set}', because they lack the new CA: {Phrases.List(workloads, MeshFaults.MostNames)}. "
-                    + "The servers still trust both CAs.",
-                Advice.Run("Prepare the workloads, then retry. To list the commands for that", $"Update-ConsulCA {set} -TrustOnly")
+                $"The rotation would disconnect these workloads from '{set}', because they lack the new CA: "
+                    + $"{Phrases.List(workloads, MeshFaults.MostNames)}. The servers still trust both CAs.",
+                Advice.Run(
+                    "Prepare the workloads, then retry. To list the commands for that",
+                    $"Update-ConsulCA {set} -TrustOnly"
+                )
             );
         }
 
         // Unlike a missing permission, a failed request can succeed in the next run.
         bool canHaveMesh = view.Pods.Count > 0 || observation.Set.Workload.Credentials.IsCAOfChart;
-        return canHaveMesh && view.Unread.FirstOrDefault(static one => one.Failure is { IsDenied: false }) is (var part, { } failure)
-            ? new(failure.ErrorId, $"Cannot check whether the {part} trust the new CA. {failure.Message}", failure.Advice)
+        return
+            canHaveMesh
+            && view.Unread.FirstOrDefault(static one => one.Failure is { IsDenied: false }) is (var part, { } failure)
+            ? new(
+                failure.ErrorId,
+                $"Cannot check whether the {part} trust the new CA. {failure.Message}",
+                failure.Advice
+            )
             : null;
     }
 
-    /// <summary>Returns what was not checked, and the commands that give each workload the new CA. Each command has a line of its own.</summary>
+    /// <summary>
+    /// Returns what was not checked, and the commands that give each workload the new CA. Each command has a line of
+    /// its own.
+    /// </summary>
     public static IEnumerable<string> Notes(CAObservation observation)
     {
         if (observation.Mesh is not { Pods.Count: > 0 } view)
@@ -43,18 +65,28 @@ internal static class MeshClients
         List<string> lines = [];
         if (faults.WithoutCA.Count > 0)
         {
-            lines.Add($"To give the mesh the new CA, run these commands in this order. {(faults.IsInjectorBroken ? MeshCure.LeaseNote : null)}".TrimEnd());
-            lines.AddRange(MeshCure.Restarts(faults, faults.IsInjectorBroken).Select(observation.Set.Workload.Scope.Locate));
+            lines.Add(
+                $"To give the mesh the new CA, run these commands in this order. {(faults.IsInjectorBroken ? MeshCure.LeaseNote : null)}".TrimEnd()
+            );
+            lines.AddRange(
+                MeshCure.Restarts(faults, faults.IsInjectorBroken).Select(observation.Set.Workload.Scope.Locate)
+            );
         }
 
         if (faults.WithoutCA.Intersect(view.Templates).Any())
         {
-            lines.Add("An API gateway has the new CA only after the new injector has updated its Deployment. Until then, the rotation refuses to continue.");
+            lines.Add(
+                "An API gateway has the new CA only after the new injector has updated its Deployment. "
+                    + "Until then, the rotation refuses to continue."
+            );
         }
 
         if (!view.HasAllPods)
         {
-            lines.Add("A mesh Pod in another namespace has the new CA only if it is created after the restart of the injector.");
+            lines.Add(
+                "A mesh Pod in another namespace has the new CA only if it is created after the "
+                    + "restart of the injector."
+            );
         }
 
         return [.. lines, .. MeshCure.Unrestartable(faults), .. faults.Notes()];

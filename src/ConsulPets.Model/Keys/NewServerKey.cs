@@ -5,23 +5,29 @@ namespace ConsulPets.Keys;
 /// <param name="Pools">Empty if the servers do not encrypt gossip.</param>
 internal sealed record GossipKeyUse(string? Stored, IReadOnlyList<GossipPool> Pools)
 {
-    /// <summary>Whether the entry for client agents lacks the stored key, as after a rotation with version 0.5.</summary>
+    /// <summary>
+    /// Whether the entry for client agents lacks the stored key, as after a rotation with version 0.5.
+    /// </summary>
     public bool IsKeyringOutdated { get; init; }
 
     /// <summary>
-    /// Whether such a server can join: it has only the stored key, so the others must encrypt with this one. Consul prefers the keyring on a volume to the
-    /// Secret, so servers with data run on although the Secret contains another key.
+    /// Whether such a server can join: it has only the stored key, so the others must encrypt with this one. Consul
+    /// prefers the keyring on a volume to the Secret, so servers with data run on although the Secret contains another
+    /// key.
     /// </summary>
     public bool Fits =>
         Stored is null
             ? Pools.Count == 0
-            : Pools.Count > 0 && Pools.All(pool => pool.PrimaryKeys?.Keys.All(key => key == Stored) ?? pool.Keys.ContainsKey(Stored));
+            : Pools.Count > 0
+                && Pools.All(pool => pool.PrimaryKeys?.Keys.All(key => key == Stored) ?? pool.Keys.ContainsKey(Stored));
 }
 
 /// <summary>Decides whether a server that starts without data could join the others.</summary>
 internal static class NewServerKey
 {
-    /// <param name="isRequired">Whether an unknown key is a reason to refuse, because a healthy server would lose its data.</param>
+    /// <param name="isRequired">
+    /// Whether an unknown key is a reason to refuse, because a healthy server would lose its data.
+    /// </param>
     public static PlanRefusal? Refusal(ObservedWorkload workload, Fact<GossipKeyUse>? keys, bool isRequired)
     {
         if (keys?.Failure is { } failure)
@@ -29,7 +35,8 @@ internal static class NewServerKey
             return isRequired
                 ? new PlanRefusal(
                     failure.ErrorId,
-                    $"Cannot check whether a server with an empty volume could join '{workload.Name}'. {failure.Message}",
+                    $"Cannot check whether a server with an empty volume could join '{workload.Name}'. "
+                        + $"{failure.Message}",
                     failure.Advice
                 )
                 : null;
@@ -38,7 +45,8 @@ internal static class NewServerKey
         return keys?.Value is { Fits: false } value
             ? new PlanRefusal(
                 ErrorId.GossipKeyDiffers,
-                $"A server with an empty volume would not be able to join '{workload.Name}'. {Problem(workload, value)}",
+                $"A server with an empty volume would not be able to join '{workload.Name}'. "
+                    + $"{Problem(workload, value)}",
                 Cure(workload, value)
             )
             : null;
@@ -56,5 +64,7 @@ internal static class NewServerKey
     private static string Cure(ObservedWorkload workload, GossipKeyUse keys) =>
         keys.Pools.Count == 0
             ? "Remove the key from the Pod template."
-            : Advice.Run("To store the servers' key in the Secret", $"Update-ConsulGossipKey {workload.Name}").In(workload.Scope);
+            : Advice
+                .Run("To store the servers' key in the Secret", $"Update-ConsulGossipKey {workload.Name}")
+                .In(workload.Scope);
 }

@@ -23,8 +23,8 @@ internal static class PetName
     }
 
     /// <summary>
-    /// Returns whether a name has the form of a DaemonSet's Pod: the name of the set, a hyphen, and five characters of Kubernetes' alphabet for random names
-    /// (k8s.io/apimachinery, pkg/util/rand).
+    /// Returns whether a name has the form of a DaemonSet's Pod: the name of the set, a hyphen, and five characters of
+    /// Kubernetes' alphabet for random names (k8s.io/apimachinery, pkg/util/rand).
     /// </summary>
     public static bool IsFromDaemonSet(string name, string set)
     {
@@ -36,16 +36,27 @@ internal static class PetName
 
     /// <summary>Returns whether a set can have a server with this name now.</summary>
     public static bool CanBelongTo(string name, ObservedWorkload set) =>
-        set.Kind == PetSetKind.DaemonSet ? IsFromDaemonSet(name, set.Name) : Ordinal(name, set.Name) is { } ordinal && set.Wants(ordinal);
+        set.Kind == PetSetKind.DaemonSet
+            ? IsFromDaemonSet(name, set.Name)
+            : Ordinal(name, set.Name) is { } ordinal && set.Wants(ordinal);
 
-    /// <summary>Returns <c>consul</c> for <c>consul-0</c> and <c>consul-1</c>. Null if the names do not belong to one StatefulSet.</summary>
+    /// <summary>
+    /// Returns <c>consul</c> for <c>consul-0</c> and <c>consul-1</c>. Null if the names do not belong to one
+    /// StatefulSet.
+    /// </summary>
     public static string? SetOf(IReadOnlyCollection<string> pods)
     {
-        string[] sets = [.. pods.Select(static pod => pod[..Math.Max(pod.LastIndexOf('-'), 0)]).Distinct(StringComparer.Ordinal)];
+        string[] sets =
+        [
+            .. pods.Select(static pod => pod[..Math.Max(pod.LastIndexOf('-'), 0)]).Distinct(StringComparer.Ordinal),
+        ];
         return sets is [{ Length: > 0 } set] && pods.All(pod => Ordinal(pod, set) is not null) ? set : null;
     }
 
     // Ordinals have no leading zeros.
     private static int? Number(ReadOnlySpan<char> text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) && (text.Length == 1 || text[0] != '0') ? number : null;
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
+        && (text.Length == 1 || text[0] != '0')
+            ? number
+            : null;
 }

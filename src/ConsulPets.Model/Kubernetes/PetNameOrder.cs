@@ -25,6 +25,8 @@ internal sealed class PetNameOrder : IComparer<string>
             start--;
         }
 
-        return start == name.Length ? (name, -1) : (name[..start], long.Parse(name.AsSpan(start), System.Globalization.CultureInfo.InvariantCulture));
+        return start == name.Length
+            ? (name, -1)
+            : (name[..start], long.Parse(name.AsSpan(start), System.Globalization.CultureInfo.InvariantCulture));
     }
 }

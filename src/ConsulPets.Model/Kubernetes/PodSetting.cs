@@ -21,19 +21,41 @@ internal enum PodValue
 }
 
 /// <summary>
-/// A field of the Pod template that a parameter of New-ConsulPetSet and Update-ConsulPetSet sets. A new one needs a row here, and the two parameters.
+/// A field of the Pod template that a parameter of New-ConsulPetSet and Update-ConsulPetSet sets. A new one needs a row
+/// here, and the two parameters.
 /// </summary>
 /// <param name="Owner"><c>metadata</c>, <c>spec</c>, or <see cref="Container"/>.</param>
 /// <param name="HelmValue">The value of HashiCorp's chart that sets the field.</param>
 /// <param name="Noun">The name in a description of a change.</param>
-internal sealed record PodSetting(string Parameter, string Owner, string Field, PodValue Form, string HelmValue, string Noun)
+internal sealed record PodSetting(
+    string Parameter,
+    string Owner,
+    string Field,
+    PodValue Form,
+    string HelmValue,
+    string Noun
+)
 {
     /// <summary>Stands for the Consul container.</summary>
     public const string Container = "container";
 
     public static readonly PodSetting Image = new("Image", Container, "image", PodValue.Text, "global.image", "image");
-    public static readonly PodSetting Resources = new("Resources", Container, "resources", PodValue.Json, "server.resources", "resources");
-    public static readonly PodSetting Label = new("Label", "metadata", "labels", PodValue.Entries, "server.extraLabels", "label");
+    public static readonly PodSetting Resources = new(
+        "Resources",
+        Container,
+        "resources",
+        PodValue.Json,
+        "server.resources",
+        "resources"
+    );
+    public static readonly PodSetting Label = new(
+        "Label",
+        "metadata",
+        "labels",
+        PodValue.Entries,
+        "server.extraLabels",
+        "label"
+    );
 
     public static readonly IReadOnlyList<PodSetting> All =
     [
@@ -48,16 +70,22 @@ internal sealed record PodSetting(string Parameter, string Owner, string Field, 
     ];
 
     /// <summary>Returns whether a value removes the field.</summary>
-    public static bool IsEmpty(JsonNode value) => value is JsonObject { Count: 0 } or JsonArray { Count: 0 } || (value is JsonValue && $"{value}".Length == 0);
+    public static bool IsEmpty(JsonNode value) =>
+        value is JsonObject { Count: 0 } or JsonArray { Count: 0 } || (value is JsonValue && $"{value}".Length == 0);
 
     /// <summary>Returns the path in a Pod template, as differences name it.</summary>
-    public string PathIn(string container) => Owner == Container ? $"spec.containers[{container}].{Field}" : $"{Owner}.{Field}";
+    public string PathIn(string container) =>
+        Owner == Container ? $"spec.containers[{container}].{Field}" : $"{Owner}.{Field}";
 
     /// <summary>Returns the content of the field for a value of the parameter.</summary>
     public JsonNode ToField(JsonNode value) =>
-        Form == PodValue.Names ? new JsonArray([.. value.AsArray().Select(static name => new JsonObject { ["name"] = name!.DeepClone() })]) : value.DeepClone();
+        Form == PodValue.Names
+            ? new JsonArray([.. value.AsArray().Select(static name => new JsonObject { ["name"] = name!.DeepClone() })])
+            : value.DeepClone();
 
     /// <summary>Returns the value of the parameter for the content of the field.</summary>
     public JsonNode ToValue(JsonNode field) =>
-        Form == PodValue.Names ? new JsonArray([.. field.AsArray().Select(static item => item?["name"]?.DeepClone())]) : field.DeepClone();
+        Form == PodValue.Names
+            ? new JsonArray([.. field.AsArray().Select(static item => item?["name"]?.DeepClone())])
+            : field.DeepClone();
 }

@@ -1,19 +1,26 @@
 namespace ConsulPets.Leftovers;
 
 /// <summary>The Pod that an entry in Consul names.</summary>
-/// <param name="Uid">Null in entries of old releases of consul-k8s, and in tokens of init containers and gateways.</param>
+/// <param name="Uid">
+/// Null in entries of old releases of consul-k8s, and in tokens of init containers and gateways.
+/// </param>
 internal sealed record NamedPod(string Namespace, string Name, string? Uid)
 {
     public string FullName => $"{Namespace}/{Name}";
 
-    /// <summary>Returns null unless the text is <c>namespace/name</c>. Some releases wrote an empty name (hashicorp/consul-k8s#2808).</summary>
+    /// <summary>
+    /// Returns null unless the text is <c>namespace/name</c>. Some releases wrote an empty name
+    /// (hashicorp/consul-k8s#2808).
+    /// </summary>
     public static NamedPod? Parse(string? fullName, string? uid) =>
-        fullName?.Split('/') is [{ Length: > 0 } space, { Length: > 0 } name] && !fullName.Contains('$', StringComparison.Ordinal)
+        fullName?.Split('/') is [{ Length: > 0 } space, { Length: > 0 } name]
+        && !fullName.Contains('$', StringComparison.Ordinal)
             ? new(space, name, string.IsNullOrEmpty(uid) ? null : uid)
             : null;
 
     /// <summary>Returns the name that the Pods of a component of the chart share. No Pod can have this name.</summary>
-    public static NamedPod? OfComponent(string? component) => string.IsNullOrEmpty(component) ? null : new("(component)", component, null);
+    public static NamedPod? OfComponent(string? component) =>
+        string.IsNullOrEmpty(component) ? null : new("(component)", component, null);
 }
 
 /// <param name="Pod">Null unless consul-k8s registered the instance for a Pod.</param>
@@ -31,7 +38,13 @@ internal sealed record ServiceInstance(
 
 /// <summary>A node without an agent, which consul-k8s registers for each Kubernetes node.</summary>
 /// <param name="IsComplete">Whether ACLs are known to hide none of its instances.</param>
-internal sealed record VirtualNode(string Name, string Address, long Index, IReadOnlyList<ServiceInstance> Instances, bool IsComplete)
+internal sealed record VirtualNode(
+    string Name,
+    string Address,
+    long Index,
+    IReadOnlyList<ServiceInstance> Instances,
+    bool IsComplete
+)
 {
     public const string Suffix = "-virtual";
 
@@ -53,7 +66,10 @@ internal sealed record LoginToken(string AccessorId, TimeSpan Age, NamedPod Pod)
 /// <param name="Tokens">Only those of auth methods for this cluster.</param>
 internal sealed record ConsulEntries(IReadOnlyList<VirtualNode> Nodes, IReadOnlyList<LoginToken> Tokens);
 
-/// <summary>What exists in Kubernetes. It proves something only if it was read after the entries, because a Pod exists before it has any.</summary>
+/// <summary>
+/// What exists in Kubernetes. It proves something only if it was read after the entries, because a Pod exists before it
+/// has any.
+/// </summary>
 /// <param name="Pods">The UID of each Pod, by <c>namespace/name</c>. Terminating Pods count.</param>
 internal sealed record Inventory(IReadOnlyDictionary<string, string> Pods, IReadOnlySet<string> Nodes)
 {

@@ -15,7 +15,9 @@ public sealed record ConsulPetSetDifference
     /// <summary>The name of the object, or of the server.</summary>
     public required string Name { get; init; }
 
-    /// <summary>The field, for example <c>spec.template.spec.containers[consul].image</c>. Empty for the whole object.</summary>
+    /// <summary>
+    /// The field, for example <c>spec.template.spec.containers[consul].image</c>. Empty for the whole object.
+    /// </summary>
     public required string Path { get; init; }
 
     /// <summary>The value in the cluster. Null if there is none. Values of Secrets are never shown.</summary>

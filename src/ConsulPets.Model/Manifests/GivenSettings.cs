@@ -1,6 +1,8 @@
 namespace ConsulPets.Manifests;
 
-/// <summary>The values that a user specified for a new set. Null for the others, which can have any value in a set that exists.</summary>
+/// <summary>
+/// The values that a user specified for a new set. Null for the others, which can have any value in a set that exists.
+/// </summary>
 internal sealed record GivenSettings
 {
     public PetSetKind? Kind { get; init; }
@@ -26,10 +28,14 @@ internal sealed record GivenSettings
     /// <summary>The values that Update-ConsulPetSet can change.</summary>
     public TemplateChange Template { get; init; } = new();
 
-    /// <summary>The Pod settings that versions before 0.4 stored for the same arguments, for example <c>1.1</c> for <c>1.10</c>.</summary>
+    /// <summary>
+    /// The Pod settings that versions before 0.4 stored for the same arguments, for example <c>1.1</c> for <c>1.10</c>.
+    /// </summary>
     public TemplateChange? EarlierTemplate { get; init; }
 
-    /// <summary>Returns a specification with these values, and with those of another one where none was specified.</summary>
+    /// <summary>
+    /// Returns a specification with these values, and with those of another one where none was specified.
+    /// </summary>
     public PetSetSpecification Over(PetSetSpecification other) =>
         other with
         {
@@ -39,7 +45,11 @@ internal sealed record GivenSettings
             StorageSize = StorageSize ?? other.StorageSize,
             StorageClass = StorageClass ?? other.StorageClass,
             Ephemeral = Ephemeral ?? other.Ephemeral,
-            Security = new PetSetSecurity(GossipEncryption ?? other.Security.GossipEncryption, Tls ?? other.Security.Tls, Acl ?? other.Security.Acl),
+            Security = new PetSetSecurity(
+                GossipEncryption ?? other.Security.GossipEncryption,
+                Tls ?? other.Security.Tls,
+                Acl ?? other.Security.Acl
+            ),
             License = License ?? other.License,
             Template = Template.Over(other.Template),
         };

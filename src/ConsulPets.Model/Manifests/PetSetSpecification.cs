@@ -33,7 +33,11 @@ internal sealed record PetSetSpecification
 
     /// <summary>Additional labels for all objects and Pods.</summary>
     public IEnumerable<KeyValuePair<string, string>> Labels =>
-        Template.Values.GetValueOrDefault(PodSetting.Label)?.AsObject().Select(static label => KeyValuePair.Create(label.Key, $"{label.Value}")) ?? [];
+        Template
+            .Values.GetValueOrDefault(PodSetting.Label)
+            ?.AsObject()
+            .Select(static label => KeyValuePair.Create(label.Key, $"{label.Value}"))
+        ?? [];
 
     public string Datacenter { get; init; } = "dc1";
 
@@ -57,10 +61,14 @@ internal sealed record PetSetSpecification
     /// <summary>False for a set of versions 0.1 to 0.4, whose running Pods cannot get other settings.</summary>
     public bool HasOverlay { get; init; } = true;
 
-    /// <summary>Whether the Pods have <see cref="ServiceLabel"/>. Those of earlier versions get it with their next update.</summary>
+    /// <summary>
+    /// Whether the Pods have <see cref="ServiceLabel"/>. Those of earlier versions get it with their next update.
+    /// </summary>
     public bool HasServiceLabel { get; init; } = true;
 
-    /// <summary>False for a set from before version 0.7 or with scripts, until an update adds the start guard.</summary>
+    /// <summary>
+    /// False for a set from before version 0.7 or with scripts, until an update adds the start guard.
+    /// </summary>
     public bool HasGuard { get; init; } = true;
 
     /// <summary>Whether the cluster assigns the user and the groups of the Pods.</summary>
@@ -81,9 +89,12 @@ internal static class PetSetSpecificationRules
         string? problem = name switch
         {
             ['@', '{', ..] => "the row has no column Name", // PowerShell has converted the whole row to text.
-            { Length: 0 or > LongestName } => Invariant($"it has {name.Length} characters, and 1 to {LongestName} are allowed"),
-            _ when name.Any(static character => !char.IsAsciiLetterLower(character) && !char.IsAsciiDigit(character) && character != '-') =>
-                "only a to z, 0 to 9, and '-' are allowed",
+            { Length: 0 or > LongestName } => Invariant(
+                $"it has {name.Length} characters, and 1 to {LongestName} are allowed"
+            ),
+            _ when name.Any(static character =>
+                    !char.IsAsciiLetterLower(character) && !char.IsAsciiDigit(character) && character != '-'
+                ) => "only a to z, 0 to 9, and '-' are allowed",
             _ when !char.IsAsciiLetterLower(name[0]) => "it must start with a letter",
             [.., '-'] => "it must not end with '-'",
             _ => null,

@@ -2,12 +2,15 @@ namespace ConsulPets.Manifests;
 
 /// <summary>What a set has, and the source of its tool does not: the values of a Helm release, for example.</summary>
 /// <param name="Values">The values to set there, for example <c>server.replicas=5</c>.</param>
-/// <param name="IsRead">Whether the source was read. Otherwise, the values are those that this module has written.</param>
+/// <param name="IsRead">
+/// Whether the source was read. Otherwise, the values are those that this module has written.
+/// </param>
 /// <param name="HoldsFields">Whether this module still owns fields that it can give back.</param>
 internal sealed record SourceDifferences(string Tool, IReadOnlyList<string> Values, bool IsRead, bool HoldsFields)
 {
     /// <summary>Keeps Kubernetes from replacing the servers of HashiCorp's chart without regard to Raft.</summary>
-    private const string Pause = "Run 'helm upgrade' with server.updatePartition=99, and then roll out the change with Update-ConsulPetSet.";
+    private const string Pause =
+        "Run 'helm upgrade' with server.updatePartition=99, and then roll out the change with Update-ConsulPetSet.";
 
     public bool IsOfChart { get; init; }
 
@@ -15,6 +18,7 @@ internal sealed record SourceDifferences(string Tool, IReadOnlyList<string> Valu
     public string? Advice =>
         Values.Count == 0
             ? null
-            : $"In the configuration of {Tool}, set {string.Join(", ", Values)}. Otherwise, the next update of {Tool} fails or reverts these values."
+            : $"In the configuration of {Tool}, set {string.Join(", ", Values)}. "
+                + $"Otherwise, the next update of {Tool} fails or reverts these values."
                 + (IsOfChart ? $" {Pause}" : string.Empty);
 }

@@ -7,7 +7,8 @@ namespace ConsulPets.Manifests;
 internal sealed record TemplateChange
 {
     /// <summary>The values of the parameters. An empty one removes its field.</summary>
-    public ImmutableDictionary<PodSetting, JsonNode> Values { get; init; } = ImmutableDictionary<PodSetting, JsonNode>.Empty;
+    public ImmutableDictionary<PodSetting, JsonNode> Values { get; init; } =
+        ImmutableDictionary<PodSetting, JsonNode>.Empty;
 
     public string? Image
     {
@@ -24,14 +25,17 @@ internal sealed record TemplateChange
     /// <summary>Whether the Pods have the start guard. Null to add it only if they are replaced anyway.</summary>
     public bool? HasGuard { get; init; }
 
-    /// <summary>Whether the user wants the guard even if the servers run scripts (<see cref="ServerStart.RunsScripts"/>).</summary>
+    /// <summary>
+    /// Whether the user wants the guard even if the servers run scripts (<see cref="ServerStart.RunsScripts"/>).
+    /// </summary>
     public bool IsGuardRequested { get; init; }
 
     /// <summary>Whether the image changes although the new name is only another spelling of the present one.</summary>
     public bool RespellsImage { get; init; }
 
     /// <summary>The values in the order of the table.</summary>
-    public IEnumerable<(PodSetting Setting, JsonNode Value)> Ordered => PodSetting.All.Where(Values.ContainsKey).Select(setting => (setting, Values[setting]));
+    public IEnumerable<(PodSetting Setting, JsonNode Value)> Ordered =>
+        PodSetting.All.Where(Values.ContainsKey).Select(setting => (setting, Values[setting]));
 
     /// <summary>Returns these changes on top of others.</summary>
     public TemplateChange Over(TemplateChange other)
@@ -39,7 +43,10 @@ internal sealed record TemplateChange
         ImmutableDictionary<PodSetting, JsonNode> values = other.Values;
         foreach ((PodSetting setting, JsonNode value) in Ordered)
         {
-            values = values.SetItem(setting, setting.Form == PodValue.Entries ? Merged(other.Values.GetValueOrDefault(setting), value) : value);
+            values = values.SetItem(
+                setting,
+                setting.Form == PodValue.Entries ? Merged(other.Values.GetValueOrDefault(setting), value) : value
+            );
         }
 
         return new() { Values = values, ServerConfigJson = ServerConfigJson ?? other.ServerConfigJson };

@@ -2,7 +2,9 @@ using ConsulPets.Leftovers;
 
 namespace ConsulPets.Mesh;
 
-/// <summary>Where Kubernetes and Consul disagree. A Pod that is starting or ending needs neither a token nor an instance.</summary>
+/// <summary>
+/// Where Kubernetes and Consul disagree. A Pod that is starting or ending needs neither a token nor an instance.
+/// </summary>
 internal sealed record MeshFaults(MeshView View)
 {
     public const int MostNames = 10;
@@ -20,13 +22,24 @@ internal sealed record MeshFaults(MeshView View)
     /// <summary>The resources that claim to be synced, although their entry is missing or differs.</summary>
     public IReadOnlyList<MeshResource> Differing { get; init; } = [];
 
-    /// <summary>The entries whose resource is gone. That is not a fault, because the resource can be in another Kubernetes cluster.</summary>
+    /// <summary>
+    /// The entries whose resource is gone. That is not a fault, because the resource can be in another Kubernetes
+    /// cluster.
+    /// </summary>
     public IReadOnlyList<string> Orphans { get; init; } = [];
 
     public bool Exist =>
-        View.BrokenLogins.Count + View.WithOldDomain.Count + Crashing.Count + WithoutToken.Count + Unregistered.Count + WithoutCA.Count + Differing.Count > 0;
+        View.BrokenLogins.Count
+            + View.WithOldDomain.Count
+            + Crashing.Count
+            + WithoutToken.Count
+            + Unregistered.Count
+            + WithoutCA.Count
+            + Differing.Count
+        > 0;
 
-    public bool IsInjectorBroken => Crashing.Concat(WithoutToken).Concat(WithoutCA).Any(static pod => pod.Role == MeshRole.Injector);
+    public bool IsInjectorBroken =>
+        Crashing.Concat(WithoutToken).Concat(WithoutCA).Any(static pod => pod.Role == MeshRole.Injector);
 
     /// <summary>Whether Consul lacks something that the injector writes when it starts.</summary>
     public bool NeedsSync => Unregistered.Count + Differing.Count > 0;
@@ -38,25 +51,54 @@ internal sealed record MeshFaults(MeshView View)
         ILookup<string, NamedPod>? instances = view.Registered?.ToLookup(static pod => pod.FullName);
         var faults = new MeshFaults(view)
         {
-            Crashing = view.Injectors.All(static pod => pod is { Started: null, Restarts: > 1 }) ? [.. view.Injectors] : [],
-            WithoutToken = [.. settled.Where(pod => view.LogsInHere(pod) && tokens is not null && LacksToken(pod, tokens))],
+            Crashing = view.Injectors.All(static pod => pod is { Started: null, Restarts: > 1 })
+                ? [.. view.Injectors]
+                : [],
+            WithoutToken =
+            [
+                .. settled.Where(pod => view.LogsInHere(pod) && tokens is not null && LacksToken(pod, tokens)),
+            ],
             Unregistered =
             [
-                .. settled.Where(pod => pod.Role is not (MeshRole.Injector or MeshRole.Component) && instances?[pod.Id.FullName].Any(pod.Is) == false),
+                .. settled.Where(pod =>
+                    pod.Role is not (MeshRole.Injector or MeshRole.Component)
+                    && instances?[pod.Id.FullName].Any(pod.Is) == false
+                ),
             ],
-            WithoutCA = [.. view.Pods.Concat(view.Templates).Where(pod => !pod.IsEnding && view.Trust is { } trust && pod.Lacks(trust))],
+            WithoutCA =
+            [
+                .. view
+                    .Pods.Concat(view.Templates)
+                    .Where(pod => !pod.IsEnding && view.Trust is { } trust && pod.Lacks(trust)),
+            ],
         };
         if (view is not { Resources: { } resources, Entries: { } entries })
         {
             return faults;
         }
 
-        ILookup<string, MeshEntry> stored = entries.ToLookup(static entry => entry.Id, StringComparer.OrdinalIgnoreCase);
-        IEnumerable<string> owned = entries.Where(entry => entry.Owner is not null && entry.Owner == view.Datacenter).Select(static entry => entry.Id);
+        ILookup<string, MeshEntry> stored = entries.ToLookup(
+            static entry => entry.Id,
+            StringComparer.OrdinalIgnoreCase
+        );
+        IEnumerable<string> owned = entries
+            .Where(entry => entry.Owner is not null && entry.Owner == view.Datacenter)
+            .Select(static entry => entry.Id);
         return faults with
         {
-            Differing = [.. resources.Where(resource => resource.IsSynced == true && !resource.Matches(stored[resource.EntryId].FirstOrDefault()))],
-            Orphans = [.. owned.Except(resources.Select(static resource => resource.EntryId), StringComparer.OrdinalIgnoreCase)],
+            Differing =
+            [
+                .. resources.Where(resource =>
+                    resource.IsSynced == true && !resource.Matches(stored[resource.EntryId].FirstOrDefault())
+                ),
+            ],
+            Orphans =
+            [
+                .. owned.Except(
+                    resources.Select(static resource => resource.EntryId),
+                    StringComparer.OrdinalIgnoreCase
+                ),
+            ],
         };
     }
 
@@ -64,9 +106,12 @@ internal sealed record MeshFaults(MeshView View)
         [.. pods.OrderBy(static pod => pod.Role).Select(static pod => pod.Workload.ToString()).Distinct()];
 
     /// <summary>Returns "3 Pods of shop/web, shop/api".</summary>
-    public static string Describe(IReadOnlyList<MeshPod> pods) => $"{Phrases.Count(pods.Count, "Pod")} of {Phrases.List(Workloads(pods), MostNames)}";
+    public static string Describe(IReadOnlyList<MeshPod> pods) =>
+        $"{Phrases.Count(pods.Count, "Pod")} of {Phrases.List(Workloads(pods), MostNames)}";
 
-    /// <summary>Returns the faults that an earlier view had too. Kubernetes and Consul cannot be read at the same moment.</summary>
+    /// <summary>
+    /// Returns the faults that an earlier view had too. Kubernetes and Consul cannot be read at the same moment.
+    /// </summary>
     public MeshFaults ConfirmedBy(MeshFaults earlier)
     {
         return this with
@@ -77,7 +122,8 @@ internal sealed record MeshFaults(MeshView View)
             Differing = [.. Differing.IntersectBy(earlier.Differing.Select(Revision), Revision)],
         };
 
-        static MeshPod[] Both(IEnumerable<MeshPod> now, IEnumerable<MeshPod> before) => [.. now.IntersectBy(before.Select(Process), Process)];
+        static MeshPod[] Both(IEnumerable<MeshPod> now, IEnumerable<MeshPod> before) =>
+            [.. now.IntersectBy(before.Select(Process), Process)];
 
         static (NamedPod, DateTimeOffset?) Process(MeshPod pod) => (pod.Id, pod.Started);
 
@@ -89,12 +135,14 @@ internal sealed record MeshFaults(MeshView View)
     {
         if (View.BrokenLogins.Count > 0)
         {
-            yield return $"Pods cannot log in, because these auth methods are missing or from another installation: {Phrases.List(View.BrokenLogins)}.";
+            yield return "Pods cannot log in, because these auth methods are missing or from another installation: "
+                + $"{Phrases.List(View.BrokenLogins)}.";
         }
 
         if (View.WithOldDomain.Count > 0)
         {
-            yield return $"Sidecars get no certificates, because these servers use the trust domain from before a restore: {Phrases.List(View.WithOldDomain)}.";
+            yield return "Sidecars get no certificates, because these servers use the trust domain from before a restore: "
+                + $"{Phrases.List(View.WithOldDomain)}.";
         }
 
         if (Crashing is [var crashing, ..])
@@ -104,7 +152,8 @@ internal sealed record MeshFaults(MeshView View)
 
         if (WithoutToken.FirstOrDefault(static pod => pod.Role == MeshRole.Injector) is { } injector)
         {
-            yield return $"The injector {injector.Workload} has no valid token, so no new Pod can join the mesh, and no custom resource syncs.";
+            yield return $"The injector {injector.Workload} has no valid token, so no new Pod can join the mesh, "
+                + "and no custom resource syncs.";
         }
 
         if (WithoutToken.Where(static pod => pod.Role != MeshRole.Injector).ToArray() is [_, ..] others)
@@ -119,12 +168,14 @@ internal sealed record MeshFaults(MeshView View)
 
         if (WithoutCA.Count > 0)
         {
-            yield return $"These workloads lack the CA of the servers, so they cannot reconnect: {Phrases.List(Workloads(WithoutCA))}.";
+            yield return "These workloads lack the CA of the servers, so they cannot reconnect: "
+                + $"{Phrases.List(Workloads(WithoutCA))}.";
         }
 
         if (Differing.Count > 0)
         {
-            yield return $"Consul differs from these resources, although they say 'Synced': {Phrases.List([.. Differing.Select(static one => $"{one}")])}.";
+            yield return "Consul differs from these resources, although they say 'Synced': "
+                + $"{Phrases.List([.. Differing.Select(static one => $"{one}")])}.";
         }
     }
 
@@ -136,21 +187,32 @@ internal sealed record MeshFaults(MeshView View)
             yield return $"No Kubernetes Service selects {Describe(unselected)}.";
         }
 
-        if (View.Resources?.Where(static one => one.IsSynced == false).Select(static one => $"{one} ({one.Reason})").ToArray() is [_, ..] unsynced)
+        if (
+            View
+                .Resources?.Where(static one => one.IsSynced == false)
+                .Select(static one => $"{one} ({one.Reason})")
+                .ToArray()
+            is [_, ..] unsynced
+        )
         {
             yield return $"These resources are not synced: {Phrases.List(unsynced)}.";
         }
 
-        if (View.Resources?.Any(static one => one is { IsSynced: false, Reason: "ExternallyManagedConfigError" or "MigrationFailedError" }) == true)
+        if (
+            View.Resources?.Any(static one =>
+                one is { IsSynced: false, Reason: "ExternallyManagedConfigError" or "MigrationFailedError" }
+            ) == true
+        )
         {
-            yield return "The injector does not overwrite an entry that it has not written. Unless another datacenter manages it, delete the entry. "
-                + "Until the resource syncs, none of its rules apply, including those that deny traffic.";
+            yield return "The injector does not overwrite an entry that it has not written. "
+                + "Unless another datacenter manages it, delete the entry. Until the resource syncs, "
+                + "none of its rules apply, including those that deny traffic.";
         }
 
         if (Orphans.Count > 0)
         {
-            yield return $"These config entries apply, although this cluster has no custom resource for them: {Phrases.List(Orphans)}. "
-                + "Create the resources again, or delete the entries.";
+            yield return "These config entries apply, although this cluster has no custom resource for them: "
+                + $"{Phrases.List(Orphans)}. Create the resources again, or delete the entries.";
         }
 
         if (View.Pods.Where(pod => pod.HasNamelessToken).ToArray() is [_, ..] nameless)
@@ -162,7 +224,9 @@ internal sealed record MeshFaults(MeshView View)
         {
             bool needsRole = View.Unread.Any(static one => one.Failure?.ErrorId == ErrorId.KubernetesForbidden);
             yield return $"Not checked: {string.Join(", ", View.Unread.Select(static one => one.Part))}."
-                + (needsRole ? " The ClusterRole in module/rights/mesh.yaml has the permissions for Kubernetes." : null);
+                + (
+                    needsRole ? " The ClusterRole in module/rights/mesh.yaml has the permissions for Kubernetes." : null
+                );
         }
     }
 

@@ -26,7 +26,10 @@ internal sealed record MeshWorkload(string Namespace, string Kind, string Name)
     public override string ToString() => $"{Namespace}/{Name}";
 }
 
-/// <summary>A Pod with a process of consul-k8s that connects to the servers. The process logs in and reads the CA only when it starts.</summary>
+/// <summary>
+/// A Pod with a process of consul-k8s that connects to the servers. The process logs in and reads the CA only when it
+/// starts.
+/// </summary>
 /// <param name="Servers">The DNS name under which the process looks for the servers.</param>
 internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role, string Servers)
 {
@@ -66,7 +69,9 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
     /// <summary>Whether the Pod is terminating or has ended.</summary>
     public bool IsEnding { get; init; }
 
-    /// <summary>The public keys of the CAs that the injector has copied into the Pod. Null if the Pod has no copy.</summary>
+    /// <summary>
+    /// The public keys of the CAs that the injector has copied into the Pod. Null if the Pod has no copy.
+    /// </summary>
     public IReadOnlyList<string>? CAKeys { get; init; }
 
     /// <summary>The Secret from which the process has read the CAs instead.</summary>
@@ -76,11 +81,15 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
     public IEnumerable<string> LoginNames => new[] { Gateway ?? Id.FullName, Component?.FullName }.OfType<string>();
 
     /// <summary>Returns whether the process has had the time to log in.</summary>
-    public bool IsSettled(DateTimeOffset now) => !IsEnding && Started is { } started && (IsReady || now - started > LongestStart);
+    public bool IsSettled(DateTimeOffset now) =>
+        !IsEnding && Started is { } started && (IsReady || now - started > LongestStart);
 
     public bool Is(NamedPod? named) => named?.FullName == Id.FullName && (named.Uid ?? Id.Uid) == Id.Uid;
 
-    /// <summary>Returns whether the running process can have this token. A restore brings back the tokens of earlier processes with the same name.</summary>
+    /// <summary>
+    /// Returns whether the running process can have this token. A restore brings back the tokens of earlier processes
+    /// with the same name.
+    /// </summary>
     public bool CanHold(LoginToken token)
     {
         bool isNamed = token.IsShared ? token.Pod.FullName == Gateway || token.Pod == Component : Is(token.Pod);
@@ -90,7 +99,9 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
 
     /// <summary>Returns whether the Pod is known to trust none of these CAs.</summary>
     public bool Lacks(MeshTrust trust) =>
-        CAKeys is null ? $"{Id.Namespace}/{CASecret}" == trust.Secret && Started < trust.Since : !CAKeys.Intersect(trust.Keys).Any();
+        CAKeys is null
+            ? $"{Id.Namespace}/{CASecret}" == trust.Secret && Started < trust.Since
+            : !CAKeys.Intersect(trust.Keys).Any();
 }
 
 /// <summary>The CAs of which a client needs one.</summary>

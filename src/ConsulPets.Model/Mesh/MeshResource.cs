@@ -3,13 +3,19 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Mesh;
 
 /// <summary>A kind of custom resource that the injector writes to Consul as a config entry.</summary>
-/// <param name="HasSameFields">Whether the fields of the resource are known to be those of the entry. Otherwise, only its existence is compared.</param>
+/// <param name="HasSameFields">
+/// Whether the fields of the resource are known to be those of the entry. Otherwise, only its existence is compared.
+/// </param>
 internal sealed record ResourceKind(string Name, string Plural, string Entry, bool HasSameFields = true)
 {
     public const string Group = "consul.hashicorp.com";
     public const string Version = "v1alpha1";
 
-    public static readonly ResourceKind Intentions = new("ServiceIntentions", "serviceintentions", "service-intentions");
+    public static readonly ResourceKind Intentions = new(
+        "ServiceIntentions",
+        "serviceintentions",
+        "service-intentions"
+    );
 
     public static readonly IReadOnlyList<ResourceKind> All =
     [
@@ -29,7 +35,10 @@ internal sealed record ResourceKind(string Name, string Plural, string Entry, bo
     public static ResourceKind? OfEntry(string kind) => All.FirstOrDefault(one => one.Entry == kind);
 }
 
-/// <summary>A custom resource. The injector compares it with Consul when the resource changes or the injector starts, but not when Consul changes.</summary>
+/// <summary>
+/// A custom resource. The injector compares it with Consul when the resource changes or the injector starts, but not
+/// when Consul changes.
+/// </summary>
 /// <param name="Entry">The name of its config entry.</param>
 internal sealed record MeshResource(ResourceKind Kind, string Namespace, string Name, string Entry, JsonObject Spec)
 {
@@ -43,7 +52,8 @@ internal sealed record MeshResource(ResourceKind Kind, string Namespace, string 
 
     public string EntryId => $"{Kind.Entry}/{Entry}";
 
-    public bool Matches(MeshEntry? entry) => entry is not null && (!Kind.HasSameFields || ResourceSpec.Differences(this, entry).Count == 0);
+    public bool Matches(MeshEntry? entry) =>
+        entry is not null && (!Kind.HasSameFields || ResourceSpec.Differences(this, entry).Count == 0);
 
     public override string ToString() => $"{Kind.Name} {Namespace}/{Name}";
 }
@@ -56,6 +66,8 @@ internal sealed record MeshEntry(ResourceKind Kind, JsonObject Json)
 
     public string Id => $"{Kind.Entry}/{Name}";
 
-    /// <summary>The datacenter whose injector has written the entry. Null if it is not from a custom resource.</summary>
+    /// <summary>
+    /// The datacenter whose injector has written the entry. Null if it is not from a custom resource.
+    /// </summary>
     public string? Owner => (Json["Meta"] as JsonObject)?[$"{ResourceKind.Group}/source-datacenter"]?.ToString();
 }

@@ -2,7 +2,10 @@ using ConsulPets.Leftovers;
 
 namespace ConsulPets.Mesh;
 
-/// <summary>Who depends on the servers: what runs in Kubernetes, and what Consul has for it. A part that is null was not read, and proves nothing.</summary>
+/// <summary>
+/// Who depends on the servers: what runs in Kubernetes, and what Consul has for it. A part that is null was not read,
+/// and proves nothing.
+/// </summary>
 internal sealed record MeshView(DateTimeOffset Taken, string? Datacenter)
 {
     public IReadOnlyList<MeshPod> Pods { get; init; } = [];
@@ -13,7 +16,9 @@ internal sealed record MeshView(DateTimeOffset Taken, string? Datacenter)
     /// <summary>The Pod templates of API gateways. Each has its own copy of the CAs.</summary>
     public IReadOnlyList<MeshPod> Templates { get; init; } = [];
 
-    /// <summary>The Pods that are known to have no Kubernetes Service. The injector removes their instances and tokens.</summary>
+    /// <summary>
+    /// The Pods that are known to have no Kubernetes Service. The injector removes their instances and tokens.
+    /// </summary>
     public IReadOnlySet<NamedPod> Unselected { get; init; } = new HashSet<NamedPod>();
 
     public IReadOnlyList<LoginToken>? Tokens { get; init; }
@@ -21,10 +26,14 @@ internal sealed record MeshView(DateTimeOffset Taken, string? Datacenter)
     /// <summary>The Pods that service instances name.</summary>
     public IReadOnlyList<NamedPod>? Registered { get; init; }
 
-    /// <summary>The auth methods that are missing, or that verify logins with a ServiceAccount that no longer exists.</summary>
+    /// <summary>
+    /// The auth methods that are missing, or that verify logins with a ServiceAccount that no longer exists.
+    /// </summary>
     public IReadOnlyList<string> BrokenLogins { get; init; } = [];
 
-    /// <summary>The servers that have cached the trust domain from before a restore. They can keep it for ten minutes.</summary>
+    /// <summary>
+    /// The servers that have cached the trust domain from before a restore. They can keep it for ten minutes.
+    /// </summary>
     public IReadOnlyList<string> WithOldDomain { get; init; } = [];
 
     public MeshTrust? Trust { get; init; }
@@ -33,10 +42,14 @@ internal sealed record MeshView(DateTimeOffset Taken, string? Datacenter)
 
     public IReadOnlyList<MeshEntry>? Entries { get; init; }
 
-    /// <summary>What was not read, for example "login tokens". The failure is null if Consul hides or lacks that part.</summary>
+    /// <summary>
+    /// What was not read, for example "login tokens". The failure is null if Consul hides or lacks that part.
+    /// </summary>
     public IReadOnlyList<(string Part, ObservedFailure? Failure)> Unread { get; init; } = [];
 
-    public IEnumerable<MeshPod> Injectors => Pods.Where(static pod => pod is { Role: MeshRole.Injector, IsEnding: false });
+    public IEnumerable<MeshPod> Injectors =>
+        Pods.Where(static pod => pod is { Role: MeshRole.Injector, IsEnding: false });
 
-    public bool LogsInHere(MeshPod pod) => pod.AuthMethod is not null && (pod.LoginDatacenter ?? Datacenter) == Datacenter;
+    public bool LogsInHere(MeshPod pod) =>
+        pod.AuthMethod is not null && (pod.LoginDatacenter ?? Datacenter) == Datacenter;
 }

@@ -4,12 +4,18 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Mesh;
 
-/// <summary>Translates a config entry into the 'spec' of its custom resource (hashicorp/consul-k8s, control-plane/api/v1alpha1).</summary>
+/// <summary>
+/// Translates a config entry into the 'spec' of its custom resource (hashicorp/consul-k8s, control-plane/api/v1alpha1).
+/// </summary>
 internal static class ResourceSpec
 {
     private static readonly HashSet<string> Computed = Names("kind name meta hash createIndex modifyIndex");
-    private static readonly HashSet<string> ComputedInSource = Names("precedence type legacyID legacyMeta legacyCreateTime legacyUpdateTime");
-    private static readonly HashSet<string> Durations = Names("connectTimeout requestTimeout idleTimeout interval baseEjectionTime ttl");
+    private static readonly HashSet<string> ComputedInSource = Names(
+        "precedence type legacyID legacyMeta legacyCreateTime legacyUpdateTime"
+    );
+    private static readonly HashSet<string> Durations = Names(
+        "connectTimeout requestTimeout idleTimeout interval baseEjectionTime ttl"
+    );
 
     // The user chooses the keys of these maps.
     private static readonly HashSet<string> Maps = Names("subsets failover add set");
@@ -47,7 +53,13 @@ internal static class ResourceSpec
         [
             .. wanted
                 .Keys.Union(stored.Keys, StringComparer.OrdinalIgnoreCase)
-                .Where(path => !string.Equals(wanted.GetValueOrDefault(path), stored.GetValueOrDefault(path), StringComparison.OrdinalIgnoreCase)),
+                .Where(path =>
+                    !string.Equals(
+                        wanted.GetValueOrDefault(path),
+                        stored.GetValueOrDefault(path),
+                        StringComparison.OrdinalIgnoreCase
+                    )
+                ),
         ];
     }
 
@@ -65,8 +77,12 @@ internal static class ResourceSpec
                 JsonObject map => map.Select(static field => (field.Key, field.Value)),
 
                 // Consul sorts the sources by their precedence.
-                JsonArray list when path == "sources" => list.Select(static source => ($"{source?["peer"]}/{source?["name"]}".TrimStart('/'), source)),
-                JsonArray list => list.Select(static (item, index) => (index.ToString(CultureInfo.InvariantCulture), item)),
+                JsonArray list when path == "sources" => list.Select(static source =>
+                    ($"{source?["peer"]}/{source?["name"]}".TrimStart('/'), source)
+                ),
+                JsonArray list => list.Select(
+                    static (item, index) => (index.ToString(CultureInfo.InvariantCulture), item)
+                ),
                 _ => [],
             };
             foreach ((string part, JsonNode? value) in parts)
@@ -74,7 +90,11 @@ internal static class ResourceSpec
                 Add(value, $"{path}.{part}".TrimStart('.'), part);
             }
 
-            if (node is JsonValue single && !Defaulted.Contains(name) && TextOf(single, name) is not ("" or "0" or "false") and var text)
+            if (
+                node is JsonValue single
+                && !Defaulted.Contains(name)
+                && TextOf(single, name) is not ("" or "0" or "false") and var text
+            )
             {
                 values[path] = text;
             }
@@ -86,7 +106,8 @@ internal static class ResourceSpec
     {
         string text = value.ToString();
         double? number = Durations.Contains(name) ? ConsulDuration.Parse(text)?.TotalMilliseconds : null;
-        number ??= value.GetValueKind() == JsonValueKind.Number ? double.Parse(text, CultureInfo.InvariantCulture) : null;
+        number ??=
+            value.GetValueKind() == JsonValueKind.Number ? double.Parse(text, CultureInfo.InvariantCulture) : null;
         return number?.ToString("0.##", CultureInfo.InvariantCulture) ?? text;
     }
 
@@ -97,7 +118,11 @@ internal static class ResourceSpec
             return new JsonArray([.. list.Select(item => Translate(item, name))]);
         }
 
-        if (Durations.Contains(name) && long.TryParse(node?.ToJsonString(), CultureInfo.InvariantCulture, out long nanoseconds) && nanoseconds > 0)
+        if (
+            Durations.Contains(name)
+            && long.TryParse(node?.ToJsonString(), CultureInfo.InvariantCulture, out long nanoseconds)
+            && nanoseconds > 0
+        )
         {
             return FormattableString.Invariant($"{nanoseconds / 1e9m}s");
         }
@@ -110,12 +135,17 @@ internal static class ResourceSpec
         var translated = new JsonObject();
         foreach ((string field, JsonNode? value) in map)
         {
-            bool isComputed = name.Length == 0 ? Computed.Contains(field) : name == "Sources" && ComputedInSource.Contains(field);
+            bool isComputed =
+                name.Length == 0 ? Computed.Contains(field) : name == "Sources" && ComputedInSource.Contains(field);
             if (Maps.Contains(name))
             {
                 translated[field] = Translate(value, "member");
             }
-            else if (!isComputed && Translate(value, field) is { } member && (Percentages.Contains(field) || !IsEmpty(member)))
+            else if (
+                !isComputed
+                && Translate(value, field) is { } member
+                && (Percentages.Contains(field) || !IsEmpty(member))
+            )
             {
                 translated[JsonNamingPolicy.CamelCase.ConvertName(field)] = member;
             }

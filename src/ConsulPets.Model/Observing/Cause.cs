@@ -50,7 +50,9 @@ internal enum CauseKind
 /// <param name="Servers">The affected servers. Empty if the whole set is affected.</param>
 internal sealed record Cause(CauseKind Kind, string Check, string Detail, IReadOnlyList<string> Servers)
 {
-    /// <summary>What helps, in full sentences. Unless <see cref="Fix"/> changes something, a person must do it.</summary>
+    /// <summary>
+    /// What helps, in full sentences. Unless <see cref="Fix"/> changes something, a person must do it.
+    /// </summary>
     public string Remedy { get; init; } = string.Empty;
 
     public Suggestion? Fix { get; init; }
@@ -67,10 +69,15 @@ internal sealed record Cause(CauseKind Kind, string Check, string Detail, IReadO
     /// <summary>Whether a change of the Pod template, of a file, or of the network can lead to it.</summary>
     public bool CanFollowChange { get; init; }
 
-    /// <summary>The Secret or ConfigMap that the Pods wait for. Providing it keeps the change that needs it, so that comes before a rollback.</summary>
+    /// <summary>
+    /// The Secret or ConfigMap that the Pods wait for. Providing it keeps the change that needs it, so that comes
+    /// before a rollback.
+    /// </summary>
     public string? MissingFile { get; init; }
 
-    /// <summary>Whether a person must revert a change at its source. Then neither a rollback nor the rest of an operation helps.</summary>
+    /// <summary>
+    /// Whether a person must revert a change at its source. Then neither a rollback nor the rest of an operation helps.
+    /// </summary>
     public bool NeedsOwner { get; init; }
 
     /// <summary>Whether Consul's own health report is wrong, so that no other command is safe.</summary>
@@ -81,8 +88,8 @@ internal sealed record Cause(CauseKind Kind, string Check, string Detail, IReadO
     public string Text => $"{Explanation} {Remedy}".TrimEnd();
 
     /// <summary>
-    /// Returns whether the cause has occurred again since an earlier diagnosis. The first one proves little: a server that crashed can already have a new
-    /// configuration, and only wait for its next start.
+    /// Returns whether the cause has occurred again since an earlier diagnosis. The first one proves little: a server
+    /// that crashed can already have a new configuration, and only wait for its next start.
     /// </summary>
     public bool Repeats(Cause? earlier) => earlier?.Kind == Kind && Occurrence > earlier.Occurrence;
 

@@ -12,17 +12,29 @@ internal sealed record WrittenAutopilot(
 );
 
 /// <summary>
-/// Compares the running servers with their configuration. Consul reads the Autopilot settings only at bootstrap, and keeps them in Raft.
+/// Compares the running servers with their configuration. Consul reads the Autopilot settings only at bootstrap, and
+/// keeps them in Raft.
 /// </summary>
 internal static partial class ConsulSettingDifferences
 {
     // hashicorp/consul, agent/config/default.go
-    private static readonly WrittenAutopilot Defaults = new(true, TimeSpan.FromMilliseconds(200), 250, 0, TimeSpan.FromSeconds(10));
+    private static readonly WrittenAutopilot Defaults = new(
+        true,
+        TimeSpan.FromMilliseconds(200),
+        250,
+        0,
+        TimeSpan.FromSeconds(10)
+    );
 
-    /// <summary>Returns the servers whose version differs from the tag of the image. Empty if the tag is not a version.</summary>
+    /// <summary>
+    /// Returns the servers whose version differs from the tag of the image. Empty if the tag is not a version.
+    /// </summary>
     public static IEnumerable<ConsulPetSetDifference> Versions(PetSetObservation observation)
     {
-        if (Version().Match(observation.Workload.Image) is not { Success: true } match || observation.Consul is not { } consul)
+        if (
+            Version().Match(observation.Workload.Image) is not { Success: true } match
+            || observation.Consul is not { } consul
+        )
         {
             return [];
         }
@@ -31,18 +43,35 @@ internal static partial class ConsulSettingDifferences
         string wanted = match.Groups["version"].Value;
         return consul
             .Members.Where(member =>
-                member.IsServer && member.Status == ConsulMemberStatus.Alive && matcher.Pod(member) is not null && member.Build.Split('-', '+')[0] != wanted
+                member.IsServer
+                && member.Status == ConsulMemberStatus.Alive
+                && matcher.Pod(member) is not null
+                && member.Build.Split('-', '+')[0] != wanted
             )
             .Select(member => Difference(observation, matcher.Pod(member)!.Name, "version", member.Build, wanted));
     }
 
-    /// <summary>Returns the Autopilot settings that differ from the configuration. MinQuorum must match the current size, not the size at bootstrap.</summary>
-    public static IEnumerable<ConsulPetSetDifference> Autopilot(PetSetObservation observation, AutopilotConfiguration live, WrittenAutopilot written)
+    /// <summary>
+    /// Returns the Autopilot settings that differ from the configuration. MinQuorum must match the current size, not
+    /// the size at bootstrap.
+    /// </summary>
+    public static IEnumerable<ConsulPetSetDifference> Autopilot(
+        PetSetObservation observation,
+        AutopilotConfiguration live,
+        WrittenAutopilot written
+    )
     {
-        int minQuorum = written.MinQuorum is null or 0 || !live.HasMinQuorum ? live.MinQuorum : RaftQuorum.Majority(observation.ExpectedVoters);
+        int minQuorum =
+            written.MinQuorum is null or 0 || !live.HasMinQuorum
+                ? live.MinQuorum
+                : RaftQuorum.Majority(observation.ExpectedVoters);
         (string Name, string Live, string Desired)[] settings =
         [
-            ("CleanupDeadServers", $"{live.CleanupDeadServers}", $"{written.CleanupDeadServers ?? Defaults.CleanupDeadServers}"),
+            (
+                "CleanupDeadServers",
+                $"{live.CleanupDeadServers}",
+                $"{written.CleanupDeadServers ?? Defaults.CleanupDeadServers}"
+            ),
             (
                 "LastContactThreshold",
                 ConsulDuration.Text(live.LastContactThreshold),
@@ -53,7 +82,11 @@ internal static partial class ConsulSettingDifferences
                 FormattableString.Invariant($"{live.MaxTrailingLogs}"),
                 FormattableString.Invariant($"{written.MaxTrailingLogs ?? Defaults.MaxTrailingLogs}")
             ),
-            ("MinQuorum", FormattableString.Invariant($"{live.MinQuorum}"), FormattableString.Invariant($"{minQuorum}")),
+            (
+                "MinQuorum",
+                FormattableString.Invariant($"{live.MinQuorum}"),
+                FormattableString.Invariant($"{minQuorum}")
+            ),
             (
                 "ServerStabilizationTime",
                 ConsulDuration.Text(live.ServerStabilizationTime),
@@ -62,10 +95,24 @@ internal static partial class ConsulSettingDifferences
         ];
         return settings
             .Where(static setting => setting.Live != setting.Desired)
-            .Select(setting => Difference(observation, observation.Workload.Name, $"autopilot.{setting.Name}", setting.Live, setting.Desired));
+            .Select(setting =>
+                Difference(
+                    observation,
+                    observation.Workload.Name,
+                    $"autopilot.{setting.Name}",
+                    setting.Live,
+                    setting.Desired
+                )
+            );
     }
 
-    private static ConsulPetSetDifference Difference(PetSetObservation observation, string name, string path, string live, string desired) =>
+    private static ConsulPetSetDifference Difference(
+        PetSetObservation observation,
+        string name,
+        string path,
+        string live,
+        string desired
+    ) =>
         new()
         {
             PetSet = observation.Workload.Name,

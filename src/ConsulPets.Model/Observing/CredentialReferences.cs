@@ -8,7 +8,10 @@ internal sealed record CredentialReferences
 {
     public CredentialReference? Token { get; init; }
 
-    /// <summary>Whether only the name of the Secret suggests that it belongs to the set. An uninstalled Helm release can have left it behind.</summary>
+    /// <summary>
+    /// Whether only the name of the Secret suggests that it belongs to the set. An uninstalled Helm release can have
+    /// left it behind.
+    /// </summary>
     public bool IsTokenGuessed { get; init; }
 
     public CredentialReference? CACertificate { get; init; }
@@ -16,7 +19,9 @@ internal sealed record CredentialReferences
     /// <summary>The CA's key. It is missing there if the user keeps it.</summary>
     public CredentialReference? CAKey { get; init; }
 
-    /// <summary>Whether HashiCorp's Helm chart created the CA. ConsulPets stores the certificate in a ConfigMap.</summary>
+    /// <summary>
+    /// Whether HashiCorp's Helm chart created the CA. ConsulPets stores the certificate in a ConfigMap.
+    /// </summary>
     public bool IsCAOfChart => CAKey is not null && CACertificate is { Kind: "Secret" };
 
     /// <summary>Whether HashiCorp's Helm chart issues a new server certificate from the CA at each upgrade.</summary>

@@ -1,6 +1,9 @@
 namespace ConsulPets.Observing;
 
-/// <summary>The settings in a ConfigMap, which are read once, and only if a script uses them. Two observations of the same ConfigMap are equal.</summary>
+/// <summary>
+/// The settings in a ConfigMap, which are read once, and only if a script uses them. Two observations of the same
+/// ConfigMap are equal.
+/// </summary>
 internal sealed class DeferredSettings(string configMap, Func<string?> read)
 {
     private readonly string configMap = configMap;

@@ -3,7 +3,9 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Observing;
 
-/// <summary>Translates between <see cref="OperationState"/> and what versions before 0.7 store. No other code knows their forms.</summary>
+/// <summary>
+/// Translates between <see cref="OperationState"/> and what versions before 0.7 store. No other code knows their forms.
+/// </summary>
 internal static class EarlierState
 {
     // These versions put the purpose of a run into its ID.
@@ -42,7 +44,9 @@ internal static class EarlierState
         }
 
         state["borrowed"] ??= new JsonObject(
-            BorrowedNames.Where(name => state.ContainsKey(name.Earlier)).Select(name => KeyValuePair.Create(name.Now, state[name.Earlier]?.DeepClone()))
+            BorrowedNames
+                .Where(name => state.ContainsKey(name.Earlier))
+                .Select(name => KeyValuePair.Create(name.Now, state[name.Earlier]?.DeepClone()))
         );
 
         string run = $"{state["run"]}";
@@ -79,16 +83,27 @@ internal static class EarlierState
     /// <summary>Returns a turn that an earlier version has recorded only in the Pod.</summary>
     public static ServerTurn? Turn(OperationState state, ObservedPod pod, string server) =>
         pod.Changed is { } change && change.Run == state.Run
-            ? new(server, pod.Uid, change.Way, TurnPhase.Applying) { From = change.From, WasHealthy = change.WasHealthy }
+            ? new(server, pod.Uid, change.Way, TurnPhase.Applying)
+            {
+                From = change.From,
+                WasHealthy = change.WasHealthy,
+            }
             : null;
 
-    /// <summary>Returns the recorded turns. An earlier version shows the current turn only by the Pod that is outside the Service.</summary>
+    /// <summary>
+    /// Returns the recorded turns. An earlier version shows the current turn only by the Pod that is outside the
+    /// Service.
+    /// </summary>
     public static IEnumerable<ServerTurn> Turns(OperationState state, IEnumerable<ObservedPod> pods) =>
         state.Turns.Count > 0
             ? state.Turns
-            : pods.Where(static pod => pod.IsOutsideService).Select(static pod => new ServerTurn(pod.Name, pod.Uid, ChangeWay.Restart, TurnPhase.Leaving));
+            : pods.Where(static pod => pod.IsOutsideService)
+                .Select(static pod => new ServerTurn(pod.Name, pod.Uid, ChangeWay.Restart, TurnPhase.Leaving));
 
-    /// <summary>Returns whether a Pod shows what earlier versions do not record: it was healthy until a replaced operation gave it this template.</summary>
+    /// <summary>
+    /// Returns whether a Pod shows what earlier versions do not record: it was healthy until a replaced operation gave
+    /// it this template.
+    /// </summary>
     public static bool IsHarmed(OperationState state, PetSetObservation set, ObservedPod pod)
     {
         if (pod.Changed is not { From: { } from } change || change.Run == state.Run)
@@ -97,8 +112,11 @@ internal static class EarlierState
         }
 
         string? revision = set.Workload.UpdateRevision;
-        bool isHalfTakenBack = !change.IsComplete && change.Run.EndsWith(TakeBackSuffix, StringComparison.Ordinal) && from == revision;
-        bool isNewForOthers = from != revision && set.Pods.Any(other => other.CompleteRevision == from && other.Changed?.From != revision);
+        bool isHalfTakenBack =
+            !change.IsComplete && change.Run.EndsWith(TakeBackSuffix, StringComparison.Ordinal) && from == revision;
+        bool isNewForOthers =
+            from != revision
+            && set.Pods.Any(other => other.CompleteRevision == from && other.Changed?.From != revision);
         return isHalfTakenBack || (change.WasHealthy && pod.Revision == revision && isNewForOthers);
     }
 

@@ -18,5 +18,7 @@ internal sealed record ObservedFailure(ErrorId ErrorId, string Message, Advice A
 
 /// <summary>The values of <c>bootstrap_expect</c>.</summary>
 /// <param name="Configured">The values in the ConfigMaps of the current and the previous revision.</param>
-/// <param name="Fixed">A value that no command changes: in the command line, where it overrides the others, or in an immutable ConfigMap.</param>
+/// <param name="Fixed">
+/// A value that no command changes: in the command line, where it overrides the others, or in an immutable ConfigMap.
+/// </param>
 internal sealed record ObservedBootstrap(IReadOnlyList<int> Configured, int? Fixed);

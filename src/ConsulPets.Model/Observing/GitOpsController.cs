@@ -27,7 +27,9 @@ internal sealed record GitOpsController(string Kind, string? Namespace, string? 
 
     public SyncMode Mode { get; init; } = SyncMode.Unknown;
 
-    /// <summary>What the controller is told to ignore, at least in part, in the words of <see cref="GitOpsRules"/>.</summary>
+    /// <summary>
+    /// What the controller is told to ignore, at least in part, in the words of <see cref="GitOpsRules"/>.
+    /// </summary>
     public IReadOnlyList<string> Exempt { get; init; } = [];
 
     /// <summary>Whether the controller reports that the object equals Git.</summary>
@@ -36,7 +38,10 @@ internal sealed record GitOpsController(string Kind, string? Namespace, string? 
     /// <summary>Whether another object writes the controller's own object, and so can undo a pause.</summary>
     public bool HasParent { get; init; }
 
-    /// <summary>Whether the object has the <see cref="Mark"/>, and nothing is known about a pause, because the controller's own object was not found.</summary>
+    /// <summary>
+    /// Whether the object has the <see cref="Mark"/>, and nothing is known about a pause, because the controller's own
+    /// object was not found.
+    /// </summary>
     public bool IsHidden { get; init; }
 
     public string Tool =>
@@ -48,12 +53,16 @@ internal sealed record GitOpsController(string Kind, string? Namespace, string? 
         };
 
     /// <summary>The name in messages, for example <c>Argo CD (Application 'argocd/consul')</c>.</summary>
-    public string Title => Name is null ? Tool : $"{Tool} ({Kind} '{(Namespace is null ? Name : $"{Namespace}/{Name}")}')";
+    public string Title =>
+        Name is null ? Tool : $"{Tool} ({Kind} '{(Namespace is null ? Name : $"{Namespace}/{Name}")}')";
 }
 
 /// <summary>The last time that a controller changed the servers' settings without changing the Pod template.</summary>
 internal sealed record ConfigMapChange(string ConfigMap, DateTimeOffset Time)
 {
-    /// <summary>Returns the Pods that can still run the previous settings. Both times come from the API server.</summary>
-    public IEnumerable<ObservedPod> Outdated(IEnumerable<ObservedPod> pods) => pods.Where(pod => pod.Created < Time && !(pod.Changed?.FilesOf >= Time));
+    /// <summary>
+    /// Returns the Pods that can still run the previous settings. Both times come from the API server.
+    /// </summary>
+    public IEnumerable<ObservedPod> Outdated(IEnumerable<ObservedPod> pods) =>
+        pods.Where(pod => pod.Created < Time && !(pod.Changed?.FilesOf >= Time));
 }

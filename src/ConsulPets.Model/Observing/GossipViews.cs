@@ -1,7 +1,8 @@
 namespace ConsulPets.Observing;
 
 /// <summary>
-/// Merges the member lists of several agents. An agent that joined after a member left does not know that member, so one list can miss stale members.
+/// Merges the member lists of several agents. An agent that joined after a member left does not know that member, so
+/// one list can miss stale members.
 /// </summary>
 internal static class GossipViews
 {

@@ -12,7 +12,12 @@ internal sealed record ObservedDisk(string Pod, string Mount, long Size, long Fr
 
 /// <summary>What the workload's templates grant each server. A value is null if they do not specify it.</summary>
 /// <param name="Resources">All requests and limits of the Consul container.</param>
-internal sealed record ObservedLimits(long? Storage = null, long? MemoryLimit = null, long? MemoryRequest = null, JsonObject? Resources = null)
+internal sealed record ObservedLimits(
+    long? Storage = null,
+    long? MemoryLimit = null,
+    long? MemoryRequest = null,
+    JsonObject? Resources = null
+)
 {
     /// <summary>In cores.</summary>
     public decimal? CpuLimit { get; init; }
@@ -24,7 +29,9 @@ internal sealed record ObservedLimits(long? Storage = null, long? MemoryLimit = 
 /// <param name="Log">Only for a leader that reports Raft metrics.</param>
 internal sealed record ObservedLoad(string Pod, long Heap, long Reserved, LeaderLog? Log = null)
 {
-    /// <summary>The reads that a rate limit has refused in ten seconds. The limit <c>rpc_rate</c> counts each request as a read.</summary>
+    /// <summary>
+    /// The reads that a rate limit has refused in ten seconds. The limit <c>rpc_rate</c> counts each request as a read.
+    /// </summary>
     public long RefusedReads { get; init; }
 
     public long RefusedWrites { get; init; }
@@ -44,7 +51,13 @@ internal sealed record ObservedLoad(string Pod, long Heap, long Reserved, Leader
 
 /// <param name="TrailingLogs">The number of entries that the leader keeps after a snapshot.</param>
 /// <param name="OldestAge">The age of the oldest entry in seconds. Zero before Consul 1.10.</param>
-internal sealed record LeaderLog(double WritesPerSecond, long TrailingLogs, long LastIndex, long SnapshotIndex, double OldestAge);
+internal sealed record LeaderLog(
+    double WritesPerSecond,
+    long TrailingLogs,
+    long LastIndex,
+    long SnapshotIndex,
+    double OldestAge
+);
 
 /// <param name="Root">Null if the mesh is on, but has no CA.</param>
 /// <param name="Intermediates">The intermediate certificates of the active root, including expired ones.</param>
@@ -52,8 +65,15 @@ internal sealed record ObservedMeshCA(MeshCertificate? Root, IReadOnlyList<MeshC
 
 internal sealed record MeshCertificate(string PublicKey, DateTimeOffset NotBefore, DateTimeOffset NotAfter);
 
-/// <summary>How the servers connect to the Vault that is the CA of their service mesh. It contains no credentials.</summary>
+/// <summary>
+/// How the servers connect to the Vault that is the CA of their service mesh. It contains no credentials.
+/// </summary>
 /// <param name="Files">The certificates and keys that a server reads before it connects.</param>
 /// <param name="AuthMethod">The type of the login. Empty if the settings contain a token.</param>
 /// <param name="AuthParameters">The names of the login's parameters.</param>
-internal sealed record ObservedVault(string Address, IReadOnlyList<string> Files, string AuthMethod, IReadOnlyList<string> AuthParameters);
+internal sealed record ObservedVault(
+    string Address,
+    IReadOnlyList<string> Files,
+    string AuthMethod,
+    IReadOnlyList<string> AuthParameters
+);

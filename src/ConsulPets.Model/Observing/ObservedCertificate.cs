@@ -3,7 +3,9 @@ namespace ConsulPets.Observing;
 /// <param name="Owner">The server, or the name of the CA.</param>
 internal sealed record ObservedCertificate(string Owner, DateTimeOffset NotAfter)
 {
-    /// <summary>How long before its end a certificate needs attention. The Secret is read only in this period.</summary>
+    /// <summary>
+    /// How long before its end a certificate needs attention. The Secret is read only in this period.
+    /// </summary>
     public static readonly TimeSpan Notice = TimeSpan.FromDays(30);
 
     /// <summary>The name of the CA that has issued it.</summary>

@@ -4,22 +4,40 @@ namespace ConsulPets.Observing;
 /// <param name="RunningSince">Null if it does not run.</param>
 /// <param name="MemoryLimit">In bytes. Only read if the container ran out of memory.</param>
 /// <param name="End">How its latest completed run ended.</param>
-internal sealed record ObservedContainer(string Name, bool Ready, DateTimeOffset? RunningSince, int Restarts, long? MemoryLimit, ContainerEnd? End)
+internal sealed record ObservedContainer(
+    string Name,
+    bool Ready,
+    DateTimeOffset? RunningSince,
+    int Restarts,
+    long? MemoryLimit,
+    ContainerEnd? End
+)
 {
     private static readonly TimeSpan ShortRun = TimeSpan.FromMinutes(5);
 
     public bool Running => RunningSince is not null;
 
-    /// <summary>Returns whether it has ended, or ends again and again and has not outlived its previous run yet.</summary>
+    /// <summary>
+    /// Returns whether it has ended, or ends again and again and has not outlived its previous run yet.
+    /// </summary>
     public bool IsFailing(DateTimeOffset now) =>
-        this is { Ready: false, End: { } end } && (!Running || (Restarts >= 2 && end.Ran < ShortRun && now - RunningSince < end.Ran + TimeSpan.FromSeconds(3)));
+        this is { Ready: false, End: { } end }
+        && (
+            !Running || (Restarts >= 2 && end.Ran < ShortRun && now - RunningSince < end.Ran + TimeSpan.FromSeconds(3))
+        );
 
     public bool WasKilledAfter(DateTimeOffset time) => End is { IsOutOfMemory: true } end && end.Finished > time;
 }
 
 /// <param name="Reason">The kubelet's reason: Error, Completed, OOMKilled, StartError.</param>
 /// <param name="Message">Why the program could not be started. Null if it ran.</param>
-internal sealed record ContainerEnd(int Code, string Reason, DateTimeOffset Finished, TimeSpan Ran, string? Message = null)
+internal sealed record ContainerEnd(
+    int Code,
+    string Reason,
+    DateTimeOffset Finished,
+    TimeSpan Ran,
+    string? Message = null
+)
 {
     public bool IsOutOfMemory => Reason == "OOMKilled";
 }

@@ -1,7 +1,8 @@
 namespace ConsulPets.Observing;
 
 /// <param name="CurrentRevision">
-/// The StatefulSet's current revision. It becomes the newest one when all Pods are updated, but never with the strategy OnDelete. Null in a DaemonSet.
+/// The StatefulSet's current revision. It becomes the newest one when all Pods are updated, but never with the strategy
+/// OnDelete. Null in a DaemonSet.
 /// </param>
 internal sealed record ObservedUpdate(string Strategy, string? CurrentRevision)
 {
@@ -14,9 +15,20 @@ internal sealed record ObservedUpdate(string Strategy, string? CurrentRevision)
 /// <param name="Selector">Null if it selects no Pods.</param>
 /// <param name="MinAvailable">A number or a percentage.</param>
 /// <param name="MaxUnavailable">A number or a percentage.</param>
-internal sealed record ObservedBudget(string Name, LabelSelector? Selector, string? MinAvailable, string? MaxUnavailable);
+internal sealed record ObservedBudget(
+    string Name,
+    LabelSelector? Selector,
+    string? MinAvailable,
+    string? MaxUnavailable
+);
 
-internal sealed record ObservedNode(string Name, IReadOnlyDictionary<string, string> Labels, bool Ready, bool Cordoned, IReadOnlyList<ObservedTaint> Taints);
+internal sealed record ObservedNode(
+    string Name,
+    IReadOnlyDictionary<string, string> Labels,
+    bool Ready,
+    bool Cordoned,
+    IReadOnlyList<ObservedTaint> Taints
+);
 
 internal sealed record ObservedTaint(string Key, string Value, string Effect);
 

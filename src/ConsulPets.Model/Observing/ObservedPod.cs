@@ -13,7 +13,9 @@ internal sealed record ObservedPod
     /// <summary>Why the Pod cannot start. Null if there is no known problem.</summary>
     public string? PhaseDetail { get; init; }
 
-    /// <summary>What the Pod or any of its containers reports. Null if there is no problem, or if only the phase shows it.</summary>
+    /// <summary>
+    /// What the Pod or any of its containers reports. Null if there is no problem, or if only the phase shows it.
+    /// </summary>
     public PodProblem? Problem { get; init; }
 
     public required bool Ready { get; init; }
@@ -31,7 +33,9 @@ internal sealed record ObservedPod
     /// <summary>Restarts of the Consul container.</summary>
     public int Restarts { get; init; }
 
-    /// <summary>How the previous run of the Consul container ended. Null if there was none, or if the present run is longer.</summary>
+    /// <summary>
+    /// How the previous run of the Consul container ended. Null if there was none, or if the present run is longer.
+    /// </summary>
     public ContainerExit? LastExit { get; init; }
 
     public DateTimeOffset? LastStopped { get; init; }
@@ -49,12 +53,20 @@ internal sealed record ObservedPod
     /// <summary>When its CPU or memory was last changed while it ran.</summary>
     public DateTimeOffset? ResourcesChanged { get; init; }
 
-    /// <summary>Returns whether Consul still runs long after the signal of a restart in place. It can hang in its shutdown.</summary>
-    public bool HasNotStopped(DateTimeOffset now) => Running && Restarted is { } restart && restart.Container == ContainerId && !WasSignaledLately(now);
+    /// <summary>
+    /// Returns whether Consul still runs long after the signal of a restart in place. It can hang in its shutdown.
+    /// </summary>
+    public bool HasNotStopped(DateTimeOffset now) =>
+        Running && Restarted is { } restart && restart.Container == ContainerId && !WasSignaledLately(now);
 
-    /// <summary>Returns the same, or whether the kubelet has not tried to start the stopped container again (kubernetes#137146).</summary>
+    /// <summary>
+    /// Returns the same, or whether the kubelet has not tried to start the stopped container again (kubernetes#137146).
+    /// </summary>
     public bool HangsInShutdown(DateTimeOffset now) =>
-        (Running || Waiting.Count == 0) && Restarted is { } restart && restart.Container == ContainerId && !WasSignaledLately(now);
+        (Running || Waiting.Count == 0)
+        && Restarted is { } restart
+        && restart.Container == ContainerId
+        && !WasSignaledLately(now);
 
     public bool WasSignaledLately(DateTimeOffset now) => Restarted?.IsWithin(InPlaceRestart.Longest, now) == true;
 
@@ -68,7 +80,13 @@ internal sealed record ObservedPod
     /// <summary>Returns whether an address, with or without a port, is one of the Pod.</summary>
     public bool HasAddress(string address) =>
         PodIP is not null
-        && (address == PodIP || (NetworkAddress.Parse(address) is { } wanted && Addresses.Append(PodIP).Any(own => NetworkAddress.Parse(own) == wanted)));
+        && (
+            address == PodIP
+            || (
+                NetworkAddress.Parse(address) is { } wanted
+                && Addresses.Append(PodIP).Any(own => NetworkAddress.Parse(own) == wanted)
+            )
+        );
 
     /// <summary>The image of the Consul container.</summary>
     public required string Image { get; init; }
@@ -79,7 +97,9 @@ internal sealed record ObservedPod
     /// <summary>Null if the Consul container has no memory limit.</summary>
     public MemoryLimit? MemoryLimit { get; init; }
 
-    /// <summary>Whether it has the start guard. Only <see cref="ServerStart"/> shows whether the guard has run.</summary>
+    /// <summary>
+    /// Whether it has the start guard. Only <see cref="ServerStart"/> shows whether the guard has run.
+    /// </summary>
     public bool HasGuard { get; init; }
 
     /// <summary>Where the Consul container mounts the volume with the data.</summary>
@@ -91,7 +111,9 @@ internal sealed record ObservedPod
     /// <summary>Whether the data outlives the Pod.</summary>
     public bool KeepsData { get; init; } = true;
 
-    /// <summary>Whether the data folder is known to disappear with the Pod, whatever other volumes the server mounts.</summary>
+    /// <summary>
+    /// Whether the data folder is known to disappear with the Pod, whatever other volumes the server mounts.
+    /// </summary>
     public bool HasTemporaryFolder { get; init; }
 
     public string? Revision { get; init; }
@@ -114,7 +136,8 @@ internal sealed record ObservedPod
     public IReadOnlyList<ObservedContainer> Containers { get; init; } = [];
 
     /// <summary>When the Consul container started. Null if it does not run.</summary>
-    public DateTimeOffset? RunningSince => Containers.FirstOrDefault(container => container.Name == Container)?.RunningSince;
+    public DateTimeOffset? RunningSince =>
+        Containers.FirstOrDefault(container => container.Name == Container)?.RunningSince;
 
     /// <summary>When <see cref="Ready"/> last changed.</summary>
     public DateTimeOffset? ReadyChanged { get; init; }
@@ -132,8 +155,8 @@ internal sealed record ObservedPod
     public int? TlsPort { get; init; }
 
     /// <summary>
-    /// The node ID that the Pod's own agent reported, or empty if the agent did not respond. Null if gossip alone identifies the server, so that the agent was
-    /// not asked.
+    /// The node ID that the Pod's own agent reported, or empty if the agent did not respond. Null if gossip alone
+    /// identifies the server, so that the agent was not asked.
     /// </summary>
     public string? AgentNodeId { get; init; }
 
@@ -145,7 +168,8 @@ internal sealed record ObservedPod
     /// <summary>When the Pod was created, or when Consul last restarted in place.</summary>
     public DateTimeOffset Started => Restarted?.Time ?? Created;
 
-    public int? OrdinalIn(ObservedWorkload workload) => workload.Kind == PetSetKind.StatefulSet ? PetName.Ordinal(Name, workload.Name) : null;
+    public int? OrdinalIn(ObservedWorkload workload) =>
+        workload.Kind == PetSetKind.StatefulSet ? PetName.Ordinal(Name, workload.Name) : null;
 }
 
 /// <param name="Status">The status as kubectl shows it: Evicted, Init:0/1, OOMKilled.</param>

@@ -13,7 +13,9 @@ internal sealed record ObservedServer
     /// <summary>The number of servers in its Raft configuration. A server without data has none.</summary>
     public required int Peers { get; init; }
 
-    /// <summary>Its entry in gossip. Null if the token cannot read it. The same applies to the following properties.</summary>
+    /// <summary>
+    /// Its entry in gossip. Null if the token cannot read it. The same applies to the following properties.
+    /// </summary>
     public ObservedMember? Member { get; init; }
 
     public RaftLog? Log { get; init; }
@@ -30,13 +32,17 @@ internal sealed record ObservedServer
     /// <summary>The addresses that it joins when it starts (<c>retry_join</c>). Empty if unknown.</summary>
     public IReadOnlyList<string> Joins { get; init; } = [];
 
-    /// <summary>The time since it last heard from a leader. The maximum if it has not done so since its start.</summary>
+    /// <summary>
+    /// The time since it last heard from a leader. The maximum if it has not done so since its start.
+    /// </summary>
     public TimeSpan? SinceLeader { get; init; }
 
     /// <summary>The index of the last entry in its newest snapshot.</summary>
     public long? SnapshotIndex { get; init; }
 
-    /// <summary>The settings that it runs with, by their names in <c>/v1/agent/self</c>. Consul hides the secret ones.</summary>
+    /// <summary>
+    /// The settings that it runs with, by their names in <c>/v1/agent/self</c>. Consul hides the secret ones.
+    /// </summary>
     public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
 
     public bool? EncryptsGossip { get; init; }
@@ -48,10 +54,13 @@ internal sealed record ObservedServer
     public string? NodeId => Member?.NodeId;
 
     /// <summary>Returns a setting that is a whole number. Null if it is unknown.</summary>
-    public int? Number(string setting) => int.TryParse(Settings.GetValueOrDefault(setting), CultureInfo.InvariantCulture, out int number) ? number : null;
+    public int? Number(string setting) =>
+        int.TryParse(Settings.GetValueOrDefault(setting), CultureInfo.InvariantCulture, out int number) ? number : null;
 }
 
-/// <summary>The last entry of a Raft log. The log with the highest term is the newest one. In the same term, the index decides.</summary>
+/// <summary>
+/// The last entry of a Raft log. The log with the highest term is the newest one. In the same term, the index decides.
+/// </summary>
 internal readonly record struct RaftLog(long Term, long Index) : IComparable<RaftLog>
 {
     /// <summary>The term of the first leader of a new cluster.</summary>

@@ -11,11 +11,16 @@ internal sealed record ObservedSession(string Id, string Name, string Node, bool
     /// <summary>Returns "the sessions 'a', 'b'". A session without a name is shown by the start of its ID.</summary>
     public static string Describe(IReadOnlyCollection<ObservedSession> sessions) =>
         $"the session{(sessions.Count > 1 ? "s" : null)} "
-        + Phrases.List([.. sessions.Select(static one => $"'{(one.Name.Length > 0 ? one.Name : one.Id.Split('-')[0])}'").Distinct()]);
+        + Phrases.List([
+            .. sessions.Select(static one => $"'{(one.Name.Length > 0 ? one.Name : one.Id.Split('-')[0])}'").Distinct(),
+        ]);
 
-    /// <summary>Returns the sentence for the result of a command. Null if none of the sessions has ended, or if that is unknown.</summary>
+    /// <summary>
+    /// Returns the sentence for the result of a command. Null if none of the sessions has ended, or if that is unknown.
+    /// </summary>
     public static string? Ended(IEnumerable<ObservedSession> before, IReadOnlyList<ObservedSession>? after) =>
-        after is not null && before.ExceptBy(after.Select(static one => one.Id), static one => one.Id).ToArray() is [_, ..] ended
+        after is not null
+        && before.ExceptBy(after.Select(static one => one.Id), static one => one.Id).ToArray() is [_, ..] ended
             ? $"This has ended {Describe(ended)}."
             : null;
 }

@@ -5,22 +5,42 @@ namespace ConsulPets.Observing;
 /// <param name="Primary">The datacenter that stores the ACLs. Null if the token cannot read the configuration.</param>
 /// <param name="Joins">The addresses in <c>retry_join_wan</c>.</param>
 /// <param name="Members">The WAN pool. Empty if it is disabled.</param>
-internal sealed record ObservedWan(string Datacenter, string? Primary, IReadOnlyList<string> Joins, IReadOnlyList<ObservedMember> Members)
+internal sealed record ObservedWan(
+    string Datacenter,
+    string? Primary,
+    IReadOnlyList<string> Joins,
+    IReadOnlyList<ObservedMember> Members
+)
 {
-    /// <summary>The errors of the datacenters that are alive in gossip, but did not respond to a request. Only read by the check.</summary>
+    /// <summary>
+    /// The errors of the datacenters that are alive in gossip, but did not respond to a request. Only read by the
+    /// check.
+    /// </summary>
     public IReadOnlyDictionary<string, string> Failures { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>The other datacenters, sorted by name. The primary is one of them even if no server has joined it.</summary>
+    /// <summary>
+    /// The other datacenters, sorted by name. The primary is one of them even if no server has joined it.
+    /// </summary>
     public IReadOnlyList<string> Others =>
-        [.. Members.Select(static member => member.Datacenter).Append(Primary ?? Datacenter).Except([Datacenter]).Order(StringComparer.Ordinal)];
+        [
+            .. Members
+                .Select(static member => member.Datacenter)
+                .Append(Primary ?? Datacenter)
+                .Except([Datacenter])
+                .Order(StringComparer.Ordinal),
+        ];
 
-    /// <summary>Returns how a datacenter is connected to this server. For its own, returns whether any other one is.</summary>
+    /// <summary>
+    /// Returns how a datacenter is connected to this server. For its own, returns whether any other one is.
+    /// </summary>
     public WanStatus StatusOf(string datacenter)
     {
         ConsulMemberStatus[] servers =
         [
             .. Members
-                .Where(member => datacenter == Datacenter ? member.Datacenter != Datacenter : member.Datacenter == datacenter)
+                .Where(member =>
+                    datacenter == Datacenter ? member.Datacenter != Datacenter : member.Datacenter == datacenter
+                )
                 .Select(static member => member.Status),
         ];
         bool hasFailed = servers.Contains(ConsulMemberStatus.Failed);
@@ -50,7 +70,9 @@ internal sealed record ObservedWan(string Datacenter, string? Primary, IReadOnly
 }
 
 /// <summary>How a secondary datacenter copies the ACLs of its primary.</summary>
-/// <param name="Error">Why the last attempt has failed. Null if it has succeeded, and empty if Consul does not report the reason.</param>
+/// <param name="Error">
+/// Why the last attempt has failed. Null if it has succeeded, and empty if Consul does not report the reason.
+/// </param>
 internal sealed record ObservedReplication(string Primary, string? Error);
 
 internal enum WanStatus

@@ -1,6 +1,9 @@
 namespace ConsulPets.Observing;
 
-/// <summary>The writes in ten seconds of a server's metrics. Each time is a mean in milliseconds, without the longest one. Null without writes.</summary>
+/// <summary>
+/// The writes in ten seconds of a server's metrics. Each time is a mean in milliseconds, without the longest one. Null
+/// without writes.
+/// </summary>
 internal sealed record ObservedWrites
 {
     /// <summary>On the leader, the time until a majority has stored an entry.</summary>

@@ -8,7 +8,10 @@ public enum OperationKind
     /// <summary>Restarts all servers, or those that the user named.</summary>
     Restart,
 
-    /// <summary>Replaces the volumes of servers that the user named with empty ones. Raft copies the data from the other servers.</summary>
+    /// <summary>
+    /// Replaces the volumes of servers that the user named with empty ones. Raft copies the data from the other
+    /// servers.
+    /// </summary>
     Reset,
 
     /// <summary>Rolls out a new Pod template.</summary>
@@ -51,10 +54,13 @@ public enum VolumePolicy
 }
 
 /// <summary>
-/// The part of a workload's specification that an operation writes. A difference from the last write means that another client changed the set.
+/// The part of a workload's specification that an operation writes. A difference from the last write means that another
+/// client changed the set.
 /// </summary>
 /// <param name="Replicas">0 for a DaemonSet.</param>
-/// <param name="Partition">The number of Pods, from the first ordinal, that keep the old template. 0 with <paramref name="OnDelete"/>.</param>
+/// <param name="Partition">
+/// The number of Pods, from the first ordinal, that keep the old template. 0 with <paramref name="OnDelete"/>.
+/// </param>
 /// <param name="OnDelete">Whether the update strategy is OnDelete.</param>
 internal sealed record WorkloadShape(int Replicas, int Partition, bool OnDelete, string TemplateHash)
 {
@@ -66,7 +72,12 @@ internal sealed record WorkloadShape(int Replicas, int Partition, bool OnDelete,
 /// <param name="Partition">The partition with which another tool, such as Helm, had paused the rollout.</param>
 /// <param name="CleanupDeadServers">Whether this setting of Autopilot was on before servers restarted in place.</param>
 /// <param name="UpgradeMigration">Whether this feature of Autopilot was on before the version changed.</param>
-internal sealed record Borrowed(bool OnDelete = false, int Partition = 0, bool CleanupDeadServers = false, bool UpgradeMigration = false);
+internal sealed record Borrowed(
+    bool OnDelete = false,
+    int Partition = 0,
+    bool CleanupDeadServers = false,
+    bool UpgradeMigration = false
+);
 
 /// <summary>What a server has on its volume before an operation.</summary>
 /// <param name="Claim">The UID of the claim.</param>
@@ -75,8 +86,8 @@ internal sealed record Borrowed(bool OnDelete = false, int Partition = 0, bool C
 internal sealed record KeptData(string Server, string Claim, string? NodeId, long? Index);
 
 /// <summary>
-/// The state of an operation. It is an annotation of the workload, and the request that changes the workload also writes it. So the two never disagree, and
-/// anybody can continue an interrupted operation.
+/// The state of an operation. It is an annotation of the workload, and the request that changes the workload also
+/// writes it. So the two never disagree, and anybody can continue an interrupted operation.
 /// </summary>
 internal sealed record OperationState
 {
@@ -95,7 +106,10 @@ internal sealed record OperationState
     /// <summary>The requested template. Null if the template does not change.</summary>
     public string? TemplateHash { get; init; }
 
-    /// <summary>The size before the operation. A suspended set returns to it. For a resize, the largest size from which it removes servers.</summary>
+    /// <summary>
+    /// The size before the operation. A suspended set returns to it. For a resize, the largest size from which it
+    /// removes servers.
+    /// </summary>
     public int FromReplicas { get; init; }
 
     public int TargetReplicas { get; init; }
@@ -120,7 +134,9 @@ internal sealed record OperationState
     /// <summary>Whether the servers leave Raft when they stop. Stopped servers cannot be asked.</summary>
     public bool LeavesOnTerminate { get; init; }
 
-    /// <summary>Whether a resize has started a server again that stopped before it left Raft. It tries this once.</summary>
+    /// <summary>
+    /// Whether a resize has started a server again that stopped before it left Raft. It tries this once.
+    /// </summary>
     public bool StartedAgain { get; init; }
 
     /// <summary>When the first server was suspended. Null if unknown: earlier versions did not record it.</summary>
@@ -130,8 +146,8 @@ internal sealed record OperationState
     public IReadOnlyList<string> Accepted { get; init; } = [];
 
     /// <summary>
-    /// The UIDs of the Pods to be replaced. Creation times are not precise enough, and the clocks of the API server and of this machine can differ. Empty if
-    /// the revision shows which Pods are outdated.
+    /// The UIDs of the Pods to be replaced. Creation times are not precise enough, and the clocks of the API server and
+    /// of this machine can differ. Empty if the revision shows which Pods are outdated.
     /// </summary>
     public IReadOnlyList<string> InitialPods { get; init; } = [];
 
@@ -147,11 +163,14 @@ internal sealed record OperationState
     /// <summary>The servers that the user named. Null for all.</summary>
     public IReadOnlyList<string>? Pets { get; init; }
 
-    /// <summary>The node IDs of the set's servers before their turns. The operation removes only these from Raft.</summary>
+    /// <summary>
+    /// The node IDs of the set's servers before their turns. The operation removes only these from Raft.
+    /// </summary>
     public IReadOnlyList<string> InitialServers { get; init; } = [];
 
     /// <summary>
-    /// The servers that restart because their data differs: how often each had restarted before, by the UID of its Pod. Null if there are none.
+    /// The servers that restart because their data differs: how often each had restarted before, by the UID of its Pod.
+    /// Null if there are none.
     /// </summary>
     public IReadOnlyDictionary<string, int>? Rejoins { get; init; }
 
@@ -161,17 +180,24 @@ internal sealed record OperationState
     /// <summary>The <see cref="DataComparison.EntriesIndex"/> before the operation.</summary>
     public long? EntriesIndex { get; init; }
 
-    /// <summary>The servers that must answer ordinary reads after their change. In a DaemonSet, their nodes. Null if no server was asked.</summary>
+    /// <summary>
+    /// The servers that must answer ordinary reads after their change. In a DaemonSet, their nodes. Null if no server
+    /// was asked.
+    /// </summary>
     [JsonPropertyName("serving")]
     public IReadOnlyList<string>? MustServe { get; init; }
 
-    /// <summary>The endpoints that each server blocked before its change, by the names in <see cref="MustServe"/>.</summary>
+    /// <summary>
+    /// The endpoints that each server blocked before its change, by the names in <see cref="MustServe"/>.
+    /// </summary>
     public IReadOnlyDictionary<string, IReadOnlyList<string>>? Blocked { get; init; }
 
     /// <summary>The endpoints at which each server accepted writes before its change, by the same names.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<string>>? Writable { get; init; }
 
-    /// <summary>The unfinished update or restart that a reset has replaced. It can continue when the reset is complete.</summary>
+    /// <summary>
+    /// The unfinished update or restart that a reset has replaced. It can continue when the reset is complete.
+    /// </summary>
     public OperationState? Replaced { get; init; }
 
     /// <summary>The server for which the update strategy is temporarily OnDelete.</summary>
@@ -189,11 +215,17 @@ internal sealed record OperationState
     /// <summary>The run that continued after the pause.</summary>
     public string? ContinuedBy { get; init; }
 
-    /// <summary>The server after which the operation waits for the user. Null if it is running, or was interrupted.</summary>
+    /// <summary>
+    /// The server after which the operation waits for the user. Null if it is running, or was interrupted.
+    /// </summary>
     [JsonIgnore]
     public string? PausedAfter => ContinuedBy is null ? StoppedAfter : null;
 
-    public OperationState WithPartition(int partition) => this with { Written = Written with { Partition = partition, OnDelete = false } };
+    public OperationState WithPartition(int partition) =>
+        this with
+        {
+            Written = Written with { Partition = partition, OnDelete = false },
+        };
 
     public OperationState WithReplicas(int replicas) => this with { Written = Written with { Replicas = replicas } };
 

@@ -1,7 +1,8 @@
 namespace ConsulPets.Observing;
 
 /// <summary>
-/// The state of a pet set at one moment. The parts are read one after another. A decision that needs them to match compares two observations.
+/// The state of a pet set at one moment. The parts are read one after another. A decision that needs them to match
+/// compares two observations.
 /// </summary>
 internal sealed record PetSetObservation
 {
@@ -18,22 +19,33 @@ internal sealed record PetSetObservation
     /// <summary>Sorted by ordinal, or by name in a DaemonSet.</summary>
     public required IReadOnlyList<ObservedPod> Pods { get; init; }
 
-    /// <summary>All claims with a name from the claim templates, including those that no server uses. Without templates, the data claims of the Pods.</summary>
+    /// <summary>
+    /// All claims with a name from the claim templates, including those that no server uses. Without templates, the
+    /// data claims of the Pods.
+    /// </summary>
     public IReadOnlyList<ObservedClaim> Claims { get; init; } = [];
 
     /// <summary>Null if no server responded.</summary>
     public ObservedConsul? Consul { get; init; }
 
-    /// <summary>What each responding server reports about itself. Only read if there is no leader, or if the command asks for it.</summary>
+    /// <summary>
+    /// What each responding server reports about itself. Only read if there is no leader, or if the command asks for
+    /// it.
+    /// </summary>
     public IReadOnlyList<ObservedServer> Servers { get; init; } = [];
 
-    /// <summary>The other sets whose servers belong to the same Consul cluster. Only read if the command asks for them.</summary>
+    /// <summary>
+    /// The other sets whose servers belong to the same Consul cluster. Only read if the command asks for them.
+    /// </summary>
     public IReadOnlyList<ObservedNeighbor> Neighbors { get; init; } = [];
 
     /// <summary>The number of servers that other sets add to the Consul cluster.</summary>
     public int NeighborServers => Neighbors.Sum(static neighbor => neighbor.Workload.Replicas);
 
-    /// <summary>The sets of the Consul cluster that are in the same namespace, sorted by name. One disruption budget can protect them.</summary>
+    /// <summary>
+    /// The sets of the Consul cluster that are in the same namespace, sorted by name. One disruption budget can protect
+    /// them.
+    /// </summary>
     public IReadOnlyList<ObservedWorkload> SetsInNamespace =>
         [
             .. Neighbors
@@ -58,10 +70,15 @@ internal sealed record PetSetObservation
     /// <summary>The error of the last server that was asked, if none responded.</summary>
     public ObservedFailure? ConsulFailure { get; init; }
 
-    /// <summary>Why the set's own ACL token does not help. It matters only if Consul denies or hides something.</summary>
+    /// <summary>
+    /// Why the set's own ACL token does not help. It matters only if Consul denies or hides something.
+    /// </summary>
     public string? TokenProblem { get; init; }
 
-    /// <summary>Whether the environment has a token that the set did not receive, because only -AllNamespaces found its namespace.</summary>
+    /// <summary>
+    /// Whether the environment has a token that the set did not receive, because only -AllNamespaces found its
+    /// namespace.
+    /// </summary>
     public bool IsTokenWithheld { get; init; }
 
     /// <summary>The missing permission, if the observation tolerates it.</summary>
@@ -70,14 +87,19 @@ internal sealed record PetSetObservation
     /// <summary>The missing permission, if the observation tolerates it.</summary>
     public ObservedFailure? ClaimsRefusal { get; init; }
 
-    /// <summary>Whether the set has read replicas or standby servers, so that its size is not its number of voters.</summary>
+    /// <summary>
+    /// Whether the set has read replicas or standby servers, so that its size is not its number of voters.
+    /// </summary>
     public bool HasNonVoters => Pods.Any(NeedsNoVote);
 
     /// <inheritdoc cref="ConsulVersions.DropsWritesAtStart"/>
     public bool CanDropWrites =>
-        Consul?.Members.Any(static member => member.IsServer && ConsulVersions.DropsWritesAtStart(ConsulBuild.Parse(member.Build)?.Number)) == true;
+        Consul?.Members.Any(static member =>
+            member.IsServer && ConsulVersions.DropsWritesAtStart(ConsulBuild.Parse(member.Build)?.Number)
+        ) == true;
 
-    public IEnumerable<ObservedPod> PodsWithNeighbors => Pods.Concat(Neighbors.SelectMany(static neighbor => neighbor.Pods));
+    public IEnumerable<ObservedPod> PodsWithNeighbors =>
+        Pods.Concat(Neighbors.SelectMany(static neighbor => neighbor.Pods));
 
     public int ExpectedVoters => VotersOf(Workload.Replicas, Pods);
 
@@ -91,7 +113,9 @@ internal sealed record PetSetObservation
 
     // A set of read replicas depends on the voters of other sets.
     private int VotersOf(int servers, IEnumerable<ObservedPod> pods) =>
-        pods.Count(NeedsNoVote) is > 0 and var others ? Math.Max(servers - others, Math.Max(Consul!.Quorum?.Voters ?? 0, 1)) : servers;
+        pods.Count(NeedsNoVote) is > 0 and var others
+            ? Math.Max(servers - others, Math.Max(Consul!.Quorum?.Voters ?? 0, 1))
+            : servers;
 }
 
 /// <summary>Another set in the same Consul cluster, for example one for each zone.</summary>
@@ -131,7 +155,10 @@ internal sealed record ObservedWorkload
     /// <summary>Whether Pods below the partition are created from the newest revision too.</summary>
     public bool IsRolledOut { get; init; }
 
-    /// <summary>The tool that applies the set from its own source, for example <c>the Helm release 'consul'</c>. Null if there is none.</summary>
+    /// <summary>
+    /// The tool that applies the set from its own source, for example <c>the Helm release 'consul'</c>. Null if there
+    /// is none.
+    /// </summary>
     public string? Tool { get; init; }
 
     /// <summary>The GitOps controller that has marked the set. Its mode is unknown.</summary>
@@ -170,13 +197,18 @@ internal sealed record ObservedWorkload
     /// <summary>Whether the newest template has the start guard.</summary>
     public bool HasGuard { get; init; }
 
-    /// <summary>The container of the template whose command deletes the data at each start. Null if there is none.</summary>
+    /// <summary>
+    /// The container of the template whose command deletes the data at each start. Null if there is none.
+    /// </summary>
     public string? EmptiedBy { get; init; }
 
     /// <summary>Whether a command in the template sets or deletes the node ID.</summary>
     public bool ChoosesNodeId { get; init; }
 
-    /// <summary>Whether <c>minReadySeconds</c> only stands for the time until a server votes. A longer time is a pause that the user wants.</summary>
+    /// <summary>
+    /// Whether <c>minReadySeconds</c> only stands for the time until a server votes. A longer time is a pause that the
+    /// user wants.
+    /// </summary>
     public bool WaitsOnlyForVote { get; init; }
 
     /// <summary>Whether Kubernetes creates a Pod only when the previous ones are ready.</summary>
@@ -190,7 +222,10 @@ internal sealed record ObservedWorkload
 
     public IReadOnlyList<string> ClaimTemplates { get; init; } = [];
 
-    /// <summary>Whether Kubernetes deletes the claims of removed servers (<c>persistentVolumeClaimRetentionPolicy.whenScaled</c>).</summary>
+    /// <summary>
+    /// Whether Kubernetes deletes the claims of removed servers
+    /// (<c>persistentVolumeClaimRetentionPolicy.whenScaled</c>).
+    /// </summary>
     public bool DeletesClaimsWhenScaled { get; init; }
 
     /// <summary>The label selector of the Pods, as text.</summary>
@@ -222,13 +257,18 @@ internal sealed record ObservedWorkload
     /// <summary>The annotation of an unfinished restore.</summary>
     public string? Restore { get; init; }
 
-    /// <summary>The state of an unfinished operation, or of a suspended set. Null if there is none, or if this version of the module cannot read it.</summary>
+    /// <summary>
+    /// The state of an unfinished operation, or of a suspended set. Null if there is none, or if this version of the
+    /// module cannot read it.
+    /// </summary>
     public OperationState? Operation { get; init; }
 
     /// <summary>Whether an annotation records an operation.</summary>
     public bool HasOperation { get; init; }
 
-    /// <summary>The server that an unfinished repair makes the leader. It can form its own cluster when it restarts.</summary>
+    /// <summary>
+    /// The server that an unfinished repair makes the leader. It can form its own cluster when it restarts.
+    /// </summary>
     public string? Repaired { get; init; }
 
     /// <summary>Whether ConsulPets created it, according to the label <c>app.kubernetes.io/managed-by</c>.</summary>
@@ -245,7 +285,8 @@ internal sealed record ObservedWorkload
     public bool Deleting { get; init; }
 
     /// <summary>Empty in a DaemonSet.</summary>
-    public IEnumerable<int> WantedOrdinals => Kind == PetSetKind.StatefulSet ? Enumerable.Range(FirstOrdinal, Replicas) : [];
+    public IEnumerable<int> WantedOrdinals =>
+        Kind == PetSetKind.StatefulSet ? Enumerable.Range(FirstOrdinal, Replicas) : [];
 
     public bool Wants(int ordinal) => WantedOrdinals.Contains(ordinal);
 }
@@ -278,13 +319,17 @@ internal sealed record ObservedConsul
     /// <summary>The Raft configuration. Null if unknown.</summary>
     public IReadOnlyList<ObservedPeer>? Peers { get; init; }
 
-    /// <summary>Whether the Raft configuration comes from a server without a leader, so that it can be outdated.</summary>
+    /// <summary>
+    /// Whether the Raft configuration comes from a server without a leader, so that it can be outdated.
+    /// </summary>
     public bool PeersAreStale { get; init; }
 
     /// <summary>Autopilot's health report. Null if unknown.</summary>
     public IReadOnlyList<ObservedServerHealth>? Health { get; init; }
 
-    /// <summary>The IDs of the servers in each redundancy zone (Consul Enterprise). Only read if a server does not vote.</summary>
+    /// <summary>
+    /// The IDs of the servers in each redundancy zone (Consul Enterprise). Only read if a server does not vote.
+    /// </summary>
     public IReadOnlyList<IReadOnlyList<string>> Zones { get; init; } = [];
 
     /// <summary>The number of servers that do not vote because another server in their zone does.</summary>
@@ -308,7 +353,8 @@ internal sealed record ObservedConsul
     /// <summary>The members that the leader's own agent reports as leaving. Empty if it was not asked.</summary>
     public IReadOnlyList<string> LeavingToLeader { get; init; } = [];
 
-    public string? Datacenter => Members.FirstOrDefault(static member => member is { IsServer: true, Datacenter.Length: > 0 })?.Datacenter;
+    public string? Datacenter =>
+        Members.FirstOrDefault(static member => member is { IsServer: true, Datacenter.Length: > 0 })?.Datacenter;
 
     public bool HasLeader => Leader is not null || LeaderAddress is not null;
 
@@ -316,34 +362,56 @@ internal sealed record ObservedConsul
 
     /// <summary>Null if the Raft configuration is unknown.</summary>
     public RaftQuorum? Quorum =>
-        Peers is null ? null : new RaftQuorum(Peers.Count(static peer => peer.IsVoter), Peers.Count(peer => peer.IsVoter && IsHealthy(peer.Id)));
+        Peers is null
+            ? null
+            : new RaftQuorum(
+                Peers.Count(static peer => peer.IsVoter),
+                Peers.Count(peer => peer.IsVoter && IsHealthy(peer.Id))
+            );
 
-    /// <summary>Returns whether Autopilot reports a server as healthy or, if Autopilot's report is missing, whether it is alive in gossip.</summary>
+    /// <summary>
+    /// Returns whether Autopilot reports a server as healthy or, if Autopilot's report is missing, whether it is alive
+    /// in gossip.
+    /// </summary>
     public bool IsHealthy(string id) =>
         Health is null
             ? Members.Any(member => member.NodeId == id && member.Status == ConsulMemberStatus.Alive)
             : Health.Any(server => server.Id == id && server.Healthy);
 
     /// <summary>Returns the version that a server reports in gossip. Null if it is unknown.</summary>
-    public Version? VersionOf(string? id) => ConsulBuild.Parse(Members.FirstOrDefault(member => id is not null && member.NodeId == id)?.Build)?.Number;
+    public Version? VersionOf(string? id) =>
+        ConsulBuild.Parse(Members.FirstOrDefault(member => id is not null && member.NodeId == id)?.Build)?.Number;
 
-    /// <summary>Returns whether a server runs a newer version than another one. As the leader, it could write entries that the other cannot read.</summary>
+    /// <summary>
+    /// Returns whether a server runs a newer version than another one. As the leader, it could write entries that the
+    /// other cannot read.
+    /// </summary>
     public bool IsNewer(string? id, string? other) => VersionOf(other) is { } version && VersionOf(id) > version;
 
     /// <summary>Returns whether a server is in Raft, and votes if it is expected to.</summary>
-    public bool HasItsRole(string? id) => Peers?.Any(peer => peer.Id == id && (peer.IsVoter || NeedsNoVote(id))) == true;
+    public bool HasItsRole(string? id) =>
+        Peers?.Any(peer => peer.Id == id && (peer.IsVoter || NeedsNoVote(id))) == true;
 
     public bool NeedsNoVote(string? id) => IsReadReplica(id) || IsStandby(id);
 
-    public bool IsReadReplica(string? id) => !Votes(id) && Members.Any(member => member.IsReadReplica && member.NodeId == id);
+    public bool IsReadReplica(string? id) =>
+        !Votes(id) && Members.Any(member => member.IsReadReplica && member.NodeId == id);
 
-    private bool IsStandby(string? id) => Zones.Any(zone => zone.Contains(id) && zone.Any(Votes)) && !Votes(id) && !IsReadReplica(id);
+    private bool IsStandby(string? id) =>
+        Zones.Any(zone => zone.Contains(id) && zone.Any(Votes)) && !Votes(id) && !IsReadReplica(id);
 
     private bool Votes(string? id) => Peers?.Any(peer => peer.Id == id && peer.IsVoter) == true;
 }
 
 /// <param name="Name">The node name. In the WAN pool, the datacenter follows after a dot.</param>
-internal sealed record ObservedMember(string Name, string Address, int Port, ConsulMemberStatus Status, IReadOnlyDictionary<string, string> Tags, int Protocol)
+internal sealed record ObservedMember(
+    string Name,
+    string Address,
+    int Port,
+    ConsulMemberStatus Status,
+    IReadOnlyDictionary<string, string> Tags,
+    int Protocol
+)
 {
     public string? NodeId => Tags.GetValueOrDefault("id") is { Length: > 0 } id ? id : null;
 
@@ -376,11 +444,25 @@ internal sealed record ObservedMember(string Name, string Address, int Port, Con
 
 /// <param name="Address">The Raft address. It can be outdated: see <see cref="RaftConfiguration"/>.</param>
 /// <param name="LastIndex">Null before Consul 1.14.8.</param>
-internal sealed record ObservedPeer(string Id, string Name, string Address, bool IsLeader, bool IsVoter, string ProtocolVersion, long? LastIndex)
+internal sealed record ObservedPeer(
+    string Id,
+    string Name,
+    string Address,
+    bool IsLeader,
+    bool IsVoter,
+    string ProtocolVersion,
+    long? LastIndex
+)
 {
     /// <summary>Consul writes <c>(unknown)</c> if it does not find a member for the peer.</summary>
     public bool IsNamed => !Name.StartsWith('(');
 }
 
 /// <summary>Autopilot's health report for one server.</summary>
-internal sealed record ObservedServerHealth(string Id, bool Healthy, bool Voter, DateTimeOffset? StableSince, long? LastIndex = null);
+internal sealed record ObservedServerHealth(
+    string Id,
+    bool Healthy,
+    bool Voter,
+    DateTimeOffset? StableSince,
+    long? LastIndex = null
+);

@@ -1,6 +1,8 @@
 namespace ConsulPets.Observing;
 
-/// <summary>Whether the probe of a Pod can read the vote of its server. Otherwise, it only waits for a leader.</summary>
+/// <summary>
+/// Whether the probe of a Pod can read the vote of its server. Otherwise, it only waits for a leader.
+/// </summary>
 internal enum ProbeAccess
 {
     Allowed,

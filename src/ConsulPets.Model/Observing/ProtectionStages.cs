@@ -8,12 +8,18 @@ internal enum SecurityFeature
     Acl,
 }
 
-/// <summary>How far a running set has turned on a feature. Servers understand each other only if they are at most one stage apart.</summary>
+/// <summary>
+/// How far a running set has turned on a feature. Servers understand each other only if they are at most one stage
+/// apart.
+/// </summary>
 internal enum ProtectionStage
 {
     Off,
 
-    /// <summary>The servers would keep plain gossip if they had a key. Only a set that already mounts its Secret needs this stage.</summary>
+    /// <summary>
+    /// The servers would keep plain gossip if they had a key. Only a set that already mounts its Secret needs this
+    /// stage.
+    /// </summary>
     Prepared,
 
     /// <summary>The servers accept requests with and without protection.</summary>
@@ -25,7 +31,9 @@ internal enum ProtectionStage
     Required,
 }
 
-/// <summary>What Protect-ConsulPetSet was asked for. The workload has it as an annotation until the command is complete.</summary>
+/// <summary>
+/// What Protect-ConsulPetSet was asked for. The workload has it as an annotation until the command is complete.
+/// </summary>
 internal sealed record ProtectionGoal(IReadOnlyList<SecurityFeature> Features, bool Enforce)
 {
     public const string AnnotationName = "consulpets.io/protecting";
@@ -34,14 +42,20 @@ internal sealed record ProtectionGoal(IReadOnlyList<SecurityFeature> Features, b
     public string Arguments => $"-{string.Join(" -", Features)}{(Enforce ? " -Enforce" : string.Empty)}";
 
     public ShellCommand Command(string set) =>
-        $"Protect-ConsulPetSet {set}{Features.Select(static feature => ShellCommand.Of($" -{feature}"))}{Enforce:-Enforce}";
+        $"Protect-ConsulPetSet "
+        + $"{set}{Features.Select(static feature => ShellCommand.Of($" -{feature}"))}{Enforce:-Enforce}";
 
     public static ProtectionGoal? Parse(string? annotation) =>
-        annotation?.Split(' ') is { } words && ProtectionStages.Features.Where(feature => words.Contains($"-{feature}")).ToArray() is { Length: > 0 } features
+        annotation?.Split(' ') is { } words
+        && ProtectionStages.Features.Where(feature => words.Contains($"-{feature}")).ToArray()
+            is { Length: > 0 } features
             ? new(features, words.Contains("-Enforce"))
             : null;
 
-    /// <summary>Returns what continues an interrupted command. Version 0.3 did not record it, so only the features that have begun are completed.</summary>
+    /// <summary>
+    /// Returns what continues an interrupted command. Version 0.3 did not record it, so only the features that have
+    /// begun are completed.
+    /// </summary>
     public static ProtectionGoal Of(ObservedWorkload workload) =>
         workload.Protecting
         ?? new(
@@ -56,7 +70,9 @@ internal sealed record ProtectionGoal(IReadOnlyList<SecurityFeature> Features, b
         );
 }
 
-/// <summary>The stages of a Pod template. It has them as an annotation while a feature is on but not required.</summary>
+/// <summary>
+/// The stages of a Pod template. It has them as an annotation while a feature is on but not required.
+/// </summary>
 internal sealed record ProtectionStages(ProtectionStage Gossip, ProtectionStage Tls, ProtectionStage Acl)
 {
     public const string AnnotationName = "consulpets.io/protection";
@@ -72,10 +88,12 @@ internal sealed record ProtectionStages(ProtectionStage Gossip, ProtectionStage 
         };
 
     /// <summary>The features that are on but not required.</summary>
-    public IReadOnlyList<SecurityFeature> Pending => [.. Features.Where(feature => this[feature] is not (ProtectionStage.Off or ProtectionStage.Required))];
+    public IReadOnlyList<SecurityFeature> Pending =>
+        [.. Features.Where(feature => this[feature] is not (ProtectionStage.Off or ProtectionStage.Required))];
 
     /// <summary>Null if no feature is pending.</summary>
-    public string? Annotation => Pending.Count == 0 ? null : string.Join(',', Features.Select(feature => $"{feature}={this[feature]}"));
+    public string? Annotation =>
+        Pending.Count == 0 ? null : string.Join(',', Features.Select(feature => $"{feature}={this[feature]}"));
 
     /// <summary>Returns the stages of a set that requires its features.</summary>
     public static ProtectionStages Of(PetSetSecurity security)
@@ -98,7 +116,9 @@ internal sealed record ProtectionStages(ProtectionStage Gossip, ProtectionStage 
     {
         string[] all = ["gossip encryption", "TLS", "ACLs"];
         string[] names = [.. features.Select(feature => all[(int)feature])];
-        return names is [var first, var second, var third] ? $"{first}, {second}, and {third}" : string.Join(" and ", names);
+        return names is [var first, var second, var third]
+            ? $"{first}, {second}, and {third}"
+            : string.Join(" and ", names);
     }
 
     /// <summary>Returns the command for the pending features, without -Enforce.</summary>
@@ -109,6 +129,7 @@ internal sealed record ProtectionStages(ProtectionStage Gossip, ProtectionStage 
     {
         return new(IsAdded(SecurityFeature.Gossip), IsAdded(SecurityFeature.Tls), IsAdded(SecurityFeature.Acl));
 
-        bool IsAdded(SecurityFeature feature) => this[feature] < ProtectionStage.Accepted && next[feature] >= ProtectionStage.Accepted;
+        bool IsAdded(SecurityFeature feature) =>
+            this[feature] < ProtectionStage.Accepted && next[feature] >= ProtectionStage.Accepted;
     }
 }

@@ -2,7 +2,9 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Observing;
 
-/// <param name="Name">Its setting, variable, or option. Null if only its form shows it, as for a password in a URL.</param>
+/// <param name="Name">
+/// Its setting, variable, or option. Null if only its form shows it, as for a password in a URL.
+/// </param>
 /// <param name="IsAssigned">Whether a colon or an equal sign follows the name.</param>
 internal sealed record FoundSecret(string? Name, string Value, bool IsAssigned = false)
 {
@@ -14,34 +16,46 @@ internal sealed record FoundSecret(string? Name, string Value, bool IsAssigned =
     public override string ToString() => Name is null ? "a password or a key" : $"the secret '{Name}'";
 }
 
-/// <summary>The module's only definition of a secret: by the name of its setting, or by its form. It works on logs, scripts, JSON, HCL, and YAML.</summary>
+/// <summary>
+/// The module's only definition of a secret: by the name of its setting, or by its form. It works on logs, scripts,
+/// JSON, HCL, and YAML.
+/// </summary>
 internal static partial class SecretPatterns
 {
     public const string Hidden = "[hidden]";
 
-    private const RegexOptions Options = RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture | RegexOptions.Multiline;
+    private const RegexOptions Options =
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture | RegexOptions.Multiline;
 
-    // The name of a variable can go on, as in ACL_TOKEN_AGENT, unless it then describes where or how the secret is stored.
+    // The name of a variable can go on, as in ACL_TOKEN_AGENT, unless it then describes where or how the secret is
+    // stored.
     private const string Name =
         "(_KEY|(TOKEN|PASSWORD|SECRET)(_(?!FILE|PATH|DIR|NAME|URL|TTL|TYPE)[A-Z0-9]+){1,4}|"
         + "(?i:encrypt|token|password|passwd|passphrase|_pass|_pwd|secret([_-]?id)?|license|credentials?|authorization|(http|x)[_-]auth"
         + "|(access|account|api|encrypt|encryption|gossip|license|private|secret)[_-]?key))";
 
     // JSON inside a string has backslashes before its quotation marks.
-    private const string Quoted = """(\\{1,16}"(?<value>.*?)\\{1,16}"|"(?<value>(\\.|[^"\\\n])*)"|'(?<value>[^'\n]*)')""";
+    private const string Quoted =
+        """(\\{1,16}"(?<value>.*?)\\{1,16}"|"(?<value>(\\.|[^"\\\n])*)"|'(?<value>[^'\n]*)')""";
     private const string Bare = """((Bearer|Basic) )?(?<value>[^\s"'\\{\[][^\s"'\\]*)""";
 
     /// <summary>Returns whether a variable, option, or field with this name holds a secret.</summary>
     public static bool IsSecretName(string name) => SecretName().IsMatch(name);
 
-    /// <summary>Returns whether a name is also usual for something else, such as the name of a Secret or of a label.</summary>
+    /// <summary>
+    /// Returns whether a name is also usual for something else, such as the name of a Secret or of a label.
+    /// </summary>
     public static bool IsAmbiguous(string? name) => name is not null && Ambiguous().IsMatch(name);
 
     /// <summary>Returns whether a value is only a switch, or refers to a variable or a file.</summary>
     public static bool IsHarmless(string value) => Harmless().IsMatch(value);
 
-    /// <summary>Returns whether a setting can be secret. This errs on the side of caution, for places that can do without the value.</summary>
-    public static bool CanBeSecret(string path, string value) => Suggestive().IsMatch(path) || IsSecretName(path) || Hide(value) != value;
+    /// <summary>
+    /// Returns whether a setting can be secret. This errs on the side of caution, for places that can do without the
+    /// value.
+    /// </summary>
+    public static bool CanBeSecret(string path, string value) =>
+        Suggestive().IsMatch(path) || IsSecretName(path) || Hide(value) != value;
 
     /// <summary>Returns the secrets that a text surely contains.</summary>
     public static IReadOnlyList<FoundSecret> Find(string text)
@@ -56,10 +70,12 @@ internal static partial class SecretPatterns
     }
 
     /// <summary>Replaces the secrets of a text with a value that Consul accepts in their place.</summary>
-    public static string Substitute(string text) => Replace(text, static secret => IsSure(secret) ? "hidden00" : secret.Value);
+    public static string Substitute(string text) =>
+        Replace(text, static secret => IsSure(secret) ? "hidden00" : secret.Value);
 
     /// <param name="onFound">Receives each secret.</param>
-    public static string Hide(string text, Action<string>? onFound = null) => Replace(Colors().Replace(text, string.Empty), secret =>
+    public static string Hide(string text, Action<string>? onFound = null) =>
+        Replace(Colors().Replace(text, string.Empty), secret =>
         {
             onFound?.Invoke(secret.Value);
             return Hidden;
@@ -71,7 +87,10 @@ internal static partial class SecretPatterns
     private static string Replace(string text, Func<FoundSecret, string> replacement)
     {
         text = Form().Replace(text, match => Replace(match, null, isAssigned: false));
-        text = Tokens().Replace(text, block => Assignment().Replace(block.Value, match => Replace(match, "tokens", isAssigned: true)));
+        text = Tokens()
+            .Replace(text, block =>
+                Assignment().Replace(block.Value, match => Replace(match, "tokens", isAssigned: true))
+            );
         return Setting()
             .Replace(text, match =>
             {
@@ -82,7 +101,11 @@ internal static partial class SecretPatterns
                     start--;
                 }
 
-                return Replace(match, text[start..(end.Index + end.Length)], text[end.Index..match.Groups["value"].Index].IndexOfAny(['=', ':']) >= 0);
+                return Replace(
+                    match,
+                    text[start..(end.Index + end.Length)],
+                    text[end.Index..match.Groups["value"].Index].IndexOfAny(['=', ':']) >= 0
+                );
             });
 
         string Replace(Match match, string? name, bool isAssigned)
@@ -116,11 +139,15 @@ internal static partial class SecretPatterns
     private static partial Regex SecretName();
 
     // A label can follow a label, as in "Encrypt: Gossip: true" and "GossipKey: Passed: ...".
-    [GeneratedRegex(@"\A(|(true|false|null),?|[A-Z][a-z]+:|[<\[]?hidden[>\]]?|\$(\(.*|\{\w+\}|[A-Z_]+)|(/[a-z0-9._-]+){2,})\z", Options)]
+    [GeneratedRegex(
+        @"\A(|(true|false|null),?|[A-Z][a-z]+:|[<\[]?hidden[>\]]?|\$(\(.*|\{\w+\}|[A-Z_]+)|(/[a-z0-9._-]+){2,})\z",
+        Options
+    )]
     private static partial Regex Harmless();
 
     // Each look behind has a bound or a cheap check before it, so that the time is linear in the length of a line.
-    // In a sentence such as "failed to resolve token: ACL not found", a word follows the colon. It counts only at the start of a line, or with a digit.
+    // In a sentence such as "failed to resolve token: ACL not found", a word follows the colon. It counts only at the
+    // start of a line, or with a digit.
     [GeneratedRegex(
         $$"""(?<name>{{Name}})(\\*["']?[ \t]*[=:]\s*(\[\s*)?{{Quoted}}|(=|[ \t]+=[ \t]*|:-){{Bare}}|(?= )(?<=(^|\s)-[\w-]+) +(?!-)({{Quoted}}|{{Bare}})"""
             + $$"""|(?=[\\"'])(?<=["']-[\w-]+)\\*["'],\s*(?!\\*["']-){{Quoted}}"""
@@ -137,7 +164,8 @@ internal static partial class SecretPatterns
     [GeneratedRegex($@"[=:]\s*{Quoted}", Options)]
     private static partial Regex Assignment();
 
-    // Private keys, passwords in URLs and for curl, JSON Web Tokens, Vault's tokens, gossip keys, and long Base64 such as a license.
+    // Private keys, passwords in URLs and for curl, JSON Web Tokens, Vault's tokens, gossip keys, and long Base64 such
+    // as a license.
     [GeneratedRegex(
         @"(?<value>-----BEGIN [A-Z ]*PRIVATE KEY-----((?!-----BEGIN)[\s\S])*?-----END [A-Z ]*-----)|://[^\s/:@""]*:(?<value>[^\s/""]+)@"
             + """| (-u |--user[ =])["']?[\w.-]+:(?<value>[^\s"']+)|\b(?<value>eyJ((?!-eyJ)[\w-])+\.[\w-]+\.[\w-]+|hv[sb]\.[\w-]{20,})"""

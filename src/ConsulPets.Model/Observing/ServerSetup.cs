@@ -1,7 +1,9 @@
 namespace ConsulPets.Observing;
 
 /// <summary>The name of one value in a <see cref="ServerSetup"/>.</summary>
-/// <param name="Group">The noun of a <see cref="PodSetting"/>, <see cref="Configuration"/>, or <see cref="OtherField"/>.</param>
+/// <param name="Group">
+/// The noun of a <see cref="PodSetting"/>, <see cref="Configuration"/>, or <see cref="OtherField"/>.
+/// </param>
 /// <param name="Name">The path inside the group. Empty for the whole group.</param>
 internal sealed record SetupKey(string Group, string Name = "")
 {
@@ -24,12 +26,19 @@ internal sealed record SetupKey(string Group, string Name = "")
 
     public bool Covers(SetupKey other) =>
         Group == other.Group
-        && (Name.Length == 0 || Name == other.Name || (Group == Configuration && other.Name.StartsWith($"{Name}.", StringComparison.Ordinal)));
+        && (
+            Name.Length == 0
+            || Name == other.Name
+            || (Group == Configuration && other.Name.StartsWith($"{Name}.", StringComparison.Ordinal))
+        );
 
     public override string ToString() => $"{Group} {Name}".TrimEnd();
 }
 
-/// <summary>What a Pod template makes a server run: its image, the settings of Consul, and the fields of its Pod, as single values.</summary>
+/// <summary>
+/// What a Pod template makes a server run: its image, the settings of Consul, and the fields of its Pod, as single
+/// values.
+/// </summary>
 internal sealed record ServerSetup(IReadOnlyDictionary<SetupKey, string> Values)
 {
     /// <summary>Null unless a security feature is on but not required yet.</summary>
@@ -42,7 +51,11 @@ internal sealed record ServerSetup(IReadOnlyDictionary<SetupKey, string> Values)
 
     public string? this[SetupKey key] => Values.GetValueOrDefault(key);
 
-    public ServerSetup With(SetupKey key, string value) => this with { Values = new Dictionary<SetupKey, string>(Values) { [key] = value } };
+    public ServerSetup With(SetupKey key, string value) =>
+        this with
+        {
+            Values = new Dictionary<SetupKey, string>(Values) { [key] = value },
+        };
 }
 
 /// <summary>A value that changes.</summary>
@@ -51,7 +64,13 @@ internal sealed record ServerSetup(IReadOnlyDictionary<SetupKey, string> Values)
 internal sealed record SetupDifference(SetupKey Key, string? Before, string? After)
 {
     private const int LongestValue = 40;
-    private static readonly string[] Private = ["annotation", SetupKey.OtherField, SetupKey.ConfigMap, SetupKey.HelmValue];
+    private static readonly string[] Private =
+    [
+        "annotation",
+        SetupKey.OtherField,
+        SetupKey.ConfigMap,
+        SetupKey.HelmValue,
+    ];
 
     // Settings that can hold any text, in which no pattern is sure to find a secret.
     private static readonly string[] FreeText = ["url", "args", "config"];
@@ -62,15 +81,23 @@ internal sealed record SetupDifference(SetupKey Key, string? Before, string? Aft
     /// <summary>Returns the differences, with the image first.</summary>
     public static IEnumerable<SetupDifference> Between(ServerSetup before, ServerSetup after) =>
         from key in before.Values.Keys.Union(after.Values.Keys)
-        where before[key] != after[key] && (key.Group != SetupKey.Configuration || (before.HasConfiguration && after.HasConfiguration))
+        where
+            before[key] != after[key]
+            && (key.Group != SetupKey.Configuration || (before.HasConfiguration && after.HasConfiguration))
         orderby key != SetupKey.Image, key.Group != SetupKey.Configuration
         select new SetupDifference(key, before[key], after[key]);
 
-    /// <summary>Returns the change for a plan. Plans end in the logs of pipelines, so text that can be secret is left out.</summary>
+    /// <summary>
+    /// Returns the change for a plan. Plans end in the logs of pipelines, so text that can be secret is left out.
+    /// </summary>
     public override string ToString() =>
-        Key == SetupKey.Image || (IsPublic(Before) && IsPublic(After)) ? $"{Key} {Before ?? "(none)"} -> {After ?? "(none)"}" : $"{Key} {Verb()}";
+        Key == SetupKey.Image || (IsPublic(Before) && IsPublic(After))
+            ? $"{Key} {Before ?? "(none)"} -> {After ?? "(none)"}"
+            : $"{Key} {Verb()}";
 
-    /// <summary>Returns the difference between two servers, of which the usual one has the value before the change.</summary>
+    /// <summary>
+    /// Returns the difference between two servers, of which the usual one has the value before the change.
+    /// </summary>
     public string Contrast() =>
         Key == SetupKey.Image || (IsPublic(Before) && IsPublic(After))
             ? $"{Key} {Is} {Shown(After)} instead of {Shown(Before)}"

@@ -2,8 +2,13 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Observing;
 
-/// <summary>How the present process of a server has started. The start guard passes that to Consul as a setting, so it ends with the process.</summary>
-/// <param name="IsGuarded">Whether the server could apply all writes during its start (<see cref="ConsulVersions.DropsWritesAtStart"/>).</param>
+/// <summary>
+/// How the present process of a server has started. The start guard passes that to Consul as a setting, so it ends with
+/// the process.
+/// </summary>
+/// <param name="IsGuarded">
+/// Whether the server could apply all writes during its start (<see cref="ConsulVersions.DropsWritesAtStart"/>).
+/// </param>
 /// <param name="SoftLimit">The value of <c>GOMEMLIMIT</c>. A resize does not change it.</param>
 internal sealed partial record ServerStart(bool IsGuarded, long? SoftLimit)
 {
@@ -15,7 +20,8 @@ internal sealed partial record ServerStart(bool IsGuarded, long? SoftLimit)
     public const string Guide = "docs/start-guard.md in the module folder";
 
     public const string NotWithScripts =
-        $"Servers that run scripts get the start guard only with Update-ConsulPetSet -StartGuard, because it changes their CONSUL_HTTP_ADDR. See {Guide}.";
+        "Servers that run scripts get the start guard only with Update-ConsulPetSet -StartGuard, "
+        + $"because it changes their CONSUL_HTTP_ADDR. See {Guide}.";
 
     // Go 1.19 has introduced the variable.
     private static readonly Version FirstWithSoftLimit = new(1, 14);
@@ -23,23 +29,38 @@ internal sealed partial record ServerStart(bool IsGuarded, long? SoftLimit)
     public static ServerStart Unguarded { get; } = new(false, null);
 
     /// <param name="header">For example <c>guard=127.0.0.1 memory=429496729</c>.</param>
-    /// <param name="bindAddress">The server's own. If the guard has reported another IP family, the server has assigned wrong virtual IP addresses.</param>
+    /// <param name="bindAddress">
+    /// The server's own. If the guard has reported another IP family, the server has assigned wrong virtual IP
+    /// addresses.
+    /// </param>
     public static ServerStart Of(string header, string bindAddress, Version? version)
     {
         Match match = Report().Match(header);
         string expected = bindAddress.Contains(':', StringComparison.Ordinal) ? "::1" : "127.0.0.1";
-        return new(match.Groups["guard"].Value == expected, version >= FirstWithSoftLimit ? MemoryLimit.SoftOf(match.Groups["memory"].Value) : null);
+        return new(
+            match.Groups["guard"].Value == expected,
+            version >= FirstWithSoftLimit ? MemoryLimit.SoftOf(match.Groups["memory"].Value) : null
+        );
     }
 
-    /// <summary>Returns the servers that report an unguarded start. A server that the token cannot read reports nothing.</summary>
+    /// <summary>
+    /// Returns the servers that report an unguarded start. A server that the token cannot read reports nothing.
+    /// </summary>
     public static IEnumerable<string> UnguardedIn(PetSetObservation set) =>
-        set.Servers.Where(static server => server is { Member: not null, Start.IsGuarded: false }).Select(static server => server.Pod);
+        set
+            .Servers.Where(static server => server is { Member: not null, Start.IsGuarded: false })
+            .Select(static server => server.Pod);
 
-    /// <summary>Returns whether a server can run scripts. They inherit the address of the guard's agent, and Consul has no way to give them another.</summary>
+    /// <summary>
+    /// Returns whether a server can run scripts. They inherit the address of the guard's agent, and Consul has no way
+    /// to give them another.
+    /// </summary>
     /// <param name="settings">JSON, HCL, or a command line.</param>
     public static bool RunsScripts(string? settings) => settings is not null && ScriptSetting().IsMatch(settings);
 
-    [GeneratedRegex("""(?is)script[_-]checks(?!\W+(false|null))|disable_remote_exec\W+false|\bwatches\b.*\b(args|handler)[\\"\s]*[:=]""")]
+    [GeneratedRegex(
+        """(?is)script[_-]checks(?!\W+(false|null))|disable_remote_exec\W+false|\bwatches\b.*\b(args|handler)[\\"\s]*[:=]"""
+    )]
     private static partial Regex ScriptSetting();
 
     [GeneratedRegex("^guard=(?<guard>[^ ]+) memory=(?<memory>[^ ]*)")]

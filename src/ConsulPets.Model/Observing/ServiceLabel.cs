@@ -13,5 +13,6 @@ internal static class ServiceLabel
 
     /// <summary>Returns whether all revisions with which a Pod can return have the label.</summary>
     public static bool IsOnAll(ObservedWorkload workload, IEnumerable<ObservedPod> pods) =>
-        workload.TemplateLabels.GetValueOrDefault(Name) == Inside && pods.All(static pod => pod.IsLabeledInside is not null);
+        workload.TemplateLabels.GetValueOrDefault(Name) == Inside
+        && pods.All(static pod => pod.IsLabeledInside is not null);
 }

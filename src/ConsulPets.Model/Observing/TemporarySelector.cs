@@ -21,7 +21,12 @@ internal sealed record TemporarySelector(string Service, IReadOnlyDictionary<str
         new()
         {
             ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [Annotation] = null } },
-            ["spec"] = new JsonObject { ["selector"] = new JsonObject(Labels.Keys.Select(static key => KeyValuePair.Create(key, (JsonNode?)null))) },
+            ["spec"] = new JsonObject
+            {
+                ["selector"] = new JsonObject(
+                    Labels.Keys.Select(static key => KeyValuePair.Create(key, (JsonNode?)null))
+                ),
+            },
         };
 
     public override string ToString() => string.Join(',', Labels.Select(static label => $"{label.Key}={label.Value}"));

@@ -14,7 +14,10 @@ internal static class UnfinishedOperation
 
     private const string Protect = "Protect";
 
-    /// <summary>Returns what a set's annotations record as unfinished, for example <c>Resize from 3 to 5</c>. Null if there is nothing.</summary>
+    /// <summary>
+    /// Returns what a set's annotations record as unfinished, for example <c>Resize from 3 to 5</c>. Null if there is
+    /// nothing.
+    /// </summary>
     public static string? Describe(ObservedWorkload workload) =>
         workload switch
         {
@@ -30,13 +33,18 @@ internal static class UnfinishedOperation
             _ => null,
         };
 
-    /// <summary>Returns whether an operation restarts only servers that the set no longer has, because somebody has scaled it.</summary>
+    /// <summary>
+    /// Returns whether an operation restarts only servers that the set no longer has, because somebody has scaled it.
+    /// </summary>
     public static bool IsVoid(ObservedWorkload workload, OperationState state) =>
         workload.Kind == PetSetKind.StatefulSet
         && state.Pets is { Count: > 0 } servers
         && !servers.Any(server => PetName.Ordinal(server, workload.Name) is { } ordinal && workload.Wants(ordinal));
 
-    /// <summary>Returns the kind of an unfinished operation, and where it is paused, for example <c>Update, paused after consul-2</c>.</summary>
+    /// <summary>
+    /// Returns the kind of an unfinished operation, and where it is paused, for example <c>Update, paused after
+    /// consul-2</c>.
+    /// </summary>
     public static string DescribeWithPause(OperationState state) =>
         state.PausedAfter is { } canary ? $"{Describe(state)}, paused after {canary}" : Describe(state);
 

@@ -3,17 +3,26 @@ namespace ConsulPets.Observing;
 /// <summary>Explains a denied request if the environment has a token that the set did not receive.</summary>
 internal static class WithheldToken
 {
-    private const string Reason = "The token in CONSUL_HTTP_TOKEN or CONSUL_HTTP_TOKEN_FILE was withheld, because only -AllNamespaces found this namespace.";
+    private const string Reason =
+        "The token in CONSUL_HTTP_TOKEN or CONSUL_HTTP_TOKEN_FILE was withheld, "
+        + "because only -AllNamespaces found this namespace.";
 
     /// <summary>Returns the reason, and what to do.</summary>
     public static string Describe(ObservedWorkload set) =>
-        $"{Reason} If you trust the namespace, replace -AllNamespaces with -Namespace {set.Namespace}. Or specify a token with -Token.";
+        $"{Reason} If you trust the namespace, replace -AllNamespaces with -Namespace {set.Namespace}. "
+        + "Or specify a token with -Token.";
 
     /// <summary>Returns whether a token could have avoided an error.</summary>
     public static bool Explains(ErrorId error) =>
-        error is ErrorId.ConsulPermissionDenied or ErrorId.ConsulResultsFiltered or ErrorId.TokenSecretNotFound or ErrorId.KubernetesForbidden;
+        error
+            is ErrorId.ConsulPermissionDenied
+                or ErrorId.ConsulResultsFiltered
+                or ErrorId.TokenSecretNotFound
+                or ErrorId.KubernetesForbidden;
 
-    /// <summary>Returns the reason and what to do, or null if the token is not why an observation is incomplete.</summary>
+    /// <summary>
+    /// Returns the reason and what to do, or null if the token is not why an observation is incomplete.
+    /// </summary>
     public static string? Of(PetSetObservation observation)
     {
         bool isDenied = observation.ConsulRefusal is { } refusal
@@ -24,7 +33,17 @@ internal static class WithheldToken
 
     /// <summary>Returns an error with the reason, or unchanged if it is not about the token.</summary>
     public static ConsulPetsException Explain(ConsulPetsException error, ObservedWorkload set) =>
-        Explains(error.ErrorId) && (error.ErrorId != ErrorId.KubernetesForbidden || $"{error.Target}" == $"{set.Namespace}/{set.Credentials.Token?.Name}")
-            ? new ConsulPetsException(error.ErrorId, error.Message, new Advice($"{Describe(set)} ") + error.Advice, error.Target, error)
+        Explains(error.ErrorId)
+        && (
+            error.ErrorId != ErrorId.KubernetesForbidden
+            || $"{error.Target}" == $"{set.Namespace}/{set.Credentials.Token?.Name}"
+        )
+            ? new ConsulPetsException(
+                error.ErrorId,
+                error.Message,
+                new Advice($"{Describe(set)} ") + error.Advice,
+                error.Target,
+                error
+            )
             : error;
 }

@@ -3,7 +3,9 @@ namespace ConsulPets.Observing;
 /// <summary>How a server responds to one kind of write.</summary>
 internal enum WriteResult
 {
-    /// <summary>The write works. That includes a denial by the ACLs, and a rate limit that lets some writes through.</summary>
+    /// <summary>
+    /// The write works. That includes a denial by the ACLs, and a rate limit that lets some writes through.
+    /// </summary>
     Works,
 
     /// <summary>The response says nothing about applications, for example because a permission is missing.</summary>
@@ -33,7 +35,9 @@ internal sealed record WriteTrial(IReadOnlyList<TriedWrite> Writes)
     /// <summary>The key that the writes name. It is never created.</summary>
     public const string Key = "consulpets-serving/trial";
 
-    /// <summary>Whether the server's rate limit lets no write through. On the leader, that affects all servers.</summary>
+    /// <summary>
+    /// Whether the server's rate limit lets no write through. On the leader, that affects all servers.
+    /// </summary>
     public bool HasZeroRate { get; init; }
 
     /// <summary>Whether the server has not reported its settings, so that some endpoints have no result.</summary>

@@ -6,7 +6,9 @@ internal enum ServerStop
     InPlace,
     NewPod,
 
-    /// <summary>The server is removed, or loses its volume. So it forgets the services that were registered with it.</summary>
+    /// <summary>
+    /// The server is removed, or loses its volume. So it forgets the services that were registered with it.
+    /// </summary>
     ForGood,
 }
 
@@ -19,7 +21,10 @@ internal sealed record AffectedApplications(
 )
 {
     public IEnumerable<ObservedSession> Sessions =>
-        AllSessions.Where(session => Stops.TryGetValue(session.Node, out ServerStop stop) && (stop != ServerStop.InPlace || session.HasNodeChecks));
+        AllSessions.Where(session =>
+            Stops.TryGetValue(session.Node, out ServerStop stop)
+            && (stop != ServerStop.InPlace || session.HasNodeChecks)
+        );
 
     /// <summary>Returns the servers that an operation stops.</summary>
     public static IReadOnlyDictionary<string, ServerStop> StopsOf(OperationView view, ConsulPetPlan plan)
@@ -27,11 +32,13 @@ internal sealed record AffectedApplications(
         var stops = new Dictionary<string, ServerStop>();
         foreach (ObservedPod pod in view.Pets.Where(static pod => pod.Running))
         {
-            bool isRemoved = view.Operation is { Kind: OperationKind.Resize, Replicas: { } size } && view.Place(pod) >= size;
+            bool isRemoved =
+                view.Operation is { Kind: OperationKind.Resize, Replicas: { } size } && view.Place(pod) >= size;
             bool isReplaced = view.Operation.Kind == OperationKind.Suspend || plan.NewPods.Contains(pod.Name);
             if (isRemoved || isReplaced)
             {
-                stops[pod.Name] = isRemoved || view.ReplacesServers || !pod.KeepsData ? ServerStop.ForGood : ServerStop.NewPod;
+                stops[pod.Name] =
+                    isRemoved || view.ReplacesServers || !pod.KeepsData ? ServerStop.ForGood : ServerStop.NewPod;
             }
             else if (plan.RestartsInPlace.Contains(pod.Name))
             {
@@ -46,11 +53,16 @@ internal sealed record AffectedApplications(
     public IEnumerable<string> Notes()
     {
         foreach (
-            IGrouping<string, ObservedSession> held in Sessions.GroupBy(static session => session.Node).OrderBy(static one => one.Key, PetNameOrder.Instance)
+            IGrouping<string, ObservedSession> held in Sessions
+                .GroupBy(static session => session.Node)
+                .OrderBy(static one => one.Key, PetNameOrder.Instance)
         )
         {
             string ends = held.Count() == 1 ? "It ends" : "They end";
-            string when = Stops[held.Key] == ServerStop.InPlace ? "if the server is down for more than about 10 seconds" : "with its Pod";
+            string when =
+                Stops[held.Key] == ServerStop.InPlace
+                    ? "if the server is down for more than about 10 seconds"
+                    : "with its Pod";
             yield return $"{held.Key} holds {ObservedSession.Describe([.. held])}. {ends} {when}.";
         }
 

@@ -1,8 +1,9 @@
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// Changes settings for a while, and returns them. A step first records the previous value in <see cref="Borrowed"/>. The client Service has its own record,
-/// the <see cref="TemporarySelector"/>, because its selector must also return if the operation's annotation is gone.
+/// Changes settings for a while, and returns them. A step first records the previous value in <see cref="Borrowed"/>.
+/// The client Service has its own record, the <see cref="TemporarySelector"/>, because its selector must also return if
+/// the operation's annotation is gone.
 /// </summary>
 internal static class Borrowing
 {
@@ -18,13 +19,21 @@ internal static class Borrowing
 
         bool ends = planned.Step?.Kind == OperationStepKind.ReleaseOperation;
         OperationState? next = planned.Step?.State ?? (ends || view.Observation.State is null ? null : view.State);
-        bool goesOn = !ends && planned.Kind != OperationDecisionKind.Done && OperationPlanner.Continues(view.Operation, view.Observation);
-        ServerTurn? restart = goesOn && next!.Turns is [.., { Way: ChangeWay.Restart, Phase: > TurnPhase.Waiting and < TurnPhase.Done } turn] ? turn : null;
+        bool goesOn =
+            !ends
+            && planned.Kind != OperationDecisionKind.Done
+            && OperationPlanner.Continues(view.Operation, view.Observation);
+        ServerTurn? restart =
+            goesOn
+            && next!.Turns is [.., { Way: ChangeWay.Restart, Phase: > TurnPhase.Waiting and < TurnPhase.Done } turn]
+                ? turn
+                : null;
 
         // While a turn waits for the set, the clients can need its server, and Autopilot can have to remove a dead one.
         bool waits = planned is { Kind: OperationDecisionKind.Hold, Gate: not OperationGate.Service };
         string? staysOutside = waits && AnotherServerIsDown(view) ? null : restart?.Pod;
-        bool needsCleanupOff = (restart is not null && !waits) || view.Pets.Any(pod => pod.WasSignaledLately(view.Set.Taken));
+        bool needsCleanupOff =
+            (restart is not null && !waits) || view.Pets.Any(pod => pod.WasSignaledLately(view.Set.Taken));
 
         Borrowed now = view.Observation.State?.Borrowed ?? new();
         bool forgetsCleanup = now.CleanupDeadServers && (ends || next is not { Borrowed.CleanupDeadServers: true });
@@ -36,32 +45,54 @@ internal static class Borrowing
 
         return view.Observation.Autopilot switch
         {
-            null when forgetsCleanup || forgetsMigration => OperationDecision.Hold(OperationGate.Borrowed, "Autopilot did not report its settings"),
+            null when forgetsCleanup || forgetsMigration => OperationDecision.Hold(
+                OperationGate.Borrowed,
+                "Autopilot did not report its settings"
+            ),
             _ when !forgetsCleanup && !forgetsMigration && AllowedWriters.IsLockedOutOfAll(view) => null,
-            _ when (forgetsCleanup || !needsCleanupOff) && ResumeCleanup(view) is { } step => OperationDecision.Do(step),
-            { DisableUpgradeMigration: true } when forgetsMigration => OperationDecision.Do(Migration(view, isOn: true, AsBefore)),
+            _ when (forgetsCleanup || !needsCleanupOff) && ResumeCleanup(view) is { } step => OperationDecision.Do(
+                step
+            ),
+            { DisableUpgradeMigration: true } when forgetsMigration => OperationDecision.Do(
+                Migration(view, isOn: true, AsBefore)
+            ),
             _ when goesOn && waits && !needsCleanupOff => RecordReturnedCleanup(view),
             _ => null,
         };
     }
 
-    /// <summary>Returns the update strategy when all servers are updated. It protects them until then, also in an operation that replaces this one.</summary>
+    /// <summary>
+    /// Returns the update strategy when all servers are updated. It protects them until then, also in an operation that
+    /// replaces this one.
+    /// </summary>
     public static OperationDecision? ReturnStrategy(OperationView view)
     {
         const string Reason = "all servers are updated";
         OperationState state = view.State;
         if (state.Borrowed.OnDelete && !state.Written.OnDelete)
         {
-            return view.Write(OperationStepKind.SetOnDelete, "restore the update strategy of", state.WithOnDelete(), reason: Reason);
+            return view.Write(
+                OperationStepKind.SetOnDelete,
+                "restore the update strategy of",
+                state.WithOnDelete(),
+                reason: Reason
+            );
         }
 
-        // Partition 0 is written although it is the default. Without it, Kubernetes 1.20 creates a lost Pod from the old template while its count of current
-        // Pods is above the ordinal. Until the rollout is complete, a Pod below a higher partition would return with the previous template.
+        // Partition 0 is written although it is the default. Without it, Kubernetes 1.20 creates a lost Pod from the
+        // old template while its count of current Pods is above the ordinal. Until the rollout is complete, a Pod below
+        // a higher partition would return with the previous template.
         int partition = view.Workload.IsRolledOut ? state.Borrowed.Partition : 0;
         if (!state.Borrowed.OnDelete && (state.Written.OnDelete || state.Written.Partition != partition))
         {
             string action = partition == 0 ? "complete the rollout of" : "restore the partition of";
-            return view.Write(OperationStepKind.SetPartition, action, state.WithPartition(partition), partition, reason: Reason);
+            return view.Write(
+                OperationStepKind.SetPartition,
+                action,
+                state.WithPartition(partition),
+                partition,
+                reason: Reason
+            );
         }
 
         if (partition == state.Borrowed.Partition)
@@ -69,10 +100,18 @@ internal static class Borrowing
             return null;
         }
 
-        // Kubernetes completes a rollout only when all Pods are ready, and one that has stopped no server does not wait for that.
+        // Kubernetes completes a rollout only when all Pods are ready, and one that has stopped no server does not wait
+        // for that.
         string command = OperationPlanner.Continuation(view.Workload, state).Text(view.Workload);
-        return state.StopsNoServer && view.Pets.Any(pod => !pod.Ready && view.Set.Taken - (pod.ReadyChanged ?? pod.Created) >= ServerOrder.UnhealthyForLong)
-            ? OperationDecision.Leave($"All servers of '{view.Workload.Name}' are updated. To restore its partition when they are ready, run: {command}")
+        return
+            state.StopsNoServer
+            && view.Pets.Any(pod =>
+                !pod.Ready && view.Set.Taken - (pod.ReadyChanged ?? pod.Created) >= ServerOrder.UnhealthyForLong
+            )
+            ? OperationDecision.Leave(
+                $"All servers of '{view.Workload.Name}' are updated. "
+                    + $"To restore its partition when they are ready, run: {command}"
+            )
             : OperationDecision.Hold(OperationGate.Controller, "the controller has not completed the rollout yet");
     }
 
@@ -87,7 +126,10 @@ internal static class Borrowing
 
     public static OperationStep? ResumeCleanup(OperationView view) =>
         view.Observation is { State.Borrowed.CleanupDeadServers: true, Autopilot.CleanupDeadServers: false }
-            ? new(OperationStepKind.ResumeCleanup, view.Workload.Name, "turn CleanupDeadServers on for") { Reason = AsBefore }
+            ? new(OperationStepKind.ResumeCleanup, view.Workload.Name, "turn CleanupDeadServers on for")
+            {
+                Reason = AsBefore,
+            }
             : null;
 
     /// <summary>
@@ -106,8 +148,8 @@ internal static class Borrowing
     }
 
     /// <summary>
-    /// Turns the upgrade migration of Consul Enterprise off. With it, Autopilot lets servers with a new version vote only when there are enough of them to
-    /// replace all others (hashicorp/consul#9699).
+    /// Turns the upgrade migration of Consul Enterprise off. With it, Autopilot lets servers with a new version vote
+    /// only when there are enough of them to replace all others (hashicorp/consul#9699).
     /// </summary>
     public static OperationStep? PauseMigration(OperationView view)
     {
@@ -126,12 +168,17 @@ internal static class Borrowing
     }
 
     private static OperationStep Migration(OperationView view, bool isOn, string reason) =>
-        new(OperationStepKind.SetUpgradeMigration, view.Workload.Name, $"turn the upgrade migration {(isOn ? "on" : "off")} for")
+        new(
+            OperationStepKind.SetUpgradeMigration,
+            view.Workload.Name,
+            $"turn the upgrade migration {(isOn ? "on" : "off")} for"
+        )
         {
             Number = isOn ? 1 : 0,
             Reason = reason,
         };
 
     private static bool AnotherServerIsDown(OperationView view) =>
-        view.Pets.Count != view.Workload.Replicas || view.Pets.Any(pod => !pod.Ready && !pod.IsOutsideService && !pod.WasSignaledLately(view.Set.Taken));
+        view.Pets.Count != view.Workload.Replicas
+        || view.Pets.Any(pod => !pod.Ready && !pod.IsOutsideService && !pod.WasSignaledLately(view.Set.Taken));
 }

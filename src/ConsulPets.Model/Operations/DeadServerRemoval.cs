@@ -21,19 +21,26 @@ internal static class DeadServerRemoval
 
         if (stale is null)
         {
-            return OperationDecision.Hold(OperationGate.DeadServer, $"waiting for {Remaining(view)} to leave Raft and gossip");
+            return OperationDecision.Hold(
+                OperationGate.DeadServer,
+                $"waiting for {Remaining(view)} to leave Raft and gossip"
+            );
         }
 
         if (
             view.Guards(OperationGate.Quorum)
-            && ConsulPreconditions.RemovalRefusal(stale.Name, RemoveStalePlanner.Peer(stale, view.Set), view.Set) is { } refusal
+            && ConsulPreconditions.RemovalRefusal(stale.Name, RemoveStalePlanner.Peer(stale, view.Set), view.Set)
+                is { } refusal
         )
         {
             return OperationDecision.Hold(OperationGate.Quorum, refusal.Message);
         }
 
-        OperationStepKind kind = stale.Kind == StalePetKind.Member ? OperationStepKind.ForceLeave : OperationStepKind.RemoveRaftPeer;
-        return OperationDecision.Do(new OperationStep(kind, stale.Name, "remove the stopped server") { Id = stale.NodeId });
+        OperationStepKind kind =
+            stale.Kind == StalePetKind.Member ? OperationStepKind.ForceLeave : OperationStepKind.RemoveRaftPeer;
+        return OperationDecision.Do(
+            new OperationStep(kind, stale.Name, "remove the stopped server") { Id = stale.NodeId }
+        );
     }
 
     // Without a Pod of the same name or ID, and failed, left, or unknown in gossip, in two observations.
@@ -61,13 +68,20 @@ internal static class DeadServerRemoval
                 });
         }
 
-        IReadOnlyList<StalePet> dead = view.Earlier is { } earlier ? StaleRules.Confirm(earlier, view.Set, view.State.InitialServers) : [];
-        return dead.Where(stale => stale.Kind is StalePetKind.Member or StalePetKind.RaftPeer && WasInSet(stale.NodeId));
+        IReadOnlyList<StalePet> dead = view.Earlier is { } earlier
+            ? StaleRules.Confirm(earlier, view.Set, view.State.InitialServers)
+            : [];
+        return dead.Where(stale =>
+            stale.Kind is StalePetKind.Member or StalePetKind.RaftPeer && WasInSet(stale.NodeId)
+        );
     }
 
     private static string? Remaining(OperationView view)
     {
-        HashSet<string> removed = [.. view.State.InitialServers.Except(view.Set.Pods.Select(view.IdOf).OfType<string>())];
+        HashSet<string> removed =
+        [
+            .. view.State.InitialServers.Except(view.Set.Pods.Select(view.IdOf).OfType<string>()),
+        ];
         return view.Consul?.Members.FirstOrDefault(member => member.NodeId is { } id && removed.Contains(id))?.Name
             ?? view.Consul?.Peers?.FirstOrDefault(peer => removed.Contains(peer.Id))?.Name;
     }

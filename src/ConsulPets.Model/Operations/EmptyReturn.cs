@@ -1,12 +1,14 @@
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// Stops a rollout at the first server that has kept its volume, but not its data. The leader fills such a server again, so it looks healthy, although the
-/// set would lose everything if all servers restarted.
+/// Stops a rollout at the first server that has kept its volume, but not its data. The leader fills such a server
+/// again, so it looks healthy, although the set would lose everything if all servers restarted.
 /// </summary>
 internal static class EmptyReturn
 {
-    private const string Find = "Find out what empties the data folder at the start: the command, an init container, the image, or the storage.";
+    private const string Find =
+        "Find out what empties the data folder at the start: the command, an init container, "
+        + "the image, or the storage.";
 
     /// <summary>Returns what identifies the data of each server, for an operation that starts.</summary>
     public static IReadOnlyList<KeptData>? Record(OperationView view)
@@ -40,10 +42,16 @@ internal static class EmptyReturn
         return OperationDecision.Refuse(
             ErrorId.ServerReturnedEmpty,
             $"{empty} has restarted without its data, although it has the same volume. "
-                + (view.IsOnlyServer ? "It was the only server, so the data is lost." : "The rollout has stopped there, and the other servers have the data."),
+                + (
+                    view.IsOnlyServer
+                        ? "It was the only server, so the data is lost."
+                        : "The rollout has stopped there, and the other servers have the data."
+                ),
             view.IsOnlyServer
-                ? $"{Find} To end this operation, run the command again with -Force. After the correction, restore a backup with Restore-ConsulSnapshot."
-                : $"Save a snapshot with Save-ConsulSnapshot. {Find} Then roll out the correction with Update-ConsulPetSet. To continue anyway, add -Force."
+                ? $"{Find} To end this operation, run the command again with -Force. "
+                    + "After the correction, restore a backup with Restore-ConsulSnapshot."
+                : "Save a snapshot with Save-ConsulSnapshot. "
+                    + $"{Find} Then roll out the correction with Update-ConsulPetSet. To continue anyway, add -Force."
         );
     }
 
@@ -88,7 +96,9 @@ internal static class EmptyReturn
         }
 
         // An init container runs only in a new Pod.
-        bool restarts = LastCopy.Deleted(view, step).Any() || (step.Kind == OperationStepKind.RestartInPlace && container == view.Pets[0].Container);
+        bool restarts =
+            LastCopy.Deleted(view, step).Any()
+            || (step.Kind == OperationStepKind.RestartInPlace && container == view.Pets[0].Container);
         bool resumes = view.Operation.Kind == OperationKind.Resume && view.Workload.Replicas == 0;
         return resumes || (restarts && view.IsOnlyServer && view.Pets.Any(static pod => pod.Running))
             ? OperationDecision.Refuse(
@@ -102,28 +112,41 @@ internal static class EmptyReturn
 
     /// <summary>Names the loss in the prompt, because -Force can have another reason.</summary>
     public static RolloutFinding Finding(OperationView view) =>
-        view.Operation.Waivers.Harm && (view.IsOnlyServer || view.Operation.Kind == OperationKind.Resume) && EmptiedBy(view) is { } container
+        view.Operation.Waivers.Harm
+        && (view.IsOnlyServer || view.Operation.Kind == OperationKind.Resume)
+        && EmptiedBy(view) is { } container
             ? new() { Notes = [$"{Describe(container)} With -Force, that deletes all data."] }
             : RolloutFinding.None;
 
-    public static string Describe(string container) => $"The command of the container '{container}' empties the data folder each time it starts.";
+    public static string Describe(string container) =>
+        $"The command of the container '{container}' empties the data folder each time it starts.";
 
-    private static string? EmptiedBy(OperationView view) => view.Operation.TemplateHash is null ? view.Workload.EmptiedBy : view.Operation.EmptiedBy;
+    private static string? EmptiedBy(OperationView view) =>
+        view.Operation.TemplateHash is null ? view.Workload.EmptiedBy : view.Operation.EmptiedBy;
 
     // With -Force, the run that has lost the only copy still fails.
     private static bool IsAccepted(OperationView view)
     {
         bool hasStopped = view.Observation.Outcomes.Any(static one =>
-            one.Step.Kind is OperationStepKind.DeletePod or OperationStepKind.SetPartition or OperationStepKind.RestartInPlace
+            one.Step.Kind
+                is OperationStepKind.DeletePod
+                    or OperationStepKind.SetPartition
+                    or OperationStepKind.RestartInPlace
         );
-        return view.Operation.Waivers.Harm && !(view.IsOnlyServer && (hasStopped || view.State.Run == view.Operation.Run));
+        return view.Operation.Waivers.Harm
+            && !(view.IsOnlyServer && (hasStopped || view.State.Run == view.Operation.Run));
     }
 
     private static bool HasLost(OperationView view, ObservedPod pod, KeptData data)
     {
         // The ID is empty while the agent does not respond.
         bool hasSameVolume = view.Set.Claims.Any(claim => claim.Uid == data.Claim && claim.Name == pod.DataClaim);
-        if (!hasSameVolume || !pod.Running || !view.TurnOf(pod).HasChange || (pod.AgentNodeId ?? view.IdOf(pod)) is not [_, ..] id)
+        if (
+            !hasSameVolume
+            || !pod.Running
+            || !view.TurnOf(pod).HasChange
+            || (pod.AgentNodeId ?? view.IdOf(pod)) is not [_, ..] id
+        )
         {
             return false;
         }
@@ -131,7 +154,9 @@ internal static class EmptyReturn
         // Consul keeps its node ID in the data folder.
         bool hasOtherId = !view.Workload.ChoosesNodeId && id != (data.NodeId ?? id);
         bool hasShorterLog = view.Matcher.Health(id)?.LastIndex is > 0 and var index && index < data.Index;
-        bool ranCommand = EmptiedBy(view) is { } container && view.TurnOf(pod).Way >= (container == pod.Container ? ChangeWay.Restart : ChangeWay.NewPod);
+        bool ranCommand =
+            EmptiedBy(view) is { } container
+            && view.TurnOf(pod).Way >= (container == pod.Container ? ChangeWay.Restart : ChangeWay.NewPod);
         return hasOtherId || hasShorterLog || (ranCommand && TurnProgress.HasRestarted(view, pod));
     }
 }

@@ -3,7 +3,10 @@ namespace ConsulPets.Operations;
 /// <summary>Decides when a set gets the start guard, and what a plan says about the guard.</summary>
 internal static class GuardRules
 {
-    /// <summary>Returns whether an update writes a new template, and replaces all Pods with it anyway. A rescue gets no second change.</summary>
+    /// <summary>
+    /// Returns whether an update writes a new template, and replaces all Pods with it anyway. A rescue gets no second
+    /// change.
+    /// </summary>
     public static bool IsFreeToAdd(OperationView view)
     {
         OperationRequest whole = view.Operation with { Canary = false, StopAfter = null };
@@ -14,7 +17,10 @@ internal static class GuardRules
             && OperationPreview.Of(whole, view.Observation).NewPods.Count == view.Workload.Replicas;
     }
 
-    /// <summary>Returns whether an update without -StartGuard leaves the guard out. A set that has both the guard and scripts has them on request.</summary>
+    /// <summary>
+    /// Returns whether an update without -StartGuard leaves the guard out. A set that has both the guard and scripts
+    /// has them on request.
+    /// </summary>
     public static bool YieldsToScripts(ObservedWorkload workload, bool hasScripts, bool addsScripts) =>
         workload switch
         {
@@ -23,16 +29,27 @@ internal static class GuardRules
             _ => addsScripts && !hasScripts,
         };
 
-    /// <summary>Returns the warning for those of the unguarded servers that have the guard. Null if there are none.</summary>
+    /// <summary>
+    /// Returns the warning for those of the unguarded servers that have the guard. Null if there are none.
+    /// </summary>
     public static string? Failure(PetSetObservation set, IEnumerable<string> unguarded)
     {
-        string[] failed = [.. set.Pods.Where(static pod => pod.HasGuard).Select(static pod => pod.Name).Intersect(unguarded)];
-        return failed.Length == 0 ? null : $"The start guard did not work on {Phrases.List(failed)}. See {ServerStart.Guide}.";
+        string[] failed =
+        [
+            .. set.Pods.Where(static pod => pod.HasGuard).Select(static pod => pod.Name).Intersect(unguarded),
+        ];
+        return failed.Length == 0
+            ? null
+            : $"The start guard did not work on {Phrases.List(failed)}. See {ServerStart.Guide}.";
     }
 
-    /// <summary>Returns whether an operation can end a copy of the data. The other copies can have gaps from before their guard.</summary>
+    /// <summary>
+    /// Returns whether an operation can end a copy of the data. The other copies can have gaps from before their guard.
+    /// </summary>
     public static bool EndsCopy(OperationRequest operation, ObservedWorkload workload) =>
-        operation.Kind == OperationKind.Reset || operation.Replicas < workload.Replicas || workload.ClaimTemplates.Count == 0;
+        operation.Kind == OperationKind.Reset
+        || operation.Replicas < workload.Replicas
+        || workload.ClaimTemplates.Count == 0;
 
     public static IEnumerable<string> Notes(OperationView view, RolloutChange change)
     {
@@ -48,9 +65,14 @@ internal static class GuardRules
         }
 
         bool changesLimit = change.Differences.Any(static one => one.Key == SetupKey.MemoryLimit);
-        if (changesLimit && RunningUpdate.IsEnough(view) && view.Pets.Any(static pod => pod is { HasGuard: true, MemoryLimit: null or { Soft: null } }))
+        if (
+            changesLimit
+            && RunningUpdate.IsEnough(view)
+            && view.Pets.Any(static pod => pod is { HasGuard: true, MemoryLimit: null or { Soft: null } })
+        )
         {
-            yield return "The new memory limit applies at once. Go's soft limit follows at the next start, and the check 'Memory' says if that start is due.";
+            yield return "The new memory limit applies at once. Go's soft limit follows at the next start, "
+                + "and the check 'Memory' says if that start is due.";
         }
     }
 
@@ -58,7 +80,8 @@ internal static class GuardRules
     {
         if (view.Operation.HasGuard == true && !view.Workload.HasGuard)
         {
-            return $"The new Pods get the start guard, so that Consul drops no writes while it starts. See {ServerStart.Guide}.";
+            return "The new Pods get the start guard, so that Consul drops no writes while it starts. "
+                + $"See {ServerStart.Guide}.";
         }
 
         if (view.Observation.Data is not { } data)
@@ -68,10 +91,13 @@ internal static class GuardRules
 
         if (view.NewPodsHaveGuard)
         {
-            return Failure(view.Set, data.Compared.Except(data.Guarded)) ?? "The start guard keeps Consul from dropping writes while it starts.";
+            return Failure(view.Set, data.Compared.Except(data.Guarded))
+                ?? "The start guard keeps Consul from dropping writes while it starts.";
         }
 
-        const string Risk = "The servers have no start guard, so Consul can drop writes of the service mesh while it starts. To add the guard";
+        const string Risk =
+            "The servers have no start guard, so Consul can drop writes of the service mesh while it starts. "
+            + "To add the guard";
         return data is { HasMeshData: false, Obstacle: null }
             ? null
             : Advice.Run(Risk, $"Update-ConsulPetSet {view.Workload.Name} -StartGuard").In(view.Workload.Scope);

@@ -3,8 +3,8 @@ using static System.FormattableString;
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// Keeps an operation from ending the last copy of the data. It judges each step that deletes Pods, so it also notices a claim that is marked for deletion
-/// after the prompt. -Force does not skip it.
+/// Keeps an operation from ending the last copy of the data. It judges each step that deletes Pods, so it also notices
+/// a claim that is marked for deletion after the prompt. -Force does not skip it.
 /// </summary>
 internal static class LastCopy
 {
@@ -14,9 +14,13 @@ internal static class LastCopy
         PlanRefusal? refusal = (view.Operation.Kind, planned.Step) switch
         {
             (_, null) => null,
-            (OperationKind.Resume, _) => IsGone(view) && !view.Operation.Waivers.Limits ? OfResume(view.Workload, view.Operation.Replicas) : null,
+            (OperationKind.Resume, _) => IsGone(view) && !view.Operation.Waivers.Limits
+                ? OfResume(view.Workload, view.Operation.Replicas)
+                : null,
             (OperationKind.Suspend, { } step) => OfSuspend(view, step),
-            (_, { } step) => Deleted(view, step).Select(pod => OfNewPod(view, pod)).FirstOrDefault(static found => found is not null),
+            (_, { } step) => Deleted(view, step)
+                .Select(pod => OfNewPod(view, pod))
+                .FirstOrDefault(static found => found is not null),
         };
         return refusal is null ? null : OperationDecision.Refuse(refusal);
     }
@@ -26,11 +30,25 @@ internal static class LastCopy
     {
         if (view.Operation.Kind == OperationKind.Resume && IsGone(view))
         {
-            return new() { Risks = [$"The volumes of '{view.Workload.Name}' are gone, so its servers start without data. Restore a snapshot afterward."] };
+            return new()
+            {
+                Risks =
+                [
+                    $"The volumes of '{view.Workload.Name}' are gone, so its servers start without data. "
+                        + "Restore a snapshot afterward.",
+                ],
+            };
         }
 
         return view is { IsOnlyServer: true, Pets: [{ KeepsData: false }], Operation.Kind: not OperationKind.Resize }
-            ? new() { Notes = ["The only server has no volume. If it gets a new Pod, all data is lost. To keep a copy, run Save-ConsulSnapshot first."] }
+            ? new()
+            {
+                Notes =
+                [
+                    "The only server has no volume. If it gets a new Pod, all data is lost. "
+                        + "To keep a copy, run Save-ConsulSnapshot first.",
+                ],
+            }
             : RolloutFinding.None;
     }
 
@@ -47,7 +65,8 @@ internal static class LastCopy
         && !set.Servers.Any(static server => server.HasData)
         && !set.Claims.Any(claim => claim.Ordinal is { } ordinal && HasData(set, ordinal));
 
-    private static bool IsGone(OperationView view) => view.Workload.Replicas < ResizeGoal.Of(view)?.Target && HasLostVolumes(view.Set);
+    private static bool IsGone(OperationView view) =>
+        view.Workload.Replicas < ResizeGoal.Of(view)?.Target && HasLostVolumes(view.Set);
 
     private static PlanRefusal OfResume(ObservedWorkload workload, int? replicas) =>
         new(
@@ -61,33 +80,52 @@ internal static class LastCopy
 
     private static PlanRefusal? OfSuspend(OperationView view, OperationStep step)
     {
-        if (step is not ({ Kind: OperationStepKind.AnnotateOperation } or { Kind: OperationStepKind.SetReplicas }) || step.Number > view.Workload.Replicas)
+        if (
+            step is not ({ Kind: OperationStepKind.AnnotateOperation } or { Kind: OperationStepKind.SetReplicas })
+            || step.Number > view.Workload.Replicas
+        )
         {
             return null;
         }
 
         var bound = PodBoundData.Of(view.Set);
 
-        // Servers that leave stop one at a time, so only the first one has the last writes. Otherwise, a majority must return with its data.
-        bool canResume = step.State!.LeavesOnTerminate ? bound.Pods.All(pod => view.Place(pod) > 0) : bound.Pods.Count == 0 || MajorityKeepsData(view, bound);
+        // Servers that leave stop one at a time, so only the first one has the last writes. Otherwise, a majority must
+        // return with its data.
+        bool canResume = step.State!.LeavesOnTerminate
+            ? bound.Pods.All(pod => view.Place(pod) > 0)
+            : bound.Pods.Count == 0 || MajorityKeepsData(view, bound);
         return ResizeRefusals.OfVolumes(view, 0)
-            ?? (canResume || OtherSetsKeepQuorum(view, step.State) ? null : bound.Refusal(view.Workload, $"Suspending '{view.Workload.Name}'"));
+            ?? (
+                canResume || OtherSetsKeepQuorum(view, step.State)
+                    ? null
+                    : bound.Refusal(view.Workload, $"Suspending '{view.Workload.Name}'")
+            );
     }
 
     private static bool OtherSetsKeepQuorum(OperationView view, OperationState state)
     {
         int others = (view.Consul?.Peers ?? []).Count(peer =>
-            peer.IsVoter && view.Consul!.IsHealthy(peer.Id) && !state.InitialServers.Contains(peer.Id) && PetName.Ordinal(peer.Name, view.Workload.Name) is null
+            peer.IsVoter
+            && view.Consul!.IsHealthy(peer.Id)
+            && !state.InitialServers.Contains(peer.Id)
+            && PetName.Ordinal(peer.Name, view.Workload.Name) is null
         );
         return others > 0 && (state.LeavesOnTerminate || others >= RaftQuorum.Majority(view.Quorum!.Voters));
     }
 
-    /// <summary>Returns the Pods that a step deletes. Named servers always get new Pods, so their restart is refused before it is recorded.</summary>
+    /// <summary>
+    /// Returns the Pods that a step deletes. Named servers always get new Pods, so their restart is refused before it
+    /// is recorded.
+    /// </summary>
     public static IEnumerable<ObservedPod> Deleted(OperationView view, OperationStep step) =>
         step.Kind switch
         {
-            OperationStepKind.DeletePod or OperationStepKind.SetPartition or OperationStepKind.SetOnDelete => view.Pets.Where(pod => pod.Name == step.Target),
-            OperationStepKind.AnnotateOperation when step.State is { Pets: not null } state => view.Pets.Where(pod => state.InitialPods.Contains(pod.Uid)),
+            OperationStepKind.DeletePod or OperationStepKind.SetPartition or OperationStepKind.SetOnDelete =>
+                view.Pets.Where(pod => pod.Name == step.Target),
+            OperationStepKind.AnnotateOperation when step.State is { Pets: not null } state => view.Pets.Where(pod =>
+                state.InitialPods.Contains(pod.Uid)
+            ),
             _ => [],
         };
 
@@ -105,11 +143,14 @@ internal static class LastCopy
             return null;
         }
 
-        return MajorityKeepsData(view, bound) ? null : bound.Refusal(view.Workload, $"Replacing the Pod of '{pod.Name}'");
+        return MajorityKeepsData(view, bound)
+            ? null
+            : bound.Refusal(view.Workload, $"Replacing the Pod of '{pod.Name}'");
     }
 
     // Each committed entry is on at least one server of any majority.
     private static bool MajorityKeepsData(OperationView view, PodBoundData bound) =>
-        view.Pets.Except(bound.Pods).Count(other => other.OrdinalIn(view.Workload) is { } ordinal && HasData(view.Set, ordinal))
+        view.Pets.Except(bound.Pods)
+            .Count(other => other.OrdinalIn(view.Workload) is { } ordinal && HasData(view.Set, ordinal))
         >= RaftQuorum.Majority(view.Workload.Replicas);
 }

@@ -15,9 +15,11 @@ internal static class OperationCount
 
         HashSet<string> planned = [.. plan.Steps.Select(static step => step.Server).OfType<string>()];
         int starting = set.Pods.Count(pod =>
-            (pod is { Ready: false } or { Deleting: true } || pod.Restarted?.Container == pod.ContainerId) && !planned.Contains(pod.Name)
+            (pod is { Ready: false } or { Deleting: true } || pod.Restarted?.Container == pod.ContainerId)
+            && !planned.Contains(pod.Name)
         );
-        int missing = set.Workload.Kind == PetSetKind.StatefulSet ? Math.Max(0, set.Workload.Replicas - set.Pods.Count) : 0;
+        int missing =
+            set.Workload.Kind == PetSetKind.StatefulSet ? Math.Max(0, set.Workload.Replicas - set.Pods.Count) : 0;
         return plan.Steps.Count(static step => step.Server is not null) + starting + missing;
     }
 }

@@ -14,7 +14,10 @@ internal enum OperationDecisionKind
 }
 
 /// <summary>The planner's answer.</summary>
-/// <remarks>Unlike <see cref="Decision{TStep}"/>, its step carries the state to write, and a wait names its gate for the simulation.</remarks>
+/// <remarks>
+/// Unlike <see cref="Decision{TStep}"/>, its step carries the state to write, and a wait names its gate for the
+/// simulation.
+/// </remarks>
 internal sealed record OperationDecision(OperationDecisionKind Kind, string Message)
 {
     public OperationStep? Step { get; private init; }
@@ -30,12 +33,16 @@ internal sealed record OperationDecision(OperationDecisionKind Kind, string Mess
     /// <summary>Whether the run ends, and the message says what the user must do later.</summary>
     public bool LeavesWork { get; private init; }
 
-    /// <summary>What follows if the run ends with this refusal, or times out in this wait. Null if the change stays.</summary>
+    /// <summary>
+    /// What follows if the run ends with this refusal, or times out in this wait. Null if the change stays.
+    /// </summary>
     public TakeBack? TakeBack { get; init; }
 
-    public static OperationDecision Do(OperationStep step) => new(OperationDecisionKind.Step, step.Description) { Step = step };
+    public static OperationDecision Do(OperationStep step) =>
+        new(OperationDecisionKind.Step, step.Description) { Step = step };
 
-    public static OperationDecision Hold(OperationGate gate, string reason) => new(OperationDecisionKind.Hold, reason) { Gate = gate };
+    public static OperationDecision Hold(OperationGate gate, string reason) =>
+        new(OperationDecisionKind.Hold, reason) { Gate = gate };
 
     public static OperationDecision Done(string message) => new(OperationDecisionKind.Done, message);
 
@@ -43,7 +50,9 @@ internal sealed record OperationDecision(OperationDecisionKind Kind, string Mess
 
     public static OperationDecision Pause(string message, string server) => Done(message) with { PausedAfter = server };
 
-    public static OperationDecision Refuse(PlanRefusal refusal) => new(OperationDecisionKind.Refused, refusal.Message) { Refusal = refusal };
+    public static OperationDecision Refuse(PlanRefusal refusal) =>
+        new(OperationDecisionKind.Refused, refusal.Message) { Refusal = refusal };
 
-    public static OperationDecision Refuse(ErrorId id, string message, Advice advice) => Refuse(new PlanRefusal(id, message, advice));
+    public static OperationDecision Refuse(ErrorId id, string message, Advice advice) =>
+        Refuse(new PlanRefusal(id, message, advice));
 }

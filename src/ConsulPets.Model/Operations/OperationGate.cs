@@ -1,6 +1,8 @@
 namespace ConsulPets.Operations;
 
-/// <summary>A condition that stops an operation until it is met. The model check proves that each gate is needed.</summary>
+/// <summary>
+/// A condition that stops an operation until it is met. The model check proves that each gate is needed.
+/// </summary>
 public enum OperationGate
 {
     /// <summary>Nobody else has changed the set since the operation's last write. (OperationPlanner)</summary>
@@ -12,7 +14,9 @@ public enum OperationGate
     /// <summary>The rollout is paused before the template is written. (OperationStart)</summary>
     Freeze,
 
-    /// <summary>An order to the controller is withdrawn if another gate closes before it is carried out. (PodReplacement)</summary>
+    /// <summary>
+    /// An order to the controller is withdrawn if another gate closes before it is carried out. (PodReplacement)
+    /// </summary>
     Withdraw,
 
     /// <summary>The operation stops after the canary. (CanaryPlanner)</summary>
@@ -21,7 +25,9 @@ public enum OperationGate
     /// <summary>Only volumes that the user named are deleted. (ResizePlanner)</summary>
     NamedVolume,
 
-    /// <summary>Removed servers are proven dead, and neither Raft nor gossip contains them. (DeadServerRemoval)</summary>
+    /// <summary>
+    /// Removed servers are proven dead, and neither Raft nor gossip contains them. (DeadServerRemoval)
+    /// </summary>
     DeadServer,
 
     /// <summary>Kubernetes accepts the Pod that replaces a stopped one.</summary>
@@ -60,7 +66,9 @@ public enum OperationGate
     /// <summary>No server has rejected the change. (FailedSteps)</summary>
     Rejection,
 
-    /// <summary>The servers that have the change still answer ordinary reads, and accept writes. (ServingGate)</summary>
+    /// <summary>
+    /// The servers that have the change still answer ordinary reads, and accept writes. (ServingGate)
+    /// </summary>
     Serving,
 
     /// <summary>No other server has a part of the change, whose effect is still unknown. (ServerOrder)</summary>
@@ -83,13 +91,21 @@ internal enum ServerChange
     /// <summary>Replace a healthy server.</summary>
     Replace = 2,
 
-    /// <summary>Replace an unhealthy server. That can repair the set, so the other servers need not be healthy.</summary>
+    /// <summary>
+    /// Replace an unhealthy server. That can repair the set, so the other servers need not be healthy.
+    /// </summary>
     ReplaceUnhealthy = 4,
 
-    /// <summary>Replace a server that cannot start and does not vote. Without a leader no Pod is ready, so the others can depend on it.</summary>
+    /// <summary>
+    /// Replace a server that cannot start and does not vote. Without a leader no Pod is ready, so the others can depend
+    /// on it.
+    /// </summary>
     ReplaceStuck = 8,
 
-    /// <summary>Restart a server that the user named. The other servers need not be healthy, because this is how a user repairs a set.</summary>
+    /// <summary>
+    /// Restart a server that the user named. The other servers need not be healthy, because this is how a user repairs
+    /// a set.
+    /// </summary>
     RestartNamed = 16,
 
     /// <summary>Restart a server that the user named and that cannot start.</summary>

@@ -1,36 +1,56 @@
+using System.Globalization;
 using ConsulPets.Keys;
 using static System.FormattableString;
 
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// The checks before each change to a server. To add a gate, add its name to <see cref="OperationGate"/>, an entry to the list, and a rule to the model check.
+/// The checks before each change to a server. To add a gate, add its name to <see cref="OperationGate"/>, an entry to
+/// the list, and a rule to the model check.
 /// </summary>
 internal static class OperationGates
 {
     private const ServerChange AnyRestart =
-        ServerChange.Replace | ServerChange.ReplaceUnhealthy | ServerChange.ReplaceStuck | ServerChange.RestartNamed | ServerChange.RestartNamedStuck;
+        ServerChange.Replace
+        | ServerChange.ReplaceUnhealthy
+        | ServerChange.ReplaceStuck
+        | ServerChange.RestartNamed
+        | ServerChange.RestartNamedStuck;
 
     private const ServerChange AnyRemoval = ServerChange.StartRemoval | ServerChange.Remove;
 
-    private const ServerChange WithHealthySet = ServerChange.Continue | ServerChange.Replace | ServerChange.Rejoin | AnyRemoval;
+    private const ServerChange WithHealthySet =
+        ServerChange.Continue | ServerChange.Replace | ServerChange.Rejoin | AnyRemoval;
 
-    private const ServerChange CanCostVote = ServerChange.Replace | ServerChange.ReplaceUnhealthy | ServerChange.RestartNamed | ServerChange.LimitMemory;
+    private const ServerChange CanCostVote =
+        ServerChange.Replace | ServerChange.ReplaceUnhealthy | ServerChange.RestartNamed | ServerChange.LimitMemory;
 
-    private const ServerChange SpreadsChange = ServerChange.Continue | ServerChange.Replace | ServerChange.ReplaceUnhealthy | ServerChange.RestartNamed;
+    private const ServerChange SpreadsChange =
+        ServerChange.Continue | ServerChange.Replace | ServerChange.ReplaceUnhealthy | ServerChange.RestartNamed;
 
-    private const ServerChange NeedsSameData = ServerChange.Continue | ServerChange.Replace | ServerChange.RestartNamed | ServerChange.Remove;
+    private const ServerChange NeedsSameData =
+        ServerChange.Continue | ServerChange.Replace | ServerChange.RestartNamed | ServerChange.Remove;
 
     // In this order. A check returns null if the gate is open. Otherwise it returns why not, or the step that opens it.
-    private static readonly (OperationGate Gate, ServerChange AppliesTo, Func<Change, OperationDecision?> Check)[] Gates =
+    private static readonly (
+        OperationGate Gate,
+        ServerChange AppliesTo,
+        Func<Change, OperationDecision?> Check
+    )[] Gates =
     [
-        (OperationGate.Admission, AnyRestart | ServerChange.SetResources | ServerChange.LimitMemory, static change => PodIsAccepted(change.View)),
-        (OperationGate.GossipKey, AnyRestart, static change => Refused(EmptyServerRefusal(change.View, change.Server!))),
+        (OperationGate.Admission, AnyRestart | ServerChange.SetResources | ServerChange.LimitMemory, static change =>
+            PodIsAccepted(change.View)
+        ),
+        (OperationGate.GossipKey, AnyRestart, static change =>
+            Refused(EmptyServerRefusal(change.View, change.Server!))
+        ),
         (OperationGate.Data, SpreadsChange, static change => EmptyReturn.Check(change.View)),
         (OperationGate.Serving, SpreadsChange, static change => ServingGate.Check(change.View)),
         (OperationGate.KnownState, WithHealthySet | CanCostVote, static change => ConsulIsKnown(change.View)),
         (OperationGate.Pods, WithHealthySet | AnyRestart, NoOtherPodStops),
-        (OperationGate.InPlace, WithHealthySet | AnyRestart | CanCostVote, static change => InPlaceReturn.Check(change.View, change.Excluded)),
+        (OperationGate.InPlace, WithHealthySet | AnyRestart | CanCostVote, static change =>
+            InPlaceReturn.Check(change.View, change.Excluded)
+        ),
         (OperationGate.Pods, WithHealthySet, AllPodsAreReady),
         (OperationGate.Pods, ServerChange.ReplaceUnhealthy, ReplacedServersAreHealthy),
         (OperationGate.DeadServer, ServerChange.RestartNamed, RestartedServersLeftNoPeers),
@@ -44,10 +64,14 @@ internal static class OperationGates
         (OperationGate.MinQuorum, ServerChange.Remove, MinQuorumAllowsRemoval),
         (OperationGate.Data, NeedsSameData, static change => SameData.Check(change.View, change.Kind, change.Server)),
         (OperationGate.Leader, AnyRestart | ServerChange.Remove | ServerChange.Rejoin, LeadershipIsElsewhere),
-        (OperationGate.Leader, ServerChange.Replace, static change => Leadership.ReturnToOlder(change.View, change.Server)),
+        (OperationGate.Leader, ServerChange.Replace, static change =>
+            Leadership.ReturnToOlder(change.View, change.Server)
+        ),
     ];
 
-    /// <summary>Returns what must happen before a change: a hold, a refusal, or a step. Null if the change is safe now.</summary>
+    /// <summary>
+    /// Returns what must happen before a change: a hold, a refusal, or a step. Null if the change is safe now.
+    /// </summary>
     /// <param name="server">The affected server. For a removal, the last one.</param>
     public static OperationDecision? Check(OperationView view, ServerChange kind, ObservedPod? server = null)
     {
@@ -63,7 +87,9 @@ internal static class OperationGates
         return null;
     }
 
-    /// <summary>Holds until Consul's state is known. Refuses if a permission is missing, because waiting does not help.</summary>
+    /// <summary>
+    /// Holds until Consul's state is known. Refuses if a permission is missing, because waiting does not help.
+    /// </summary>
     public static OperationDecision? ConsulIsKnown(OperationView view)
     {
         if (!view.Guards(OperationGate.KnownState) || ConsulPreconditions.Refusal(view.Set) is not { } refusal)
@@ -71,22 +97,30 @@ internal static class OperationGates
             return null;
         }
 
-        return refusal.ErrorId is ErrorId.ConsulResultsFiltered or ErrorId.ConsulPermissionDenied && !UnknownToken.CanBeLearned(view.Set)
+        return
+            refusal.ErrorId is ErrorId.ConsulResultsFiltered or ErrorId.ConsulPermissionDenied
+            && !UnknownToken.CanBeLearned(view.Set)
             ? OperationDecision.Refuse(refusal)
             : OperationDecision.Hold(OperationGate.KnownState, refusal.Message);
     }
 
-    /// <summary>Returns whether an operation of this kind creates Pods. Only then, Kubernetes is asked whether it accepts them.</summary>
-    public static bool CreatesPods(OperationRequest operation, int replicas) => operation.Kind != OperationKind.Resize || operation.Replicas > replicas;
+    /// <summary>
+    /// Returns whether an operation of this kind creates Pods. Only then, Kubernetes is asked whether it accepts them.
+    /// </summary>
+    public static bool CreatesPods(OperationRequest operation, int replicas) =>
+        operation.Kind != OperationKind.Resize || operation.Replicas > replicas;
 
-    /// <summary>Returns whether an operation starts servers without data. Only then, the gossip keys are compared.</summary>
+    /// <summary>
+    /// Returns whether an operation starts servers without data. Only then, the gossip keys are compared.
+    /// </summary>
     public static bool EmptiesServers(OperationRequest operation, PetSetObservation set) =>
         operation.Kind == OperationKind.Reset
         || (operation.Kind == OperationKind.Resize && operation.Replicas > set.Workload.Replicas)
         || set.Pods.Any(static pod => !pod.KeepsData);
 
     /// <summary>Refuses to stop a server if Kubernetes would reject its new Pod.</summary>
-    public static OperationDecision? PodIsAccepted(OperationView view) => view.Guards(OperationGate.Admission) ? Refused(view.Observation.PodRefusal) : null;
+    public static OperationDecision? PodIsAccepted(OperationView view) =>
+        view.Guards(OperationGate.Admission) ? Refused(view.Observation.PodRefusal) : null;
 
     /// <summary>Refuses to add a server that Kubernetes would reject, or that could not join the others.</summary>
     public static OperationDecision? NewServerIsAccepted(OperationView view) =>
@@ -103,7 +137,9 @@ internal static class OperationGates
             ? NewServerKey.Refusal(view.Workload, view.Observation.GossipKeys, isRequired: view.IsHealthyInRole(server))
             : null;
 
-    /// <summary>Holds until the controller has processed the latest write. Until then, the status describes an earlier state.</summary>
+    /// <summary>
+    /// Holds until the controller has processed the latest write. Until then, the status describes an earlier state.
+    /// </summary>
     public static OperationDecision? ControllerIsCurrent(OperationView view) =>
         view.Guards(OperationGate.Controller) && !view.Workload.ControllerIsCurrent
             ? OperationDecision.Hold(OperationGate.Controller, "the controller has not processed the latest change yet")
@@ -125,25 +161,46 @@ internal static class OperationGates
         }
 
         // One of two voters can only leave gracefully.
-        bool canLeave = view.Observation.LeavesOnTerminate == true && view.Operation.Pets is null && view.Quorum is { Voters: 2, HealthyVoters: 2 };
-        return canLeave && view.HealthyVotersWithout(server) == 1 ? null : ConsulPreconditions.QuorumWouldBeLost($"{action} '{server.Name}'", view.Quorum);
+        bool canLeave =
+            view.Observation.LeavesOnTerminate == true
+            && view.Operation.Pets is null
+            && view.Quorum is { Voters: 2, HealthyVoters: 2 };
+        return canLeave && view.HealthyVotersWithout(server) == 1
+            ? null
+            : ConsulPreconditions.QuorumWouldBeLost($"{action} '{server.Name}'", view.Quorum);
     }
 
     /// <summary>Holds until all servers have restarted and are healthy voters again.</summary>
     /// <param name="previous">The Pods that were deleted, or will be.</param>
-    public static OperationDecision? ServersAreBack(OperationView view, IEnumerable<string> servers, IEnumerable<ObservedPod> previous)
+    public static OperationDecision? ServersAreBack(
+        OperationView view,
+        IEnumerable<string> servers,
+        IEnumerable<ObservedPod> previous
+    )
     {
         string? missing = servers
-            .Select(name => WaitRules.JudgeRestart(name, previous.FirstOrDefault(pod => pod.Name == name)?.Uid ?? string.Empty, view.Set))
+            .Select(name =>
+                WaitRules.JudgeRestart(
+                    name,
+                    previous.FirstOrDefault(pod => pod.Name == name)?.Uid ?? string.Empty,
+                    view.Set
+                )
+            )
             .FirstOrDefault(static verdict => !verdict.IsMet)
             ?.Missing;
-        return missing is null || !view.Guards(OperationGate.Pods) ? null : OperationDecision.Hold(OperationGate.Pods, missing);
+        return missing is null || !view.Guards(OperationGate.Pods)
+            ? null
+            : OperationDecision.Hold(OperationGate.Pods, missing);
     }
 
-    private static OperationDecision? Refused(PlanRefusal? refusal) => refusal is null ? null : OperationDecision.Refuse(refusal);
+    private static OperationDecision? Refused(PlanRefusal? refusal) =>
+        refusal is null ? null : OperationDecision.Refuse(refusal);
 
     private static OperationDecision? NoOtherPodStops(Change change) =>
-        change.View.Set.Pods.Where(pod => pod.Name != change.Excluded).Concat(change.View.NeighborPods).FirstOrDefault(static pod => pod.Deleting)
+        change
+            .View.Set.Pods.Where(pod => pod.Name != change.Excluded)
+            .Concat(change.View.NeighborPods)
+            .FirstOrDefault(static pod => pod.Deleting)
             is { } stopping
             ? OperationDecision.Hold(OperationGate.Pods, $"{stopping.Name} is stopping")
             : null;
@@ -153,10 +210,18 @@ internal static class OperationGates
         ObservedPod[] pods = [.. change.View.Pets.Where(pod => pod.Name != change.Excluded)];
 
         string? back = change.Kind == ServerChange.Replace ? InPlaceReturn.AheadOfProbe(change.View)?.Name : null;
-        if (pods.FirstOrDefault(pod => pod.Name != back && !(pod.Running && (pod.Ready || HasJustJoined(change, pod)))) is { } pod)
+        if (
+            pods.FirstOrDefault(pod =>
+                pod.Name != back && !(pod.Running && (pod.Ready || HasJustJoined(change, pod)))
+            ) is
+            { } pod
+        )
         {
             bool lacksVote = PetSetHealth.LacksOnlyVote(change.View.Set, pod);
-            return OperationDecision.Hold(OperationGate.Pods, lacksVote ? $"{pod.Name} is not a voter yet" : PetSetHealth.NotReady(pod));
+            return OperationDecision.Hold(
+                OperationGate.Pods,
+                lacksVote ? $"{pod.Name} is not a voter yet" : PetSetHealth.NotReady(pod)
+            );
         }
 
         return AllPodsExist(pods.Length, change.View.Workload.Replicas - (change.Excluded is null ? 0 : 1));
@@ -164,19 +229,30 @@ internal static class OperationGates
 
     // The probe sees a new vote some seconds later. Nothing stops while a set grows, so only its end waits for that.
     private static bool HasJustJoined(Change change, ObservedPod pod) =>
-        change is { Kind: ServerChange.Continue, View.Observation.State: { Kind: OperationKind.Resize or OperationKind.Resume } state }
+        change
+            is {
+                Kind: ServerChange.Continue,
+                View.Observation.State: { Kind: OperationKind.Resize or OperationKind.Resume } state
+            }
         && state.TargetReplicas > change.View.Workload.Replicas
         && pod.LastExit is null
         && change.View.IsHealthyVoter(pod);
 
     private static OperationDecision? AllPodsExist(int pods, int expected) =>
-        pods == expected ? null : OperationDecision.Hold(OperationGate.Pods, Invariant($"{pods} of {expected} Pods exist"));
+        pods == expected
+            ? null
+            : OperationDecision.Hold(OperationGate.Pods, Invariant($"{pods} of {expected} Pods exist"));
 
-    // An unhealthy server can still vote, and a crashed one can return at any moment. So only one server is replaced at a time.
+    // An unhealthy server can still vote, and a crashed one can return at any moment. So only one server is replaced at
+    // a time.
     private static OperationDecision? ReplacedServersAreHealthy(Change change)
     {
         OperationView view = change.View;
-        return view.Pets.FirstOrDefault(pod => pod.Name != change.Excluded && !view.IsPending(pod) && (!pod.Ready || !view.IsHealthyInRole(pod))) is { } pod
+        return
+            view.Pets.FirstOrDefault(pod =>
+                pod.Name != change.Excluded && !view.IsPending(pod) && (!pod.Ready || !view.IsHealthyInRole(pod))
+            )
+                is { } pod
             ? OperationDecision.Hold(OperationGate.Pods, $"{pod.Name} is not a healthy voter yet")
             : AllPodsExist(view.Pets.Count, view.Workload.Replicas);
     }
@@ -215,7 +291,10 @@ internal static class OperationGates
         }
 
         return change.Excluded is null && view.Set.ExpectedVoters >= 3 && new RaftQuorum(voters, healthy).Tolerance < 1
-            ? OperationDecision.Hold(OperationGate.Voters, Invariant($"quorum would be lost if one of the {voters} voters stopped"))
+            ? OperationDecision.Hold(
+                OperationGate.Voters,
+                Invariant($"quorum would be lost if one of the {voters} voters stopped")
+            )
             : null;
 
         string? Problem(ObservedPod pod)
@@ -234,20 +313,28 @@ internal static class OperationGates
         }
     }
 
-    // A server that leaves when it restarts is not in Raft meanwhile, so the number of voters does not show that it is missing.
+    // A server that leaves when it restarts is not in Raft meanwhile, so the number of voters does not show that it is
+    // missing.
     private static OperationDecision? NeighborsVote(Change change)
     {
         OperationView view = change.View;
         foreach ((ObservedWorkload workload, IReadOnlyList<ObservedPod> pods) in view.Set.Neighbors)
         {
             int voters = pods.Count(pod =>
-                pod is { Ready: true, Running: true } && view.NeighborId(pod) is { } id && view.Consul!.HasItsRole(id) && view.Consul.IsHealthy(id)
+                pod is { Ready: true, Running: true }
+                && view.NeighborId(pod) is { } id
+                && view.Consul!.HasItsRole(id)
+                && view.Consul.IsHealthy(id)
             );
             if (voters < workload.Replicas)
             {
                 return OperationDecision.Hold(
                     OperationGate.Voters,
-                    Invariant($"{voters} of {workload.Replicas} servers of '{workload.Name}', which is in the same Consul cluster, are healthy voters")
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"{voters} of {workload.Replicas} servers of '{workload.Name}', "
+                            + $"which is in the same Consul cluster, are healthy voters"
+                    )
                 );
             }
         }
@@ -255,11 +342,14 @@ internal static class OperationGates
         return null;
     }
 
-    // Autopilot promotes a returning server only after this time (hashicorp/raft-autopilot), and a flapping one starts again.
+    // Autopilot promotes a returning server only after this time (hashicorp/raft-autopilot), and a flapping one starts
+    // again.
     private static OperationDecision? AllVotersAreStable(Change change) =>
         Stable(
             change.View,
-            (change.View.Consul?.Peers ?? []).Where(peer => peer.IsVoter && peer.Id != change.ExcludedId).Select(static peer => (peer.Name, (string?)peer.Id))
+            (change.View.Consul?.Peers ?? [])
+                .Where(peer => peer.IsVoter && peer.Id != change.ExcludedId)
+                .Select(static peer => (peer.Name, (string?)peer.Id))
         );
 
     private static OperationDecision? RestartedServersAreStable(Change change)
@@ -282,14 +372,20 @@ internal static class OperationGates
         {
             if (view.Matcher.Health(id)?.StableSince is not { } since)
             {
-                return OperationDecision.Hold(OperationGate.Stable, $"Autopilot did not report how long {name} has been healthy");
+                return OperationDecision.Hold(
+                    OperationGate.Stable,
+                    $"Autopilot did not report how long {name} has been healthy"
+                );
             }
 
             TimeSpan stable = view.Set.Taken - since;
             if (stable < required && !InPlaceReturn.IsStable(view, id!))
             {
                 double seconds = Math.Max(0, stable.TotalSeconds);
-                return OperationDecision.Hold(OperationGate.Stable, Invariant($"{name} has been healthy for {seconds:0} of {required.TotalSeconds:0} s"));
+                return OperationDecision.Hold(
+                    OperationGate.Stable,
+                    Invariant($"{name} has been healthy for {seconds:0} of {required.TotalSeconds:0} s")
+                );
             }
         }
 
@@ -298,14 +394,19 @@ internal static class OperationGates
 
     private static OperationDecision? QuorumRemainsDuringRestart(Change change)
     {
-        string action = change.Kind == ServerChange.LimitMemory ? "A lower memory limit can kill a server, and losing" : "Restarting";
+        string action =
+            change.Kind == ServerChange.LimitMemory
+                ? "A lower memory limit can kill a server, and losing"
+                : "Restarting";
         if (QuorumRefusal(change.View, change.Server!, action) is not { } refusal)
         {
             return null;
         }
 
         // If all servers are healthy, waiting does not help.
-        return change.Kind == ServerChange.ReplaceUnhealthy ? OperationDecision.Hold(OperationGate.Quorum, refusal.Message) : OperationDecision.Refuse(refusal);
+        return change.Kind == ServerChange.ReplaceUnhealthy
+            ? OperationDecision.Hold(OperationGate.Quorum, refusal.Message)
+            : OperationDecision.Refuse(refusal);
     }
 
     private static OperationDecision? QuorumRemainsAfterRemoval(Change change)
@@ -316,7 +417,9 @@ internal static class OperationGates
         RaftQuorum? after = view.State.LeavesOnTerminate ? quorum.AfterLeave(healthy) : quorum.AfterStop(healthy);
         return after is { HasQuorum: true }
             ? null
-            : OperationDecision.Refuse(ConsulPreconditions.QuorumWouldBeLost($"Removing a server from '{view.Workload.Name}'", view.Quorum));
+            : OperationDecision.Refuse(
+                ConsulPreconditions.QuorumWouldBeLost($"Removing a server from '{view.Workload.Name}'", view.Quorum)
+            );
     }
 
     private static OperationDecision? MinQuorumAllowsRemoval(Change change)
@@ -328,7 +431,9 @@ internal static class OperationGates
         }
 
         int majority = RaftQuorum.Majority(view.VotersWith(view.Workload.Replicas - 1));
-        return autopilot.HasMinQuorum && autopilot.MinQuorum > majority ? view.SetMinQuorum(majority, "before the set gets smaller") : null;
+        return autopilot.HasMinQuorum && autopilot.MinQuorum > majority
+            ? view.SetMinQuorum(majority, "before the set gets smaller")
+            : null;
     }
 
     private static OperationDecision? LeadershipIsElsewhere(Change change)
@@ -362,12 +467,15 @@ internal static class OperationGates
             {
                 // It costs no vote to remove an unhealthy server, or one that never joined.
                 Excluded = Invariant($"{view.Workload.Name}-{view.Workload.FirstOrdinal + view.Workload.Replicas - 1}");
-                ExcludedId = (server is null ? null : view.IdOf(server)) ?? view.Consul?.Members.FirstOrDefault(member => member.Name == Excluded)?.NodeId;
+                ExcludedId = (server is null ? null : view.IdOf(server))
+                    ?? view.Consul?.Members.FirstOrDefault(member => member.Name == Excluded)?.NodeId;
             }
 
             if (kind == ServerChange.RestartNamed)
             {
-                IEnumerable<string> left = view.Set.Pods.Where(pod => view.IsPending(pod) && !pod.Deleting).Select(static pod => pod.Name);
+                IEnumerable<string> left = view
+                    .Set.Pods.Where(pod => view.IsPending(pod) && !pod.Deleting)
+                    .Select(static pod => pod.Name);
                 Restarted = [.. view.State.Pets!.Except(left, StringComparer.OrdinalIgnoreCase)];
             }
         }

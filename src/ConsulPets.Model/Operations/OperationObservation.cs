@@ -24,19 +24,28 @@ internal sealed record OperationObservation
     /// <summary>The <c>bootstrap_expect</c> of the servers. Only a resize needs it.</summary>
     public ObservedBootstrap Bootstrap { get; init; } = new([], null);
 
-    /// <summary>Why Kubernetes would reject the next Pod. Null if it accepts the Pod, or if the account is not allowed to ask.</summary>
+    /// <summary>
+    /// Why Kubernetes would reject the next Pod. Null if it accepts the Pod, or if the account is not allowed to ask.
+    /// </summary>
     public PlanRefusal? PodRefusal { get; init; }
 
-    /// <summary>The gossip keys that decide whether a server without data can join. Null if there are none, or if no server starts without data.</summary>
+    /// <summary>
+    /// The gossip keys that decide whether a server without data can join. Null if there are none, or if no server
+    /// starts without data.
+    /// </summary>
     public Fact<GossipKeyUse>? GossipKeys { get; init; }
 
-    /// <summary>What each server that has responded needs, by the UID of its Pod. Null if all servers get new Pods.</summary>
+    /// <summary>
+    /// What each server that has responded needs, by the UID of its Pod. Null if all servers get new Pods.
+    /// </summary>
     public IReadOnlyDictionary<string, ServerUpdate>? Updates { get; init; }
 
     /// <summary>The steps that this run has written, and those whose failure the planner answers.</summary>
     public IReadOnlyList<StepOutcome> Outcomes { get; init; } = [];
 
-    /// <summary>How each running server responds to ordinary reads, by the UID of its Pod. Null if the servers were not asked.</summary>
+    /// <summary>
+    /// How each running server responds to ordinary reads, by the UID of its Pod. Null if the servers were not asked.
+    /// </summary>
     public IReadOnlyDictionary<string, ObservedReads>? Reads { get; init; }
 
     /// <summary>How the servers respond to writes, by the UID of each Pod. Null if no write is tried.</summary>
@@ -48,7 +57,10 @@ internal sealed record OperationObservation
     /// <summary>Null if the client Service has its normal selector, or if the account cannot read it.</summary>
     public TemporarySelector? Selector { get; init; }
 
-    /// <summary>The names of the servers that report themselves that they keep up with the leader. Only read for restarts in place.</summary>
+    /// <summary>
+    /// The names of the servers that report themselves that they keep up with the leader. Only read for restarts in
+    /// place.
+    /// </summary>
     public IReadOnlyCollection<string> Following { get; init; } = [];
 
     /// <summary>Null if no server runs a version that can drop data, or if the operation stops no server.</summary>
@@ -60,10 +72,15 @@ internal sealed record OperationObservation
     /// <summary>The unfinished operation from the workload's annotation.</summary>
     public OperationState? State { get; init; }
 
-    /// <summary>Whether the servers leave Raft when they stop: <c>leave_on_terminate</c>, with a sufficient grace period. Null if unknown.</summary>
+    /// <summary>
+    /// Whether the servers leave Raft when they stop: <c>leave_on_terminate</c>, with a sufficient grace period. Null
+    /// if unknown.
+    /// </summary>
     public bool? LeavesOnTerminate { get; init; }
 
-    /// <summary>The edited ConfigMap that makes <see cref="LeavesOnTerminate"/> unknown, because servers can have reloaded it.</summary>
+    /// <summary>
+    /// The edited ConfigMap that makes <see cref="LeavesOnTerminate"/> unknown, because servers can have reloaded it.
+    /// </summary>
     public string? ReloadedConfigMap { get; init; }
 
     /// <summary>False if Consul has refused to transfer leadership. Null to decide by the servers' version.</summary>

@@ -3,8 +3,9 @@ using static System.FormattableString;
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// Decides the next step of an operation. The executor observes, asks here, carries out one step, and observes again. The planner remembers nothing: what must
-/// be remembered is in the workload's annotation (<see cref="OperationState"/>), so an interrupted operation continues when its command is run again.
+/// Decides the next step of an operation. The executor observes, asks here, carries out one step, and observes again.
+/// The planner remembers nothing: what must be remembered is in the workload's annotation
+/// (<see cref="OperationState"/>), so an interrupted operation continues when its command is run again.
 /// </summary>
 internal static class OperationPlanner
 {
@@ -13,11 +14,18 @@ internal static class OperationPlanner
 
     /// <summary>Decides the next step.</summary>
     /// <param name="open">A gate that the model check disables: some history must then fail.</param>
-    public static OperationDecision Decide(OperationRequest operation, OperationObservation observation, OperationGate? open = null)
+    public static OperationDecision Decide(
+        OperationRequest operation,
+        OperationObservation observation,
+        OperationGate? open = null
+    )
     {
         var view = new OperationView(operation, observation, open);
         OperationDecision planned = Decide(view);
-        if (planned.Kind == OperationDecisionKind.Hold && (SameData.ReplaceHanging(view) ?? GossipRejoin.Of(view)) is { } cure)
+        if (
+            planned.Kind == OperationDecisionKind.Hold
+            && (SameData.ReplaceHanging(view) ?? GossipRejoin.Of(view)) is { } cure
+        )
         {
             return cure;
         }
@@ -30,10 +38,12 @@ internal static class OperationPlanner
     }
 
     /// <summary>Returns whether a request continues the set's current operation.</summary>
-    public static bool Continues(OperationRequest operation, OperationObservation observation) => observation.State is { } state && IsSame(operation, state);
+    public static bool Continues(OperationRequest operation, OperationObservation observation) =>
+        observation.State is { } state && IsSame(operation, state);
 
     /// <summary>
-    /// Returns a step for a run that fails. It ends a restart in place, or cancels a restart of named servers that has not stopped any of them.
+    /// Returns a step for a run that fails. It ends a restart in place, or cancels a restart of named servers that has
+    /// not stopped any of them.
     /// </summary>
     public static OperationStep? Cancellation(OperationRequest operation, OperationObservation observation)
     {
@@ -48,7 +58,8 @@ internal static class OperationPlanner
             return ServerRestart.Cancellation(view);
         }
 
-        bool canLower = !view.State.StopsNoServer && observation.Shape == view.State.Written && view.Workload.ControllerIsCurrent;
+        bool canLower =
+            !view.State.StopsNoServer && observation.Shape == view.State.Written && view.Workload.ControllerIsCurrent;
         return ServiceExit.Return(view)?.Step
             ?? Borrowing.ResumeCleanup(view)
             ?? (canLower ? RolloutPlanner.LowerPartition(view)?.Step : null)
@@ -69,7 +80,10 @@ internal static class OperationPlanner
             );
         }
 
-        if (view.Workload.Repaired is { } repaired && operation.Pets?.Contains(repaired, StringComparer.OrdinalIgnoreCase) != false)
+        if (
+            view.Workload.Repaired is { } repaired
+            && operation.Pets?.Contains(repaired, StringComparer.OrdinalIgnoreCase) != false
+        )
         {
             return OperationDecision.Refuse(
                 PlanRefusal.Suggest(
@@ -81,47 +95,65 @@ internal static class OperationPlanner
             );
         }
 
-        if (!view.IsStatefulSet && operation.Kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume)
+        if (
+            !view.IsStatefulSet
+            && operation.Kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume
+        )
         {
             return OperationDecision.Refuse(
                 ErrorId.DaemonSetHasNoSize,
                 $"'{set}' is a DaemonSet. It runs one server on each matching node, so it has no size.",
-                Advice.Run("To change where it runs, label or taint one node at a time. After each node", new Suggestion.Wait(WaitCondition.Stable).For(set))
+                Advice.Run(
+                    "To change where it runs, label or taint one node at a time. After each node",
+                    new Suggestion.Wait(WaitCondition.Stable).For(set)
+                )
             );
         }
 
-        return observation.State is { } state && !Replaces(view, state) ? Continue(view, state) : OperationStart.Decide(view);
+        return observation.State is { } state && !Replaces(view, state)
+            ? Continue(view, state)
+            : OperationStart.Decide(view);
     }
 
-    // Some operations replace an unfinished one: an update or undo replaces a rollout, and another size replaces a resize. An operation that waits for a server
-    // with a damaged volume would never end, so a reset replaces it too.
+    // Some operations replace an unfinished one: an update or undo replaces a rollout, and another size replaces a
+    // resize. An operation that waits for a server with a damaged volume would never end, so a reset replaces it too.
     private static bool Replaces(OperationView view, OperationState state) =>
-        !IsSame(view.Operation, state) && (UnfinishedOperation.IsVoid(view.Workload, state) || ReplacesKind(view, state));
+        !IsSame(view.Operation, state)
+        && (UnfinishedOperation.IsVoid(view.Workload, state) || ReplacesKind(view, state));
 
     private static bool ReplacesKind(OperationView view, OperationState state) =>
         view.Operation.Kind switch
         {
-            OperationKind.Update or OperationKind.Undo => state.Kind is OperationKind.Update or OperationKind.Undo or OperationKind.Restart || IsGrowing(state),
+            OperationKind.Update or OperationKind.Undo => state.Kind
+                is OperationKind.Update
+                    or OperationKind.Undo
+                    or OperationKind.Restart
+                || IsGrowing(state),
             OperationKind.Resize => state.Kind == OperationKind.Resize || NeedsMoreServers(view, state),
             OperationKind.Resume => state.Kind is OperationKind.Suspend or OperationKind.Resume,
             OperationKind.Suspend => state.Kind == OperationKind.Resume,
-            OperationKind.Reset => state.Kind is not (OperationKind.Reset or OperationKind.Suspend) && ServerRestart.IsRepair(view),
+            OperationKind.Reset => state.Kind is not (OperationKind.Reset or OperationKind.Suspend)
+                && ServerRestart.IsRepair(view),
             _ => false,
         };
 
-    // Somebody can have scaled the set down meanwhile. Without a leader, no operation continues, and one of two voters cannot restart.
-    // Neither can an only server whose data ends with its Pod.
+    // Somebody can have scaled the set down meanwhile. Without a leader, no operation continues, and one of two voters
+    // cannot restart. Neither can an only server whose data ends with its Pod.
     private static bool NeedsMoreServers(OperationView view, OperationState state) =>
         view.Operation.Replicas > view.Workload.Replicas
         && (
             ResizePlanner.SizeWithVoters(view, view.Operation.Replicas.Value) is not null
-            || (view.Workload.Replicas == 2 && state.Kind is OperationKind.Restart or OperationKind.Update or OperationKind.Undo)
+            || (
+                view.Workload.Replicas == 2
+                && state.Kind is OperationKind.Restart or OperationKind.Update or OperationKind.Undo
+            )
             || (view.IsOnlyServer && state.Kind != OperationKind.Suspend && PodBoundData.Of(view.Set).Pods.Count > 0)
         );
 
     // New servers can be unable to start until they get another template.
     private static bool IsGrowing(OperationState state) =>
-        state.Kind == OperationKind.Resume || (state.Kind == OperationKind.Resize && state.TargetReplicas > state.FromReplicas);
+        state.Kind == OperationKind.Resume
+        || (state.Kind == OperationKind.Resize && state.TargetReplicas > state.FromReplicas);
 
     private static bool IsSame(OperationRequest operation, OperationState state) =>
         operation.Kind == state.Kind
@@ -130,9 +162,10 @@ internal static class OperationPlanner
             OperationKind.Update or OperationKind.Undo => operation.TemplateHash == state.TemplateHash,
             OperationKind.Resize => operation.Replicas == state.TargetReplicas && operation.Volumes == state.Volumes,
             OperationKind.Resume => operation.Replicas is null || operation.Replicas == state.TargetReplicas,
-            OperationKind.Restart or OperationKind.Reset => new HashSet<string>(operation.Pets ?? [], StringComparer.OrdinalIgnoreCase).SetEquals(
-                state.Pets ?? []
-            ),
+            OperationKind.Restart or OperationKind.Reset => new HashSet<string>(
+                operation.Pets ?? [],
+                StringComparer.OrdinalIgnoreCase
+            ).SetEquals(state.Pets ?? []),
             _ => true,
         };
 
@@ -149,10 +182,14 @@ internal static class OperationPlanner
 
         if (isEdited)
         {
-            return view.Operation.Waivers.ForeignChanges && state.Run != view.Operation.Run ? OperationStart.Decide(view) : RefuseEdit(view);
+            return view.Operation.Waivers.ForeignChanges && state.Run != view.Operation.Run
+                ? OperationStart.Decide(view)
+                : RefuseEdit(view);
         }
 
-        return state.Kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume ? ResizePlanner.Decide(view) : RolloutPlanner.Decide(view);
+        return state.Kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume
+            ? ResizePlanner.Decide(view)
+            : RolloutPlanner.Decide(view);
     }
 
     /// <summary>Refuses because of an unfinished operation.</summary>
@@ -165,7 +202,10 @@ internal static class OperationPlanner
 
         (string, Suggestion)? alternative = state.Kind switch
         {
-            OperationKind.Update when state.Purpose != RunPurpose.Protection => ("roll back instead", new Suggestion.Undo()),
+            OperationKind.Update when state.Purpose != RunPurpose.Protection => (
+                "roll back instead",
+                new Suggestion.Undo()
+            ),
             OperationKind.Resize => ("return to the previous size instead", new Suggestion.Resize(state.FromReplicas)),
             OperationKind.Resume => ("stop the servers again instead", new Suggestion.Suspend()),
             _ => null,
@@ -174,7 +214,10 @@ internal static class OperationPlanner
             workload,
             ErrorId.OperationInProgress,
             $"Another operation on '{workload.Name}' is not complete: {UnfinishedOperation.DescribeWithPause(state)}.",
-            [("complete it", Continuation(workload, state)), .. alternative is { } other ? [other] : Array.Empty<(string, Suggestion)>()]
+            [
+                ("complete it", Continuation(workload, state)),
+                .. alternative is { } other ? [other] : Array.Empty<(string, Suggestion)>(),
+            ]
         );
     }
 
@@ -184,7 +227,9 @@ internal static class OperationPlanner
         {
             OperationKind.Restart => new Suggestion.Restart(state.Pets, Waits: false),
             OperationKind.Reset => new Suggestion.Reset(state.Pets!),
-            OperationKind.Update => state.Purpose == RunPurpose.Protection ? new Suggestion.Protect(ProtectionGoal.Of(workload)) : new Suggestion.Update(),
+            OperationKind.Update => state.Purpose == RunPurpose.Protection
+                ? new Suggestion.Protect(ProtectionGoal.Of(workload))
+                : new Suggestion.Update(),
             OperationKind.Undo => new Suggestion.Undo(),
             OperationKind.Resize => new Suggestion.Resize(state.TargetReplicas, state.Volumes),
             OperationKind.Suspend => new Suggestion.Suspend(),
@@ -205,8 +250,14 @@ internal static class OperationPlanner
         }
 
         GitOpsController? controller = view.Workload.Controller;
-        string cause = controller is null ? "Find out who changed the set." : $"Check the last sync of the controller. The steps are in {GitOpsRules.Runbook}.";
-        bool isNewCommit = controller is not null && view.State.Kind == OperationKind.Update && found.OnDelete && written.Replicas == found.Replicas;
+        string cause = controller is null
+            ? "Find out who changed the set."
+            : $"Check the last sync of the controller. The steps are in {GitOpsRules.Runbook}.";
+        bool isNewCommit =
+            controller is not null
+            && view.State.Kind == OperationKind.Update
+            && found.OnDelete
+            && written.Replicas == found.Replicas;
         return OperationDecision.Refuse(
             ErrorId.PetSetChanged,
             $"'{view.Workload.Name}' was changed during the operation: {string.Join(", ", changes)}."

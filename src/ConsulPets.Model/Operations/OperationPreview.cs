@@ -1,6 +1,9 @@
 namespace ConsulPets.Operations;
 
-/// <summary>Predicts the steps of an operation, for -WhatIf. It runs the planner on a <see cref="PredictedSet"/>, so the plan is what happens.</summary>
+/// <summary>
+/// Predicts the steps of an operation, for -WhatIf. It runs the planner on a <see cref="PredictedSet"/>, so the plan is
+/// what happens.
+/// </summary>
 internal sealed class OperationPreview(OperationRequest operation, PredictedSet set)
 {
     private const int MostSteps = 1000;
@@ -14,7 +17,9 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
 
     /// <summary>Returns the plan. It contains a refusal if the operation would stop halfway.</summary>
     /// <param name="changes">What changes for the servers.</param>
-    /// <param name="updatedRevision">The revision of Pods that already have the requested template. Null if there are none.</param>
+    /// <param name="updatedRevision">
+    /// The revision of Pods that already have the requested template. Null if there are none.
+    /// </param>
     /// <param name="backups">The CronJob of the backups. Null if it does not change.</param>
     public static ConsulPetPlan Of(
         OperationRequest operation,
@@ -40,7 +45,11 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         if (addsRecoveryToken)
         {
             // Consul accepts no other token from a server that restarts without a leader.
-            var token = new OperationStep(OperationStepKind.AnnotateOperation, observation.Set.Workload.Name, "add a recovery token to");
+            var token = new OperationStep(
+                OperationStepKind.AnnotateOperation,
+                observation.Set.Workload.Name,
+                "add a recovery token to"
+            );
             preview.Add(token, "servers accept this token even after a restart without a leader", set.Quorum, 0);
         }
 
@@ -49,9 +58,24 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         {
             Writes = [.. preview.kinds.Select(Written).OfType<string>().Distinct()],
             PausedAfter = preview.pausedAfter,
-            NewPods = [.. preview.stops.Where(static step => step.Kind != OperationStepKind.RestartInPlace).Select(static step => step.Target)],
-            RestartsInPlace = [.. preview.stops.Where(static step => step.Kind == OperationStepKind.RestartInPlace).Select(static step => step.Target)],
-            Ways = [.. preview.ways.GroupBy(static one => one.Way, static one => one.Server).Select(static same => $"{string.Join(", ", same)}: {same.Key}.")],
+            NewPods =
+            [
+                .. preview
+                    .stops.Where(static step => step.Kind != OperationStepKind.RestartInPlace)
+                    .Select(static step => step.Target),
+            ],
+            RestartsInPlace =
+            [
+                .. preview
+                    .stops.Where(static step => step.Kind == OperationStepKind.RestartInPlace)
+                    .Select(static step => step.Target),
+            ],
+            Ways =
+            [
+                .. preview
+                    .ways.GroupBy(static one => one.Way, static one => one.Server)
+                    .Select(static same => $"{string.Join(", ", same)}: {same.Key}."),
+            ],
         };
     }
 
@@ -65,14 +89,18 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
             {
                 (int? Voters, int? Tolerance) before = set.Quorum;
                 ObservedPod? stopped = Stopped(step);
-                int lost = step.Kind == OperationStepKind.Rejoin || (stopped is not null && set.View.IsHealthyVoter(stopped)) ? 1 : 0;
+                int lost =
+                    step.Kind == OperationStepKind.Rejoin || (stopped is not null && set.View.IsHealthyVoter(stopped))
+                        ? 1
+                        : 0;
                 bool isVisible = IsVisible(step);
                 string reason = step.Kind switch
                 {
                     OperationStepKind.WriteTemplate => changes,
 
                     // The line below the plan gives the reason once for all servers.
-                    OperationStepKind.UpdateRunning when operation is { InPlace: true, TemplateHash: not null } => "without a restart",
+                    OperationStepKind.UpdateRunning when operation is { InPlace: true, TemplateHash: not null } =>
+                        "without a restart",
                     _ => step.Reason ?? Reason(stopped) + Way(step, stopped),
                 };
                 NoteWay(step, stopped);
@@ -111,8 +139,10 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
             OperationStepKind.WriteTemplate => GitOpsRules.Template,
             OperationStepKind.SetReplicas => GitOpsRules.Size,
             OperationStepKind.SetBootstrapExpect => GitOpsRules.Bootstrap,
-            OperationStepKind.FreezePartition or OperationStepKind.SetPartition or OperationStepKind.LowerPartition or OperationStepKind.SetOnDelete =>
-                GitOpsRules.Strategy,
+            OperationStepKind.FreezePartition
+            or OperationStepKind.SetPartition
+            or OperationStepKind.LowerPartition
+            or OperationStepKind.SetOnDelete => GitOpsRules.Strategy,
             _ => null,
         };
 
@@ -125,7 +155,12 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         return !isPreparation
             && step.Kind is not (OperationStepKind.PrepareRestart or OperationStepKind.LeaveService)
             && !(step.Kind == OperationStepKind.ReturnToService && set.Now.State is not null)
-            && step.Kind is not (OperationStepKind.AnnotateOperation or OperationStepKind.LowerPartition or OperationStepKind.ReleaseOperation);
+            && step.Kind
+                is not (
+                    OperationStepKind.AnnotateOperation
+                    or OperationStepKind.LowerPartition
+                    or OperationStepKind.ReleaseOperation
+                );
     }
 
     // The Pod that a step replaces.
@@ -141,7 +176,12 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
             return "the only server, so Consul is unavailable until it restarts";
         }
 
-        return order ?? (stopped is not null && !set.View.IsHealthyInRole(stopped) ? "it is not healthy" : "after all servers are healthy");
+        return order
+            ?? (
+                stopped is not null && !set.View.IsHealthyInRole(stopped)
+                    ? "it is not healthy"
+                    : "after all servers are healthy"
+            );
     }
 
     private string Way(OperationStep step, ObservedPod? stopped)
@@ -153,7 +193,9 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
 
         if (step.Kind != OperationStepKind.RestartInPlace)
         {
-            return InPlaceRules.Obstacle(set.View, stopped) is { } obstacle ? $", in a new Pod because {obstacle}" : string.Empty;
+            return InPlaceRules.Obstacle(set.View, stopped) is { } obstacle
+                ? $", in a new Pod because {obstacle}"
+                : string.Empty;
         }
 
         ServerUpdate update = set.View.UpdateOf(stopped)!;
@@ -166,9 +208,19 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
         {
             ways.Add((step.Target, step.Reason!));
         }
-        else if (step.Kind == OperationStepKind.RestartInPlace && set.Now.Data is { HasMeshData: true } && !set.View.IsGuarded(stopped!))
+        else if (
+            step.Kind == OperationStepKind.RestartInPlace
+            && set.Now.Data is { HasMeshData: true }
+            && !set.View.IsGuarded(stopped!)
+        )
         {
-            ways.Add((step.Target, "if a server misses a write while it starts, it restarts a second time to catch up. The other servers keep that write"));
+            ways.Add(
+                (
+                    step.Target,
+                    "if a server misses a write while it starts, it restarts a second time to catch up. "
+                        + "The other servers keep that write"
+                )
+            );
         }
 
         if (operation is not { InPlace: true, TemplateHash: not null })
@@ -178,7 +230,13 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
 
         if (step.Kind == OperationStepKind.UpdateRunning)
         {
-            ways.Add((step.Target, $"{step.Reason}. A rejected or harmful change stops at the first server. If this way is unavailable, the servers restart"));
+            ways.Add(
+                (
+                    step.Target,
+                    $"{step.Reason}. A rejected or harmful change stops at the first server. "
+                        + "If this way is unavailable, the servers restart"
+                )
+            );
         }
         else if (step.Kind == OperationStepKind.RestartInPlace)
         {
@@ -198,7 +256,8 @@ internal sealed class OperationPreview(OperationRequest operation, PredictedSet 
             || (step.Kind == OperationStepKind.SetPartition && step.Reason is null);
         if (isRestart || step.Kind == OperationStepKind.SetReplicas)
         {
-            order = after.Voters < before.Voters ? $"after {step.Target} has left Raft" : $"after {step.Target} is healthy";
+            order =
+                after.Voters < before.Voters ? $"after {step.Target} has left Raft" : $"after {step.Target} is healthy";
         }
 
         bool changesServer = isRestart || step.Kind is OperationStepKind.SetReplicas or OperationStepKind.UpdateRunning;

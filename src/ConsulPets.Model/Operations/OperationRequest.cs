@@ -5,7 +5,9 @@ internal sealed record OperationRequest
 {
     public required OperationKind Kind { get; init; }
 
-    /// <summary>The ID of this command run. It distinguishes a run that stopped after its canary from the run that continues.</summary>
+    /// <summary>
+    /// The ID of this command run. It distinguishes a run that stopped after its canary from the run that continues.
+    /// </summary>
     public string Run { get; init; } = Guid.NewGuid().ToString("n");
 
     public RunPurpose Purpose { get; init; }
@@ -34,7 +36,9 @@ internal sealed record OperationRequest
     /// <summary>The canary. The run stops when this server is replaced and healthy.</summary>
     public string? StopAfter { get; init; }
 
-    /// <summary>Whether the planner chooses one server, and pauses after it. The next run with this request does not continue.</summary>
+    /// <summary>
+    /// Whether the planner chooses one server, and pauses after it. The next run with this request does not continue.
+    /// </summary>
     public bool Canary { get; init; }
 
     /// <summary>The UIDs of the Pods that are outdated because a controller has changed their settings.</summary>
@@ -51,7 +55,10 @@ internal sealed record OperationRequest
     /// <summary>The servers to restart or reset, in this order. Null or empty for all.</summary>
     public IReadOnlyList<string>? Pets { get; init; }
 
-    /// <summary>The UIDs of the set's Pods when the user confirmed the restart of named servers. A Pod with another UID is not restarted.</summary>
+    /// <summary>
+    /// The UIDs of the set's Pods when the user confirmed the restart of named servers. A Pod with another UID is not
+    /// restarted.
+    /// </summary>
     public IReadOnlyList<string>? ConfirmedPods { get; init; }
 
     /// <summary>The claims that the user agreed to delete. Null for all of the removed servers.</summary>
@@ -65,7 +72,9 @@ internal sealed record OperationRequest
     /// <inheritdoc cref="ServingGate.LimitsConnections"/>
     public bool LimitsConnections { get; init; }
 
-    /// <summary>Whether a memory limit gets higher. That is often the cure for the trouble, so a timeout does not take it back.</summary>
+    /// <summary>
+    /// Whether a memory limit gets higher. That is often the cure for the trouble, so a timeout does not take it back.
+    /// </summary>
     public bool RaisesMemory { get; init; }
 
     /// <inheritdoc cref="LowerMemoryLimit.IsAmple"/>

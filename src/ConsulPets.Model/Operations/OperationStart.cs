@@ -3,14 +3,17 @@ using static System.FormattableString;
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// Decides the first step of an operation: it writes the annotation. If a template follows, the same step pauses the rollout.
+/// Decides the first step of an operation: it writes the annotation. If a template follows, the same step pauses the
+/// rollout.
 /// </summary>
 internal static class OperationStart
 {
     public static OperationDecision Decide(OperationView view) =>
         view.Operation.Kind switch
         {
-            OperationKind.Restart or OperationKind.Reset => view.Operation.Pets is { Count: > 0 } servers ? ServerRestart.Start(view, servers) : Restart(view),
+            OperationKind.Restart or OperationKind.Reset => view.Operation.Pets is { Count: > 0 } servers
+                ? ServerRestart.Start(view, servers)
+                : Restart(view),
             OperationKind.Update or OperationKind.Undo => Update(view),
             _ => Resize(view),
         };
@@ -22,7 +25,9 @@ internal static class OperationStart
             Run = view.Operation.Run,
             Purpose = view.Operation.Purpose,
             Written = shape,
-            TemplateHash = view.Operation.Kind is OperationKind.Update or OperationKind.Undo ? view.Operation.TemplateHash : null,
+            TemplateHash = view.Operation.Kind is OperationKind.Update or OperationKind.Undo
+                ? view.Operation.TemplateHash
+                : null,
             ReplacesPods = view.Operation is { TemplateHash: not null, InPlace: false },
             StopsNoServer = RunningUpdate.IsEnough(view) && view.Observation.State is null or { StopsNoServer: true },
             FromReplicas = view.Workload.Replicas,
@@ -32,7 +37,10 @@ internal static class OperationStart
             Borrowed = view.Observation.State?.Borrowed ?? ChosenStrategy(view),
             Harmed = HarmfulChange.Inherited(view),
             LeavesOnTerminate = view.Observation.LeavesOnTerminate == true,
-            InitialServers = [.. view.Pets.Select(view.IdOf).OfType<string>().Union(view.Observation.State?.InitialServers ?? [])],
+            InitialServers =
+            [
+                .. view.Pets.Select(view.IdOf).OfType<string>().Union(view.Observation.State?.InitialServers ?? []),
+            ],
             Rejoins = WithLoss(view)?.Rejoins,
             EntriesIndex = WithLoss(view)?.EntriesIndex ?? view.Observation.Data?.EntriesIndex,
             ExistingPods = TurnProgress.ExistingPods(view),
@@ -53,11 +61,15 @@ internal static class OperationStart
 
     // A rollout that forgets the loss of an only server would take a snapshot, which makes the loss permanent.
     private static OperationState? WithLoss(OperationView view) =>
-        view.Operation.TemplateHash is not null && view.Observation.State is not null && SameData.HasLostEntries(view) ? view.State : null;
+        view.Operation.TemplateHash is not null && view.Observation.State is not null && SameData.HasLostEntries(view)
+            ? view.State
+            : null;
 
     // An operation starts again when -Force accepts the change of another client. Its canary stays the same.
     private static string? KeptCanary(OperationView view) =>
-        view.Operation.Canary && OperationPlanner.Continues(view.Operation, view.Observation) ? view.State.Canary ?? view.State.StoppedAfter : null;
+        view.Operation.Canary && OperationPlanner.Continues(view.Operation, view.Observation)
+            ? view.State.Canary ?? view.State.StoppedAfter
+            : null;
 
     private static OperationDecision Restart(OperationView view) =>
         IsSuspended(view)
@@ -65,7 +77,14 @@ internal static class OperationStart
         ?? IsUpdatedByKubernetes(view)
         ?? ConsulIsUnknown(view)
         ?? OperationGates.ControllerIsCurrent(view)
-        ?? view.Write(OperationStepKind.AnnotateOperation, "record the restart in", NewState(view, view.Observation.Shape) with { InitialPods = view.PodUids });
+        ?? view.Write(
+            OperationStepKind.AnnotateOperation,
+            "record the restart in",
+            NewState(view, view.Observation.Shape) with
+            {
+                InitialPods = view.PodUids,
+            }
+        );
 
     private static OperationDecision Update(OperationView view)
     {
@@ -76,21 +95,35 @@ internal static class OperationStart
         }
 
         bool isWritten = shape.TemplateHash == view.Operation.TemplateHash;
-        bool isOpen = !view.IsStatefulSet || view.Observation.OnDelete || shape.Partition == 0 || view.Workload is { Tool: not null, IsRolledOut: true };
+        bool isOpen =
+            !view.IsStatefulSet
+            || view.Observation.OnDelete
+            || shape.Partition == 0
+            || view.Workload is { Tool: not null, IsRolledOut: true };
         if (
             isWritten
             && isOpen
             && view.Observation.State is null
             && view.Workload.Replicas == view.Pets.Count
-            && view.Pets.All(pod => PetSetHealth.IsUpToDate(view.Workload, pod) == true && !view.Operation.OutdatedSettings.Contains(pod.Uid))
+            && view.Pets.All(pod =>
+                PetSetHealth.IsUpToDate(view.Workload, pod) == true
+                && !view.Operation.OutdatedSettings.Contains(pod.Uid)
+            )
         )
         {
             return OperationDecision.Done($"'{view.Workload.Name}' is up to date.");
         }
 
-        // A stuck server is what the update repairs. Without it, Consul can be unreachable. Writing a template stops nothing.
-        bool isRepair = view.Operation.Kind == OperationKind.Undo || view.Pets.Any(OperationView.IsStuck) || RunningUpdate.IsEnough(view);
-        if ((IsSuspended(view) ?? CanaryIsMissing(view) ?? (isWritten || isRepair ? null : ConsulIsUnknown(view))) is { } refusal)
+        // A stuck server is what the update repairs. Without it, Consul can be unreachable. Writing a template stops
+        // nothing.
+        bool isRepair =
+            view.Operation.Kind == OperationKind.Undo
+            || view.Pets.Any(OperationView.IsStuck)
+            || RunningUpdate.IsEnough(view);
+        if (
+            (IsSuspended(view) ?? CanaryIsMissing(view) ?? (isWritten || isRepair ? null : ConsulIsUnknown(view))) is
+            { } refusal
+        )
         {
             return refusal;
         }
@@ -103,18 +136,26 @@ internal static class OperationStart
         }
 
         // The strategy stays, unless an interrupted operation has set it for a moment.
-        if (isWritten && ChosenStrategy(view).OnDelete && view.Observation.State is not { Borrowed.OnDelete: false, Written.OnDelete: true })
+        if (
+            isWritten
+            && ChosenStrategy(view).OnDelete
+            && view.Observation.State is not { Borrowed.OnDelete: false, Written.OnDelete: true }
+        )
         {
             OperationState state = NewState(view, shape);
-            state = state with { InitialPods = view.IsStatefulSet ? [] : view.PodUids, Borrowed = state.Borrowed with { OnDelete = true, Partition = 0 } };
+            state = state with
+            {
+                InitialPods = view.IsStatefulSet ? [] : view.PodUids,
+                Borrowed = state.Borrowed with { OnDelete = true, Partition = 0 },
+            };
             return view.Write(OperationStepKind.AnnotateOperation, "record the update in", state);
         }
 
         return Pause(view, shape);
     }
 
-    // Kubernetes creates a lost Pod from the latest template unless its ordinal is below the partition, so the partition covers all.
-    // A DaemonSet has no partition.
+    // Kubernetes creates a lost Pod from the latest template unless its ordinal is below the partition, so the
+    // partition covers all. A DaemonSet has no partition.
     private static OperationDecision Pause(OperationView view, WorkloadShape shape)
     {
         OperationState state = NewState(view, shape) with { InitialPods = view.IsStatefulSet ? [] : view.PodUids };
@@ -124,7 +165,13 @@ internal static class OperationStart
         }
 
         OperationStepKind kind = view.IsStatefulSet ? OperationStepKind.FreezePartition : OperationStepKind.SetOnDelete;
-        return view.Write(kind, "pause the rollout of", state, state.Written.Partition, reason: "so that Kubernetes does not replace servers yet");
+        return view.Write(
+            kind,
+            "pause the rollout of",
+            state,
+            state.Written.Partition,
+            reason: "so that Kubernetes does not replace servers yet"
+        );
     }
 
     private static OperationDecision Resize(OperationView view)
@@ -148,7 +195,9 @@ internal static class OperationStart
         if (view.Observation.State is null && IsReached(view, goal.Target))
         {
             return OperationDecision.Done(
-                view.Operation.Kind == OperationKind.Resume ? $"'{set}' is not suspended." : $"'{set}' already has {Phrases.Count(now, "server")}."
+                view.Operation.Kind == OperationKind.Resume
+                    ? $"'{set}' is not suspended."
+                    : $"'{set}' already has {Phrases.Count(now, "server")}."
             );
         }
 
@@ -185,14 +234,18 @@ internal static class OperationStart
         {
             OperationKind.Suspend => now == 0 && view.Set.Pods.Count == 0,
             OperationKind.Resume => now == target,
-            _ => now == target && MinQuorumFits(view, target) && view.Observation.Bootstrap.Configured.All(value => value == view.ServersWith(now)),
+            _ => now == target
+                && MinQuorumFits(view, target)
+                && view.Observation.Bootstrap.Configured.All(value => value == view.ServersWith(now)),
         };
     }
 
     private static bool MinQuorumFits(OperationView view, int replicas) =>
-        view.Observation.Autopilot is { } autopilot && (!autopilot.HasMinQuorum || autopilot.MinQuorum >= RaftQuorum.Majority(view.VotersWith(replicas)));
+        view.Observation.Autopilot is { } autopilot
+        && (!autopilot.HasMinQuorum || autopilot.MinQuorum >= RaftQuorum.Majority(view.VotersWith(replicas)));
 
-    // An operation that waits for an unhealthy set would block the commands that repair it. So it does not start before the set is healthy.
+    // An operation that waits for an unhealthy set would block the commands that repair it. So it does not start before
+    // the set is healthy.
     private static OperationDecision? IsNotReady(OperationView view, int target)
     {
         int now = view.Workload.Replicas;
@@ -231,26 +284,36 @@ internal static class OperationStart
         return exists ? null : OperationDecision.Refuse(ConsulPreconditions.PetNotFound(canary, view.Set));
     }
 
-    // Kubernetes replaces Pods as soon as the previous one is ready, without regard to Raft. During a pause, a restart would apply nothing.
+    // Kubernetes replaces Pods as soon as the previous one is ready, without regard to Raft. During a pause, a restart
+    // would apply nothing.
     private static OperationDecision? IsUpdatedByKubernetes(OperationView view)
     {
         string set = view.Workload.Name;
         bool isUpdating = view.IsStatefulSet
             ? view.Pets.Any(pod =>
                 PetSetHealth.IsUpToDate(view.Workload, pod) == false
-                && (view.Observation.OnDelete || view.Operation.Kind == OperationKind.Restart || view.Place(pod) >= view.Workload.Partition)
+                && (
+                    view.Observation.OnDelete
+                    || view.Operation.Kind == OperationKind.Restart
+                    || view.Place(pod) >= view.Workload.Partition
+                )
             )
             : PetSetHealth.IsUpdating(view.Set);
         bool lacksImage = view.Pets.Any(pod =>
-            PetSetHealth.IsUpToDate(view.Workload, pod) != false && pod.Waiting.Any(waiting => waiting.IsImageProblem && waiting.Image == pod.Image)
+            PetSetHealth.IsUpToDate(view.Workload, pod) != false
+            && pod.Waiting.Any(waiting => waiting.IsImageProblem && waiting.Image == pod.Image)
         );
         return view.Workload.ControllerIsCurrent && isUpdating
             ? OperationDecision.Refuse(
                 PlanRefusal.Suggest(
                     view.Workload,
                     ErrorId.PetSetIsUpdating,
-                    lacksImage ? $"'{set}' is being updated to an image that no node can get." : $"'{set}' is being updated.",
-                    lacksImage ? ("return to the previous revision", new Suggestion.Undo()) : ("complete the update", new Suggestion.Update())
+                    lacksImage
+                        ? $"'{set}' is being updated to an image that no node can get."
+                        : $"'{set}' is being updated.",
+                    lacksImage
+                        ? ("return to the previous revision", new Suggestion.Undo())
+                        : ("complete the update", new Suggestion.Update())
                 )
             )
             : null;
@@ -259,5 +322,6 @@ internal static class OperationStart
     private static OperationDecision? ConsulIsUnknown(OperationView view) =>
         view.Guards(OperationGate.KnownState) ? Refused(ConsulPreconditions.Refusal(view.Set)) : null;
 
-    private static OperationDecision? Refused(PlanRefusal? refusal) => refusal is null ? null : OperationDecision.Refuse(refusal);
+    private static OperationDecision? Refused(PlanRefusal? refusal) =>
+        refusal is null ? null : OperationDecision.Refuse(refusal);
 }

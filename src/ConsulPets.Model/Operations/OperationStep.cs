@@ -13,21 +13,30 @@ public enum OperationStepKind
     WriteTemplate,
 
     /// <summary>
-    /// Sets the strategy RollingUpdate with the partition <see cref="OperationStep.Number"/>, so that the controller replaces the next Pod or the rollout ends.
-    /// A DaemonSet gets only the strategy.
+    /// Sets the strategy RollingUpdate with the partition <see cref="OperationStep.Number"/>, so that the controller
+    /// replaces the next Pod or the rollout ends. A DaemonSet gets only the strategy.
     /// </summary>
     SetPartition,
 
-    /// <summary>Lowers the partition to a Pod that has the new revision already, so that the controller replaces none.</summary>
+    /// <summary>
+    /// Lowers the partition to a Pod that has the new revision already, so that the controller replaces none.
+    /// </summary>
     LowerPartition,
 
-    /// <summary>Sets the strategy OnDelete. The controller then replaces only deleted Pods, and always with the new template.</summary>
+    /// <summary>
+    /// Sets the strategy OnDelete. The controller then replaces only deleted Pods, and always with the new template.
+    /// </summary>
     SetOnDelete,
 
-    /// <summary>Deletes the Pod <see cref="OperationStep.Target"/> if its UID is still <see cref="OperationStep.Uid"/>.</summary>
+    /// <summary>
+    /// Deletes the Pod <see cref="OperationStep.Target"/> if its UID is still <see cref="OperationStep.Uid"/>.
+    /// </summary>
     DeletePod,
 
-    /// <summary>Stops Consul in the Pod <see cref="OperationStep.Target"/>, and gives the Pod the image and the revision of the template.</summary>
+    /// <summary>
+    /// Stops Consul in the Pod <see cref="OperationStep.Target"/>, and gives the Pod the image and the revision of the
+    /// template.
+    /// </summary>
     RestartInPlace,
 
     /// <summary>Turns Autopilot's CleanupDeadServers off.</summary>
@@ -36,7 +45,9 @@ public enum OperationStepKind
     /// <summary>Turns Autopilot's CleanupDeadServers on again.</summary>
     ResumeCleanup,
 
-    /// <summary>Turns Autopilot's upgrade migration off if <see cref="OperationStep.Number"/> is 0, and on otherwise.</summary>
+    /// <summary>
+    /// Turns Autopilot's upgrade migration off if <see cref="OperationStep.Number"/> is 0, and on otherwise.
+    /// </summary>
     SetUpgradeMigration,
 
     /// <summary>Transfers leadership to the server <see cref="OperationStep.Id"/>.</summary>
@@ -45,16 +56,24 @@ public enum OperationStepKind
     /// <summary>Sets the number of servers to <see cref="OperationStep.Number"/>.</summary>
     SetReplicas,
 
-    /// <summary>Removes the time from the data on stopped volumes, so that Consul does not refuse them, and records it.</summary>
+    /// <summary>
+    /// Removes the time from the data on stopped volumes, so that Consul does not refuse them, and records it.
+    /// </summary>
     AcceptVolumes,
 
     /// <summary>Sets Autopilot's MinQuorum to <see cref="OperationStep.Number"/>.</summary>
     SetMinQuorum,
 
-    /// <summary>Sets <c>bootstrap_expect</c> to <see cref="OperationStep.Number"/> in the servers' configuration, without a restart.</summary>
+    /// <summary>
+    /// Sets <c>bootstrap_expect</c> to <see cref="OperationStep.Number"/> in the servers' configuration, without a
+    /// restart.
+    /// </summary>
     SetBootstrapExpect,
 
-    /// <summary>Makes the server <see cref="OperationStep.Target"/> join gossip again, because another agent keeps reporting it as leaving.</summary>
+    /// <summary>
+    /// Makes the server <see cref="OperationStep.Target"/> join gossip again, because another agent keeps reporting it
+    /// as leaving.
+    /// </summary>
     JoinGossip,
 
     /// <summary>Removes the dead member <see cref="OperationStep.Target"/> from gossip.</summary>
@@ -63,20 +82,29 @@ public enum OperationStepKind
     /// <summary>Removes the dead peer <see cref="OperationStep.Id"/> from the Raft configuration.</summary>
     RemoveRaftPeer,
 
-    /// <summary>Deletes the PersistentVolumeClaim <see cref="OperationStep.Target"/> if its UID is still <see cref="OperationStep.Uid"/>.</summary>
+    /// <summary>
+    /// Deletes the PersistentVolumeClaim <see cref="OperationStep.Target"/> if its UID is still
+    /// <see cref="OperationStep.Uid"/>.
+    /// </summary>
     DeleteClaim,
 
     /// <summary>Removes the operation's annotation. The operation is then complete.</summary>
     ReleaseOperation,
 
-    /// <summary>Gives the Pod <see cref="OperationStep.Target"/> its new files, resources, and revision, and makes Consul reload if necessary.</summary>
+    /// <summary>
+    /// Gives the Pod <see cref="OperationStep.Target"/> its new files, resources, and revision, and makes Consul reload
+    /// if necessary.
+    /// </summary>
     UpdateRunning,
 
-    /// <summary>Gives the Pod <see cref="OperationStep.Target"/> its new files and resources, before Consul restarts in it.</summary>
+    /// <summary>
+    /// Gives the Pod <see cref="OperationStep.Target"/> its new files and resources, before Consul restarts in it.
+    /// </summary>
     PrepareRestart,
 
     /// <summary>
-    /// Makes the server <see cref="OperationStep.Target"/> leave the cluster and end, so that it restarts in its Pod and applies its log again.
+    /// Makes the server <see cref="OperationStep.Target"/> leave the cluster and end, so that it restarts in its Pod
+    /// and applies its log again.
     /// </summary>
     Rejoin,
 
@@ -86,7 +114,10 @@ public enum OperationStepKind
     /// <summary>Puts the Pod <see cref="OperationStep.Target"/> back into these Services.</summary>
     ReturnToService,
 
-    /// <summary>Removes the <see cref="TemporarySelector"/> of the Service <see cref="OperationStep.Target"/> if no Pod is outside anymore.</summary>
+    /// <summary>
+    /// Removes the <see cref="TemporarySelector"/> of the Service <see cref="OperationStep.Target"/> if no Pod is
+    /// outside anymore.
+    /// </summary>
     RestoreSelector,
 }
 
@@ -102,8 +133,8 @@ internal sealed record OperationStep(OperationStepKind Kind, string Target, stri
     public string? Reason { get; init; }
 
     /// <summary>
-    /// The annotation that the step writes: in the same request if it changes the workload, and otherwise first. That request names the resource version
-    /// that was observed, so that it cannot overwrite another client's edit.
+    /// The annotation that the step writes: in the same request if it changes the workload, and otherwise first. That
+    /// request names the resource version that was observed, so that it cannot overwrite another client's edit.
     /// </summary>
     public OperationState? State { get; init; }
 
@@ -120,7 +151,9 @@ internal sealed record OperationStep(OperationStepKind Kind, string Target, stri
     /// <summary>The only server to which a Service leads while another one is outside. Null for all others.</summary>
     public string? OnlyServer { get; init; }
 
-    /// <summary>How long a change of a running server needs to show its effect. It is complete only after this time.</summary>
+    /// <summary>
+    /// How long a change of a running server needs to show its effect. It is complete only after this time.
+    /// </summary>
     public TimeSpan Delay { get; init; }
 
     public bool IgnoresDisruptionBudget { get; init; }

@@ -21,7 +21,9 @@ internal sealed class OperationView
         Pets =
         [
             .. observation
-                .Set.Pods.Where(pod => !IsStatefulSet || (pod.OrdinalIn(Workload) is { } ordinal && Workload.Wants(ordinal)))
+                .Set.Pods.Where(pod =>
+                    !IsStatefulSet || (pod.OrdinalIn(Workload) is { } ordinal && Workload.Wants(ordinal))
+                )
                 .OrderByDescending(Place)
                 .ThenBy(static pod => pod.Name, StringComparer.Ordinal),
         ];
@@ -43,7 +45,10 @@ internal sealed class OperationView
 
     public bool IsStatefulSet => Workload.Kind == PetSetKind.StatefulSet;
 
-    /// <summary>The Pods that belong to the set's current size, from the last ordinal to the first. Kubernetes replaces them in this order.</summary>
+    /// <summary>
+    /// The Pods that belong to the set's current size, from the last ordinal to the first. Kubernetes replaces them in
+    /// this order.
+    /// </summary>
     public IReadOnlyList<ObservedPod> Pets { get; }
 
     public string[] PodUids => [.. Pets.Select(static pod => pod.Uid)];
@@ -51,31 +56,46 @@ internal sealed class OperationView
     /// <summary>The Pod that is removed when the set gets smaller.</summary>
     public ObservedPod? LastPet => Pets.FirstOrDefault(pod => Place(pod) == Workload.Replicas - 1);
 
-    /// <summary>The state of the current operation, with its turns as the Pods confirm them. Only valid if there is an operation.</summary>
-    public OperationState State => confirmed ??= Observation.State! with { Turns = [.. EarlierState.Turns(Observation.State, Pets).Select(Confirmed)] };
+    /// <summary>
+    /// The state of the current operation, with its turns as the Pods confirm them. Only valid if there is an
+    /// operation.
+    /// </summary>
+    public OperationState State =>
+        confirmed ??= Observation.State! with
+        {
+            Turns = [.. EarlierState.Turns(Observation.State, Pets).Select(Confirmed)],
+        };
 
     /// <summary>The earlier observation, if it is old enough to confirm what this one shows.</summary>
     public PetSetObservation? Earlier =>
-        Observation.Earlier is { } earlier && Set.Taken - earlier.Taken >= OperationPlanner.ConfirmationInterval ? earlier : null;
+        Observation.Earlier is { } earlier && Set.Taken - earlier.Taken >= OperationPlanner.ConfirmationInterval
+            ? earlier
+            : null;
 
-    /// <summary>Whether leadership can be transferred by the API: by the servers' versions, unless Consul has refused it.</summary>
-    public bool CanTransfer => Observation.CanTransferLeadership ?? (Consul is { } consul && LeaderTransferPlanner.TooOld(consul) is null);
+    /// <summary>
+    /// Whether leadership can be transferred by the API: by the servers' versions, unless Consul has refused it.
+    /// </summary>
+    public bool CanTransfer =>
+        Observation.CanTransferLeadership ?? (Consul is { } consul && LeaderTransferPlanner.TooOld(consul) is null);
 
     /// <summary>Whether a server returns as another member of Raft, so that the old one must be removed.</summary>
     public bool ReplacesServers => !IsStatefulSet || Operation.Kind == OperationKind.Reset;
 
     /// <summary>Returns whether no quorum has to be kept. Another set can belong to the same Consul cluster.</summary>
     public bool IsOnlyServer =>
-        Workload.Replicas == 1 && Set is { ExpectedVotersWithNeighbors: 1, HasNonVoters: false } && Quorum is not { HealthyVoters: > 1 };
+        Workload.Replicas == 1
+        && Set is { ExpectedVotersWithNeighbors: 1, HasNonVoters: false }
+        && Quorum is not { HealthyVoters: > 1 };
 
     /// <summary>Whether the operation replaces Pods itself, in any order, and does not use the partition.</summary>
-    public bool DeletesPods => !IsStatefulSet || State is { TemplateHash: null } or { Written.OnDelete: true, Window: null };
+    public bool DeletesPods =>
+        !IsStatefulSet || State is { TemplateHash: null } or { Written.OnDelete: true, Window: null };
 
     public bool Guards(OperationGate gate) => open != gate;
 
     /// <summary>
-    /// Returns the number of servers in the cluster if this set has a given size. Other sets and virtual machines can belong to the cluster too.
-    /// Read replicas do not count, as in <c>bootstrap_expect</c>.
+    /// Returns the number of servers in the cluster if this set has a given size. Other sets and virtual machines can
+    /// belong to the cluster too. Read replicas do not count, as in <c>bootstrap_expect</c>.
     /// </summary>
     public int ServersWith(int size)
     {
@@ -83,11 +103,16 @@ internal sealed class OperationView
         int standbys = Consul?.Standbys ?? 0;
         return replicas > 0 && Quorum is not null && !Pets.Any(IsHealthyVoter)
             ? Quorum.Voters + standbys
-            : Math.Max(size - replicas, Math.Min(size, 1)) + Math.Max(0, (Quorum?.HealthyVoters ?? 0) + standbys + replicas - Workload.Replicas);
+            : Math.Max(size - replicas, Math.Min(size, 1))
+                + Math.Max(0, (Quorum?.HealthyVoters ?? 0) + standbys + replicas - Workload.Replicas);
     }
 
-    /// <summary>Returns the number of voters if this set has a given size. A redundancy zone has one voter, however many servers it has.</summary>
-    public int VotersWith(int size) => Consul?.Standbys > 0 ? Math.Min(ServersWith(size), Quorum!.Voters) : ServersWith(size);
+    /// <summary>
+    /// Returns the number of voters if this set has a given size. A redundancy zone has one voter, however many servers
+    /// it has.
+    /// </summary>
+    public int VotersWith(int size) =>
+        Consul?.Standbys > 0 ? Math.Min(ServersWith(size), Quorum!.Voters) : ServersWith(size);
 
     /// <summary>
     /// Returns a Pod's position from the first ordinal. Kubernetes counts the partition in the same way
@@ -105,13 +130,16 @@ internal sealed class OperationView
 
     public bool IsLeader(ObservedPod pod) => Matcher.Role(IdOf(pod)) == RaftRole.Leader;
 
-    public bool IsHealthyVoter(ObservedPod pod) => IdOf(pod) is { } id && Matcher.Peer(id) is { IsVoter: true } && Consul!.IsHealthy(id);
+    public bool IsHealthyVoter(ObservedPod pod) =>
+        IdOf(pod) is { } id && Matcher.Peer(id) is { IsVoter: true } && Consul!.IsHealthy(id);
 
     /// <summary>Returns whether a server is a healthy voter, read replica, or standby server.</summary>
-    public bool IsHealthyInRole(ObservedPod pod) => IdOf(pod) is { } id && Consul!.HasItsRole(id) && Consul.IsHealthy(id);
+    public bool IsHealthyInRole(ObservedPod pod) =>
+        IdOf(pod) is { } id && Consul!.HasItsRole(id) && Consul.IsHealthy(id);
 
     // Gossip and the readiness probe show an outage only some seconds after the leader is lost.
-    public bool IsHealthy(ObservedPod pod) => pod is { Running: true, Ready: true } && Consul is { Leader: not null } && IsHealthyInRole(pod);
+    public bool IsHealthy(ObservedPod pod) =>
+        pod is { Running: true, Ready: true } && Consul is { Leader: not null } && IsHealthyInRole(pod);
 
     public bool NewPodsHaveGuard => Operation.HasGuard ?? Workload.HasGuard;
 
@@ -121,38 +149,65 @@ internal sealed class OperationView
     /// <summary>Returns whether a server is known to lack data that another server has.</summary>
     public bool LacksData(ObservedPod pod) => Observation.Data?.Incomplete.Contains(pod.Name) == true;
 
-    /// <summary>Returns whether a Pod cannot start for a reason that does not pass: a missing image, a crash loop, no node.</summary>
-    public static bool IsStuck(ObservedPod pod) => pod is { Running: false, Ready: false, Deleting: false, PhaseDetail: not null };
+    /// <summary>
+    /// Returns whether a Pod cannot start for a reason that does not pass: a missing image, a crash loop, no node.
+    /// </summary>
+    public static bool IsStuck(ObservedPod pod) =>
+        pod is { Running: false, Ready: false, Deleting: false, PhaseDetail: not null };
 
     /// <summary>
-    /// Returns whether a stuck Pod can be replaced without asking Raft. Its vote does not count now, and it can be the reason for the lost quorum. Without the
-    /// user's request, it stays: the next restart of its container can bring the vote back. In a set that has never started, there are no votes.
+    /// Returns whether a stuck Pod can be replaced without asking Raft. Its vote does not count now, and it can be the
+    /// reason for the lost quorum. Without the user's request, it stays: the next restart of its container can bring
+    /// the vote back. In a set that has never started, there are no votes.
     /// </summary>
     public bool CostsNothing(ObservedPod pod) =>
         IsStuck(pod)
         && !IsHealthyVoter(pod)
-        && (Operation.UnhealthyFirst || Operation.Kind == OperationKind.Undo || Workload.Replicas == 1 || BootstrapRules.HasNothingToLose(Set));
+        && (
+            Operation.UnhealthyFirst
+            || Operation.Kind == OperationKind.Undo
+            || Workload.Replicas == 1
+            || BootstrapRules.HasNothingToLose(Set)
+        );
 
-    /// <summary>Returns the name under which an operation records a server. The Pod of a DaemonSet returns under another name.</summary>
+    /// <summary>
+    /// Returns the name under which an operation records a server. The Pod of a DaemonSet returns under another name.
+    /// </summary>
     public string NameOf(ObservedPod pod) => IsStatefulSet ? pod.Name : pod.Node ?? pod.Name;
 
-    public ServerTurn TurnOf(ObservedPod pod) => turns.GetValueOrDefault(pod.Uid) ?? (turns[pod.Uid] = TurnProgress.Confirm(this, Observation.State!, pod));
+    public ServerTurn TurnOf(ObservedPod pod) =>
+        turns.GetValueOrDefault(pod.Uid) ?? (turns[pod.Uid] = TurnProgress.Confirm(this, Observation.State!, pod));
 
     /// <summary>Returns whether the operation still has to change a server.</summary>
     public bool IsPending(ObservedPod pod) => TurnOf(pod).Phase < TurnPhase.Verifying;
 
     /// <summary>Returns when this run last wrote a step for a Pod. Null if it has not.</summary>
     public DateTimeOffset? Written(OperationStepKind kind, ObservedPod pod) =>
-        Observation.Outcomes.LastOrDefault(outcome => outcome.Error is null && outcome.Step.Kind == kind && outcome.Step.Uid == pod.Uid)?.Time;
+        Observation
+            .Outcomes.LastOrDefault(outcome =>
+                outcome.Error is null && outcome.Step.Kind == kind && outcome.Step.Uid == pod.Uid
+            )
+            ?.Time;
 
-    /// <summary>Returns what a server needs for the operation. Null if that is unknown, because the server does not run or respond.</summary>
+    /// <summary>
+    /// Returns what a server needs for the operation. Null if that is unknown, because the server does not run or
+    /// respond.
+    /// </summary>
     public ServerUpdate? UpdateOf(ObservedPod pod) =>
-        pod.Running && Observation.Updates?.GetValueOrDefault(pod.Uid) is { } found ? CheapestWay.Available(this, pod, found) : null;
+        pod.Running && Observation.Updates?.GetValueOrDefault(pod.Uid) is { } found
+            ? CheapestWay.Available(this, pod, found)
+            : null;
 
     private ServerTurn Confirmed(ServerTurn turn) =>
-        (Pets.FirstOrDefault(pod => pod.Uid == turn.Pod) ?? Pets.FirstOrDefault(pod => NameOf(pod) == turn.Server)) is { } found ? TurnOf(found) : turn;
+        (Pets.FirstOrDefault(pod => pod.Uid == turn.Pod) ?? Pets.FirstOrDefault(pod => NameOf(pod) == turn.Server))
+            is { } found
+            ? TurnOf(found)
+            : turn;
 
-    /// <summary>Returns whether a lasting cause affects a server that the operation has started, so that the operation cannot succeed.</summary>
+    /// <summary>
+    /// Returns whether a lasting cause affects a server that the operation has started, so that the operation cannot
+    /// succeed.
+    /// </summary>
     public bool IsPreventedBy(Cause cause) =>
         Observation.State is { } state
         && state.TargetReplicas >= state.FromReplicas
@@ -170,14 +225,19 @@ internal sealed class OperationView
         DataClaim(pod) is { Deleting: false } claim && State.InitialClaims.Contains(claim.Uid) ? claim : null;
 
     /// <summary>Returns the claim with a server's data, if the set created it for this server alone.</summary>
-    public ObservedClaim? DataClaim(ObservedPod pod) => Set.Claims.FirstOrDefault(claim => claim.Name == pod.DataClaim && claim.Ordinal is not null);
-
-    /// <summary>Returns the failure tolerance while a server restarts. Null if the Raft configuration cannot be read.</summary>
-    public int? ToleranceWithout(ObservedPod server) => Quorum is null ? null : (Quorum with { HealthyVoters = HealthyVotersWithout(server) }).Tolerance;
+    public ObservedClaim? DataClaim(ObservedPod pod) =>
+        Set.Claims.FirstOrDefault(claim => claim.Name == pod.DataClaim && claim.Ordinal is not null);
 
     /// <summary>
-    /// Returns the number of healthy voters without a server and without Pods that are stopping, which gossip and Autopilot notice only later. A running Pod
-    /// without a known member can be any voter without a known Pod, so it counts as one.
+    /// Returns the failure tolerance while a server restarts. Null if the Raft configuration cannot be read.
+    /// </summary>
+    public int? ToleranceWithout(ObservedPod server) =>
+        Quorum is null ? null : (Quorum with { HealthyVoters = HealthyVotersWithout(server) }).Tolerance;
+
+    /// <summary>
+    /// Returns the number of healthy voters without a server and without Pods that are stopping, which gossip and
+    /// Autopilot notice only later. A running Pod without a known member can be any voter without a known Pod, so it
+    /// counts as one.
     /// </summary>
     public int HealthyVotersWithout(ObservedPod server)
     {
@@ -186,10 +246,18 @@ internal sealed class OperationView
             return 0;
         }
 
-        HashSet<string> healthy = [.. peers.Where(peer => peer.IsVoter && consul.IsHealthy(peer.Id)).Select(static peer => peer.Id)];
-        healthy.ExceptWith(Set.Pods.Where(pod => pod.Name == server.Name || pod.Deleting || !pod.Running).Select(IdOf).OfType<string>());
-        healthy.ExceptWith(NeighborPods.Where(static pod => pod.Deleting || !pod.Running).Select(NeighborId).OfType<string>());
-        bool isUnknownVoter = server.Running && IdOf(server) is null && healthy.Any(id => !Set.Pods.Any(pod => IdOf(pod) == id));
+        HashSet<string> healthy =
+        [
+            .. peers.Where(peer => peer.IsVoter && consul.IsHealthy(peer.Id)).Select(static peer => peer.Id),
+        ];
+        healthy.ExceptWith(
+            Set.Pods.Where(pod => pod.Name == server.Name || pod.Deleting || !pod.Running).Select(IdOf).OfType<string>()
+        );
+        healthy.ExceptWith(
+            NeighborPods.Where(static pod => pod.Deleting || !pod.Running).Select(NeighborId).OfType<string>()
+        );
+        bool isUnknownVoter =
+            server.Running && IdOf(server) is null && healthy.Any(id => !Set.Pods.Any(pod => IdOf(pod) == id));
         return healthy.Count - (isUnknownVoter ? 1 : 0);
     }
 
@@ -217,22 +285,37 @@ internal sealed class OperationView
             {
                 Uid = pod.Uid,
                 Id = IdOf(pod),
-                // With one server, the budget of HashiCorp's Helm chart forbids every eviction. The user has confirmed the outage. Without ready
-                // Pods, a budget forbids them too, but a server that refuses its data serves nobody.
+                // With one server, the budget of HashiCorp's Helm chart forbids every eviction. The user has confirmed
+                // the outage. Without ready Pods, a budget forbids them too, but a server that refuses its data serves
+                // nobody.
                 IgnoresDisruptionBudget =
-                    IsOnlyServer || StoppedVolumes.AreRefused(pod) || Operation is { Kind: OperationKind.Restart or OperationKind.Reset, Waivers.Limits: true },
+                    IsOnlyServer
+                    || StoppedVolumes.AreRefused(pod)
+                    || Operation is { Kind: OperationKind.Restart or OperationKind.Reset, Waivers.Limits: true },
             }
         );
 
     public OperationDecision SetMinQuorum(int number, string reason) =>
         OperationDecision.Do(
-            new OperationStep(OperationStepKind.SetMinQuorum, Workload.Name, Invariant($"set MinQuorum to {number} for")) { Number = number, Reason = reason }
+            new OperationStep(
+                OperationStepKind.SetMinQuorum,
+                Workload.Name,
+                Invariant($"set MinQuorum to {number} for")
+            )
+            {
+                Number = number,
+                Reason = reason,
+            }
         );
 
     /// <summary>Returns the step that ends the operation. An operation that it replaced can continue.</summary>
     /// <param name="result">The message for the user.</param>
     public OperationDecision Release(string result) =>
         OperationDecision.Do(
-            new OperationStep(OperationStepKind.ReleaseOperation, Workload.Name, "finish") { Description = result, State = Observation.State?.Replaced }
+            new OperationStep(OperationStepKind.ReleaseOperation, Workload.Name, "finish")
+            {
+                Description = result,
+                State = Observation.State?.Replaced,
+            }
         );
 }

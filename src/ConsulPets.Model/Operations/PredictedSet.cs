@@ -37,7 +37,8 @@ internal sealed class PredictedSet
     public OperationView View => new(operation, Now);
 
     // An empty set has no voters, and none can fail, unless other sets belong to its cluster.
-    public (int? Voters, int? Tolerance) Quorum => Now.Set.Pods.Count == 0 && !hasNeighbors ? (0, 0) : (View.Quorum?.Voters, View.Quorum?.Tolerance);
+    public (int? Voters, int? Tolerance) Quorum =>
+        Now.Set.Pods.Count == 0 && !hasNeighbors ? (0, 0) : (View.Quorum?.Voters, View.Quorum?.Tolerance);
 
     public void Apply(OperationStep step, ObservedPod? stopped)
     {
@@ -69,7 +70,13 @@ internal sealed class PredictedSet
                 Cure(rejoined);
                 break;
             case OperationStepKind.UpdateRunning:
-                Change(step, pod => pod with { Revision = Now.Set.Workload.UpdateRevision, Changed = step.Change! with { IsComplete = true } });
+                Change(step, pod =>
+                    pod with
+                    {
+                        Revision = Now.Set.Workload.UpdateRevision,
+                        Changed = step.Change! with { IsComplete = true },
+                    }
+                );
                 break;
             case OperationStepKind.LeaveService or OperationStepKind.ReturnToService:
                 bool leaves = step.Kind == OperationStepKind.LeaveService;
@@ -80,7 +87,13 @@ internal sealed class PredictedSet
                 Now = Now with { Selector = null };
                 break;
             case OperationStepKind.PauseCleanup or OperationStepKind.ResumeCleanup:
-                Now = Now with { Autopilot = Now.Autopilot! with { CleanupDeadServers = step.Kind == OperationStepKind.ResumeCleanup } };
+                Now = Now with
+                {
+                    Autopilot = Now.Autopilot! with
+                    {
+                        CleanupDeadServers = step.Kind == OperationStepKind.ResumeCleanup,
+                    },
+                };
                 break;
             case OperationStepKind.SetUpgradeMigration:
                 Now = Now with { Autopilot = Now.Autopilot! with { DisableUpgradeMigration = step.Number == 0 } };
@@ -92,7 +105,9 @@ internal sealed class PredictedSet
                 Now = Now with { Bootstrap = new ObservedBootstrap([step.Number!.Value], null) };
                 break;
             case OperationStepKind.DeleteClaim:
-                SetClaims(Now.Set.Claims.Select(claim => claim.Name == step.Target ? claim with { Deleting = true } : claim));
+                SetClaims(
+                    Now.Set.Claims.Select(claim => claim.Name == step.Target ? claim with { Deleting = true } : claim)
+                );
                 break;
             default:
                 break;
@@ -105,7 +120,10 @@ internal sealed class PredictedSet
     }
 
     private void Change(OperationStep step, Func<ObservedPod, ObservedPod> change) =>
-        Now = Now with { Set = Now.Set with { Pods = [.. Now.Set.Pods.Select(pod => pod.Uid == step.Uid ? change(pod) : pod)] } };
+        Now = Now with
+        {
+            Set = Now.Set with { Pods = [.. Now.Set.Pods.Select(pod => pod.Uid == step.Uid ? change(pod) : pod)] },
+        };
 
     // The controller adds and removes Pods.
     private void Write(OperationState state)
@@ -141,20 +159,29 @@ internal sealed class PredictedSet
     private void RemoveUnwanted()
     {
         ObservedWorkload workload = Now.Set.Workload;
-        foreach (ObservedPod pod in Now.Set.Pods.Where(pod => pod.OrdinalIn(workload) is { } ordinal && !workload.Wants(ordinal)))
+        foreach (
+            ObservedPod pod in Now.Set.Pods.Where(pod =>
+                pod.OrdinalIn(workload) is { } ordinal && !workload.Wants(ordinal)
+            )
+        )
         {
             Remove(pod);
         }
     }
 
     /// <summary>Lets all servers that belong to the set run and vote, and removes dead ones.</summary>
-    /// <param name="onReplaced">Receives each replacement that an interrupted run had started, with the quorum before it.</param>
+    /// <param name="onReplaced">
+    /// Receives each replacement that an interrupted run had started, with the quorum before it.
+    /// </param>
     public void Recover(Action<OperationStep, (int? Voters, int? Tolerance)> onReplaced)
     {
         Now = Now with
         {
             Autopilot = Now.Autopilot
-                ?? new AutopilotSettings(1, TimeSpan.Zero) { HasMinQuorum = Now.State is { Kind: OperationKind.Resume, LeavesOnTerminate: true } },
+                ?? new AutopilotSettings(1, TimeSpan.Zero)
+                {
+                    HasMinQuorum = Now.State is { Kind: OperationKind.Resume, LeavesOnTerminate: true },
+                },
             Set = Now.Set with
             {
                 Workload = Now.Set.Workload with
@@ -188,13 +215,29 @@ internal sealed class PredictedSet
         Create();
         if (Now.Set.Consul is { } consul)
         {
-            HashSet<string> healthy = [.. (consul.Peers ?? []).Select(static peer => peer.Id).Where(id => consul.IsHealthy(id) || IsOutside(id, consul))];
+            HashSet<string> healthy =
+            [
+                .. (consul.Peers ?? [])
+                    .Select(static peer => peer.Id)
+                    .Where(id => consul.IsHealthy(id) || IsOutside(id, consul)),
+            ];
             SetConsul(
                 consul with
                 {
-                    Members = [.. consul.Members.Where(member => member.NodeId is null || healthy.Contains(member.NodeId))],
+                    Members =
+                    [
+                        .. consul.Members.Where(member => member.NodeId is null || healthy.Contains(member.NodeId)),
+                    ],
                     Peers = [.. (consul.Peers ?? []).Where(peer => healthy.Contains(peer.Id))],
-                    Health = [.. healthy.Select(static id => new ObservedServerHealth(id, true, true, DateTimeOffset.MinValue))],
+                    Health =
+                    [
+                        .. healthy.Select(static id => new ObservedServerHealth(
+                            id,
+                            true,
+                            true,
+                            DateTimeOffset.MinValue
+                        )),
+                    ],
                 }
             );
         }
@@ -209,7 +252,11 @@ internal sealed class PredictedSet
     private bool IsReplaced(ObservedPod pod) =>
         pod.Deleting
         || (
-            Now is { Set.Workload.Kind: PetSetKind.StatefulSet, State: { TemplateHash: not null, Written: { OnDelete: false } written } }
+            Now
+                is {
+                    Set.Workload.Kind: PetSetKind.StatefulSet,
+                    State: { TemplateHash: not null, Written: { OnDelete: false } written }
+                }
             && View.IsPending(pod)
             && View.Place(pod) >= written.Partition
         );
@@ -217,7 +264,11 @@ internal sealed class PredictedSet
     private void Create()
     {
         ObservedWorkload workload = Now.Set.Workload;
-        foreach (int ordinal in workload.WantedOrdinals.Where(ordinal => !Now.Set.Pods.Any(pod => pod.OrdinalIn(workload) == ordinal)))
+        foreach (
+            int ordinal in workload.WantedOrdinals.Where(ordinal =>
+                !Now.Set.Pods.Any(pod => pod.OrdinalIn(workload) == ordinal)
+            )
+        )
         {
             string name = Invariant($"{workload.Name}-{ordinal}");
             Run(
@@ -292,7 +343,8 @@ internal sealed class PredictedSet
     private void Run(ObservedPod pod)
     {
         // Until gossip notices a restart, the member has the address of the previous Pod.
-        ObservedMember? member = View.Matcher.Member(pod) ?? Now.Set.Consul?.Members.FirstOrDefault(member => member.Name == pod.Name);
+        ObservedMember? member = View.Matcher.Member(pod)
+            ?? Now.Set.Consul?.Members.FirstOrDefault(member => member.Name == pod.Name);
         string id = member?.NodeId ?? $"server {pod.Uid}";
         member ??= new ObservedMember(
             pod.Name,
@@ -314,7 +366,10 @@ internal sealed class PredictedSet
             AgentNodeId = id,
             AgentAddress = member.Address,
         };
-        Now = Now with { Set = Now.Set with { Pods = [.. Now.Set.Pods.Where(other => other.Name != pod.Name), running] } };
+        Now = Now with
+        {
+            Set = Now.Set with { Pods = [.. Now.Set.Pods.Where(other => other.Name != pod.Name), running] },
+        };
         ObservedConsul consul = Now.Set.Consul ?? new ObservedConsul { AnsweredBy = pod.Name, Members = [] };
         bool isLeader = consul.Peers?.Any(peer => peer.IsLeader && peer.Id != id) != true;
         SetConsul(
@@ -333,20 +388,43 @@ internal sealed class PredictedSet
                 Peers =
                 [
                     .. (consul.Peers ?? []).Where(peer => peer.Id != id),
-                    new ObservedPeer(id, pod.Name, string.Empty, isLeader, isLeader || !consul.NeedsNoVote(id), "3", null),
+                    new ObservedPeer(
+                        id,
+                        pod.Name,
+                        string.Empty,
+                        isLeader,
+                        isLeader || !consul.NeedsNoVote(id),
+                        "3",
+                        null
+                    ),
                 ],
-                Health = [.. (consul.Health ?? []).Where(health => health.Id != id), new ObservedServerHealth(id, true, true, DateTimeOffset.MinValue)],
+                Health =
+                [
+                    .. (consul.Health ?? []).Where(health => health.Id != id),
+                    new ObservedServerHealth(id, true, true, DateTimeOffset.MinValue),
+                ],
             }
         );
     }
 
     private void Cure(ObservedPod pod) =>
-        Now = Now.Data is { } data ? Now with { Data = data with { Gaps = [.. data.Gaps.Where(gap => gap.Server != pod.Name)] } } : Now;
+        Now = Now.Data is { } data
+            ? Now with
+            {
+                Data = data with { Gaps = [.. data.Gaps.Where(gap => gap.Server != pod.Name)] },
+            }
+            : Now;
 
     private void Lead(string? id) =>
-        SetConsul(Now.Set.Consul! with { Peers = [.. Now.Set.Consul.Peers!.Select(peer => peer with { IsLeader = peer.Id == id })] });
+        SetConsul(
+            Now.Set.Consul! with
+            {
+                Peers = [.. Now.Set.Consul.Peers!.Select(peer => peer with { IsLeader = peer.Id == id })],
+            }
+        );
 
-    private void SetClaims(IEnumerable<ObservedClaim> claims) => Now = Now with { Set = Now.Set with { Claims = [.. claims] } };
+    private void SetClaims(IEnumerable<ObservedClaim> claims) =>
+        Now = Now with { Set = Now.Set with { Claims = [.. claims] } };
 
     private void SetConsul(ObservedConsul consul) => Now = Now with { Set = Now.Set with { Consul = consul } };
 }

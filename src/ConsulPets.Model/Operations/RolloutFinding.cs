@@ -10,7 +10,9 @@ internal sealed record RolloutFinding
     /// <summary>What is wrong with the set, whether or not the operation runs. The user sees these at once.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
-    /// <summary>What can go wrong if the operation runs. These are in the prompt, and become warnings when the user confirms.</summary>
+    /// <summary>
+    /// What can go wrong if the operation runs. These are in the prompt, and become warnings when the user confirms.
+    /// </summary>
     public IReadOnlyList<string> Risks { get; init; } = [];
 
     /// <summary>What helps the user to decide. These are only in the prompt, so they stop no script.</summary>

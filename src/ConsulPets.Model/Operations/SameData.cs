@@ -1,8 +1,9 @@
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// Keeps the data of unguarded servers whole although Consul drops writes while it starts (<see cref="ConsulVersions.DropsWritesAtStart"/>). A snapshot before
-/// the stop leaves little to apply, and a comparison finds the rest. The dropped writes are still in the server's log. So a server that differs leaves the
+/// Keeps the data of unguarded servers whole although Consul drops writes while it starts
+/// (<see cref="ConsulVersions.DropsWritesAtStart"/>). A snapshot before the stop leaves little to apply, and a
+/// comparison finds the rest. The dropped writes are still in the server's log. So a server that differs leaves the
 /// cluster and restarts, because the leader does not contact such a server before its start is complete.
 /// </summary>
 internal static class SameData
@@ -24,11 +25,18 @@ internal static class SameData
         return view.Set.CanDropWrites || ConsulVersions.DropsWritesAtStart(next);
     }
 
-    /// <summary>Returns what must happen before a change or the end of an operation. Null if the servers that matter have all data.</summary>
+    /// <summary>
+    /// Returns what must happen before a change or the end of an operation. Null if the servers that matter have all
+    /// data.
+    /// </summary>
     /// <param name="next">The server that stops next.</param>
     public static OperationDecision? Check(OperationView view, ServerChange kind, ObservedPod? next = null)
     {
-        if (view.Observation.Data is not { } data || !view.Guards(OperationGate.Data) || !OperationPlanner.Continues(view.Operation, view.Observation))
+        if (
+            view.Observation.Data is not { } data
+            || !view.Guards(OperationGate.Data)
+            || !OperationPlanner.Continues(view.Operation, view.Observation)
+        )
         {
             return null;
         }
@@ -43,24 +51,36 @@ internal static class SameData
             return refusal;
         }
 
-        // The leader comes last, so that a follower can take over. An outvoted server comes first, because it is usually the only one that is wrong.
+        // The leader comes last, so that a follower can take over. An outvoted server comes first, because it is
+        // usually the only one that is wrong.
         ObservedPod[] suspects =
         [
-            .. view.Pets.Where(pod => IsSuspect(view, data, kind, pod, next)).OrderBy(view.IsLeader).ThenByDescending(pod => data.IsOutvoted(pod.Name)),
+            .. view
+                .Pets.Where(pod => IsSuspect(view, data, kind, pod, next))
+                .OrderBy(view.IsLeader)
+                .ThenByDescending(pod => data.IsOutvoted(pod.Name)),
         ];
 
         // A server rejoins once. After any later start, it can differ for a new reason.
-        if (suspects.FirstOrDefault(pod => view.State.Rejoins?.Contains(new(pod.Uid, pod.Restarts - 1)) != true) is { } suspect)
+        if (
+            suspects.FirstOrDefault(pod => view.State.Rejoins?.Contains(new(pod.Uid, pod.Restarts - 1)) != true) is
+            { } suspect
+        )
         {
             return Rejoin(view, data, suspect);
         }
 
         // Other virtual IP addresses alone stop nothing, because they can be years old.
-        PlanRefusal? loss = suspects.FirstOrDefault(view.LacksData) is { } incomplete ? Refusal(view, data, incomplete) : EarlierLoss(view);
+        PlanRefusal? loss = suspects.FirstOrDefault(view.LacksData) is { } incomplete
+            ? Refusal(view, data, incomplete)
+            : EarlierLoss(view);
         return loss is null || view.Operation.Waivers.DifferentData ? null : OperationDecision.Refuse(loss);
     }
 
-    /// <summary>Replaces a server that has left Raft for its restart, but does not end. Consul hangs if it shuts down while it applies its log.</summary>
+    /// <summary>
+    /// Replaces a server that has left Raft for its restart, but does not end. Consul hangs if it shuts down while it
+    /// applies its log.
+    /// </summary>
     public static OperationDecision? ReplaceHanging(OperationView view)
     {
         ObservedPod? hanging = view.Pets.FirstOrDefault(pod =>
@@ -68,41 +88,60 @@ internal static class SameData
             && pod is { Running: true, Ready: false, Deleting: false }
             && view.Set.Taken - pod.ReadyChanged >= LongestShutdown
             && view.Consul is { Leader: not null, Peers: { } peers }
-            && (view.IdOf(pod) is { } id ? view.Matcher.Peer(id) is null : peers.All(peer => view.Pets.Any(other => view.IdOf(other) == peer.Id)))
+            && (
+                view.IdOf(pod) is { } id
+                    ? view.Matcher.Peer(id) is null
+                    : peers.All(peer => view.Pets.Any(other => view.IdOf(other) == peer.Id))
+            )
         );
-        return hanging is null ? null : OperationGates.PodIsAccepted(view) ?? view.Delete(hanging, "replace the hanging server");
+        return hanging is null
+            ? null
+            : OperationGates.PodIsAccepted(view) ?? view.Delete(hanging, "replace the hanging server");
     }
 
-    /// <summary>Adds a snapshot to a step after which servers can apply their logs before their start is complete.</summary>
+    /// <summary>
+    /// Adds a snapshot to a step after which servers can apply their logs before their start is complete.
+    /// </summary>
     public static OperationDecision WithSnapshots(OperationDecision planned, OperationView view)
     {
-        if (planned.Step is not { } step || view.Observation.Data is not { } data || (data.Obstacle is null && !data.HasMeshData))
+        if (
+            planned.Step is not { } step
+            || view.Observation.Data is not { } data
+            || (data.Obstacle is null && !data.HasMeshData)
+        )
         {
             return planned;
         }
 
-        // A server that elects itself, or that starts together with all others, cannot be compared with one that kept running.
+        // A server that elects itself, or that starts together with all others, cannot be compared with one that kept
+        // running.
         IEnumerable<ObservedPod> stopping = step.Kind switch
         {
             OperationStepKind.SetReplicas when step.Number == 0 => view.Pets,
             OperationStepKind.RestartInPlace => view.Pets.Where(pod => pod.Name == step.Target),
-            OperationStepKind.DeletePod or OperationStepKind.SetPartition when view.IsOnlyServer => view.Pets.Where(pod => pod.Name == step.Target),
+            OperationStepKind.DeletePod or OperationStepKind.SetPartition when view.IsOnlyServer => view.Pets.Where(
+                pod => pod.Name == step.Target
+            ),
             _ => [],
         };
 
-        // A snapshot would make a gap permanent. If that is unknown, the next start is the greater risk, unless the server has differed before.
+        // A snapshot would make a gap permanent. If that is unknown, the next start is the greater risk, unless the
+        // server has differed before.
         string[] whole =
         [
             .. from pod in stopping
             where !(view.IsGuarded(pod) && view.NewPodsHaveGuard) && !data.Differs(pod.Name)
-            where data.Compared.Contains(pod.Name) || (data.Obstacle is not null && view.State.Rejoins?.ContainsKey(pod.Uid) != true)
+            where
+                data.Compared.Contains(pod.Name)
+                || (data.Obstacle is not null && view.State.Rejoins?.ContainsKey(pod.Uid) != true)
             select pod.Name,
         ];
         return whole.Length == 0 ? planned : OperationDecision.Do(step with { SnapshotsFirst = whole });
     }
 
     /// <summary>
-    /// Says if the servers were not compared, and refuses to save a snapshot of a leader that lacks data, because that makes the gap permanent.
+    /// Says if the servers were not compared, and refuses to save a snapshot of a leader that lacks data, because that
+    /// makes the gap permanent.
     /// </summary>
     public static RolloutFinding Finding(OperationView view, bool savesSnapshot)
     {
@@ -115,23 +154,31 @@ internal static class SameData
         {
             string set = view.Workload.Name;
             Advice advice = data.Whole.FirstOrDefault() is { } whole
-                ? Advice.Run("Choose a leader that has all data, and then retry. To do that", $"Move-ConsulLeader {set} -To {whole}")
+                ? Advice.Run(
+                    "Choose a leader that has all data, and then retry. To do that",
+                    $"Move-ConsulLeader {set} -To {whole}"
+                )
                 : $"Bring the data back first, as {Page} explains.";
             return RolloutFinding.Refuse(
                 new(
                     ErrorId.ServerDataDiffers,
-                    $"{data.Describe(leader.Name)}. It is the leader, so the snapshot before the update would lack that too.",
+                    $"{data.Describe(leader.Name)}. "
+                        + "It is the leader, so the snapshot before the update would lack that too.",
                     advice
                 )
             );
         }
 
-        return (data.Obstacle ?? data.Waiting) is { } reason ? new() { Notes = [$"The data of the servers was not compared: {reason}."] } : RolloutFinding.None;
+        return (data.Obstacle ?? data.Waiting) is { } reason
+            ? new() { Notes = [$"The data of the servers was not compared: {reason}."] }
+            : RolloutFinding.None;
     }
 
     /// <summary>Returns the warning for a run that ends although a server lacks data. Null if none does.</summary>
     public static string? Warning(OperationObservation observation) =>
-        observation.Data is { Incomplete: [var server, ..] } data ? $"{data.Describe(server)}. Its answers can be wrong. See {Page}." : null;
+        observation.Data is { Incomplete: [var server, ..] } data
+            ? $"{data.Describe(server)}. Its answers can be wrong. See {Page}."
+            : null;
 
     // It suggests deleting the server's data only if two other servers agree.
     private static PlanRefusal Refusal(OperationView view, DataComparison data, ObservedPod pod)
@@ -141,7 +188,10 @@ internal static class SameData
             return new(
                 ErrorId.ServerDataDiffers,
                 $"{data.Describe(pod.Name)}, unless its restart has helped. That is unknown: {data.Obstacle}.",
-                Advice.Run("Fix the reported problem. Then, to compare the data", $"Test-ConsulPetSet {view.Workload.Name} -Deep")
+                Advice.Run(
+                    "Fix the reported problem. Then, to compare the data",
+                    $"Test-ConsulPetSet {view.Workload.Name} -Deep"
+                )
             );
         }
 
@@ -153,7 +203,11 @@ internal static class SameData
 
         if (data.Incomplete.Count > 1 || data.Compared.Count < 3)
         {
-            return new(ErrorId.ServerDataDiffers, message, $"No majority has all data, so decide which server is right, as {Page} explains.");
+            return new(
+                ErrorId.ServerDataDiffers,
+                message,
+                $"No majority has all data, so decide which server is right, as {Page} explains."
+            );
         }
 
         if (view.DataClaim(pod) is null)
@@ -161,30 +215,50 @@ internal static class SameData
             return new(ErrorId.ServerDataDiffers, message, $"Empty the data folder of {pod.Name}, as {Page} explains.");
         }
 
-        (string, Suggestion) reset = ($"delete the data of {pod.Name}, and copy it from the other servers", new Suggestion.Reset([pod.Name]));
+        (string, Suggestion) reset = (
+            $"delete the data of {pod.Name}, and copy it from the other servers",
+            new Suggestion.Reset([pod.Name])
+        );
         return PlanRefusal.Suggest(
             view.Workload,
             ErrorId.ServerDataDiffers,
             message,
-            view.State.Kind == OperationKind.Suspend ? [("end the suspension first", new Suggestion.Resume()), reset] : [reset]
+            view.State.Kind == OperationKind.Suspend
+                ? [("end the suspension first", new Suggestion.Resume()), reset]
+                : [reset]
         );
     }
 
-    // Only the run that has stopped the only server knows its earlier entries. A later run still sees that the newest ones are missing.
-    public static bool HasLostEntries(OperationView view) => view.State.Rejoins is not null && view.Observation.Data?.EntriesIndex < view.State.EntriesIndex;
+    // Only the run that has stopped the only server knows its earlier entries. A later run still sees that the newest
+    // ones are missing.
+    public static bool HasLostEntries(OperationView view) =>
+        view.State.Rejoins is not null && view.Observation.Data?.EntriesIndex < view.State.EntriesIndex;
 
     private static PlanRefusal? EarlierLoss(OperationView view) =>
         HasLostEntries(view)
-            ? new(ErrorId.ServerDataDiffers, $"{view.Pets[0].Name} lacks config entries that it had before this operation.", StillInLog)
+            ? new(
+                ErrorId.ServerDataDiffers,
+                $"{view.Pets[0].Name} lacks config entries that it had before this operation.",
+                StillInLog
+            )
             : null;
 
-    // A server that the operation has not started matters only if another one is about to stop for good, or without being named.
-    private static bool IsSuspect(OperationView view, DataComparison data, ServerChange kind, ObservedPod pod, ObservedPod? next)
+    // A server that the operation has not started matters only if another one is about to stop for good, or without
+    // being named.
+    private static bool IsSuspect(
+        OperationView view,
+        DataComparison data,
+        ServerChange kind,
+        ObservedPod pod,
+        ObservedPod? next
+    )
     {
         ServerTurn turn = view.TurnOf(pod);
         if (data.Obstacle is not null && !data.Compared.Contains(pod.Name) && !data.Differs(pod.Name))
         {
-            bool wasExposed = turn.Way == ChangeWay.Restart || (turn.Way == ChangeWay.NewPod && data.LacksMemory && NewPodsStayPeers(view));
+            bool wasExposed =
+                turn.Way == ChangeWay.Restart
+                || (turn.Way == ChangeWay.NewPod && data.LacksMemory && NewPodsStayPeers(view));
             return TurnProgress.HasRestarted(view, pod) && wasExposed && !view.IsOnlyServer && !view.IsGuarded(pod);
         }
 
@@ -193,10 +267,15 @@ internal static class SameData
             return data.Differs(pod.Name);
         }
 
-        bool stopsServers = kind == ServerChange.Replace || (kind == ServerChange.Remove && pod != next) || view.State.Kind == OperationKind.Suspend;
+        bool stopsServers =
+            kind == ServerChange.Replace
+            || (kind == ServerChange.Remove && pod != next)
+            || view.State.Kind == OperationKind.Suspend;
 
-        // An outvoted server can have the last right copy. So it keeps running if that copy, or the clients' access to it, would end.
-        return stopsServers && (view.LacksData(pod) || (data.IsOutvoted(pod.Name) && pod.KeepsData && !view.IsLeader(pod)));
+        // An outvoted server can have the last right copy. So it keeps running if that copy, or the clients' access to
+        // it, would end.
+        return stopsServers
+            && (view.LacksData(pod) || (data.IsOutvoted(pod.Name) && pod.KeepsData && !view.IsLeader(pod)));
     }
 
     // A new Pod is safe without the comparison only if its server has left the cluster before.
@@ -206,10 +285,14 @@ internal static class SameData
 
     private static OperationDecision Rejoin(OperationView view, DataComparison data, ObservedPod pod)
     {
-        string reason = data.Differs(pod.Name) ? data.Describe(pod.Name) : $"the data of {pod.Name} cannot be verified: {data.Obstacle}";
+        string reason = data.Differs(pod.Name)
+            ? data.Describe(pod.Name)
+            : $"the data of {pod.Name} cannot be verified: {data.Obstacle}";
         if (OperationGates.Check(view, ServerChange.Rejoin, pod) is { } first)
         {
-            return first.Gate is { } gate ? OperationDecision.Hold(gate, $"{reason}. It restarts when the set is healthy, but {first.Message}") : first;
+            return first.Gate is { } gate
+                ? OperationDecision.Hold(gate, $"{reason}. It restarts when the set is healthy, but {first.Message}")
+                : first;
         }
 
         Dictionary<string, int> rejoins = view.State.Rejoins?.ToDictionary() ?? [];
@@ -224,7 +307,11 @@ internal static class SameData
                 Uid = pod.Uid,
                 Number = pod.Restarts,
                 Reason = $"it leaves the cluster and restarts, because {reason}",
-                State = view.State with { Rejoins = rejoins, Turns = [.. view.State.Turns.Where(other => other.Server != turn.Server), turn] },
+                State = view.State with
+                {
+                    Rejoins = rejoins,
+                    Turns = [.. view.State.Turns.Where(other => other.Server != turn.Server), turn],
+                },
             }
         );
     }
@@ -234,7 +321,12 @@ internal static class SameData
     {
         bool losesData = view.Operation.Kind == OperationKind.Reset || !next.KeepsData;
         ObservedPod? leader = view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.LacksData(pod));
-        if (!losesData || view.Operation.Waivers.DifferentData || leader is null || !data.Compared.Except(data.Incomplete).Contains(next.Name))
+        if (
+            !losesData
+            || view.Operation.Waivers.DifferentData
+            || leader is null
+            || !data.Compared.Except(data.Incomplete).Contains(next.Name)
+        )
         {
             return null;
         }

@@ -1,21 +1,26 @@
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// The volumes of servers that have been stopped for a long time. Consul 1.15.3 and later refuse to start on data that is older than
-/// <c>server_rejoin_age_max</c>, 7 days by default, and advise to delete it.
+/// The volumes of servers that have been stopped for a long time. Consul 1.15.3 and later refuse to start on data that
+/// is older than <c>server_rejoin_age_max</c>, 7 days by default, and advise to delete it.
 /// </summary>
 internal static class StoppedVolumes
 {
     // Consul accepts no limit below 6 hours, and a running server updates the time in its data every hour.
     private static readonly TimeSpan Harmless = TimeSpan.FromHours(4);
 
-    // Consul repeats the reason in its log for a minute before it exits (hashicorp/consul, agent/agent.go, checkServerLastSeen).
-    private static readonly (TimeSpan Shortest, TimeSpan Longest) Refusal = (TimeSpan.FromSeconds(60), TimeSpan.FromSeconds(75));
+    // Consul repeats the reason in its log for a minute before it exits (hashicorp/consul, agent/agent.go,
+    // checkServerLastSeen).
+    private static readonly (TimeSpan Shortest, TimeSpan Longest) Refusal = (
+        TimeSpan.FromSeconds(60),
+        TimeSpan.FromSeconds(75)
+    );
 
     private static readonly Version FirstLimit = new(1, 15, 3);
 
     /// <summary>
-    /// Returns whether a server exits as Consul does on old data. Its log, which advises to delete the data, is not readable with the rights of the commands.
+    /// Returns whether a server exits as Consul does on old data. Its log, which advises to delete the data, is not
+    /// readable with the rights of the commands.
     /// </summary>
     public static bool AreRefused(ObservedPod pod) =>
         pod is { Ready: false, Deleting: false, DataClaim: not null, LastExit: { Code: 1, After: var time } }
@@ -26,8 +31,8 @@ internal static class StoppedVolumes
         && !(ImageReference.Parse(pod.Image) is { IsConsul: true, Version: { } version } && version < FirstLimit);
 
     /// <summary>
-    /// Returns the step that lets Consul start on old volumes, before the planned step starts their servers, or while the operation waits for servers that
-    /// crash. Null if there are no such volumes.
+    /// Returns the step that lets Consul start on old volumes, before the planned step starts their servers, or while
+    /// the operation waits for servers that crash. Null if there are no such volumes.
     /// </summary>
     public static OperationDecision? Before(OperationDecision planned, OperationView view)
     {
@@ -58,9 +63,16 @@ internal static class StoppedVolumes
             );
     }
 
-    private static IEnumerable<ObservedClaim> OfStartingServers(OperationStep? step, OperationView view, OperationState state)
+    private static IEnumerable<ObservedClaim> OfStartingServers(
+        OperationStep? step,
+        OperationView view,
+        OperationState state
+    )
     {
-        if (step is not { Kind: OperationStepKind.SetReplicas, Number: { } size, State: { } next } || size <= view.Workload.Replicas)
+        if (
+            step is not { Kind: OperationStepKind.SetReplicas, Number: { } size, State: { } next }
+            || size <= view.Workload.Replicas
+        )
         {
             return [];
         }
@@ -76,17 +88,28 @@ internal static class StoppedVolumes
         view
             .Pets.Where(pod =>
                 planned.Kind == OperationDecisionKind.Hold
-                    ? AreRefused(pod) || (pod is { Running: false, Phase: "CrashLoopBackOff" } && !pod.WasSignaledLately(view.Set.Taken))
-                    : planned.Step is { Kind: OperationStepKind.DeletePod } step && step.Target == pod.Name && pod is { Ready: false, Restarts: > 0 }
+                    ? AreRefused(pod)
+                        || (
+                            pod is { Running: false, Phase: "CrashLoopBackOff" }
+                            && !pod.WasSignaledLately(view.Set.Taken)
+                        )
+                    : planned.Step is { Kind: OperationStepKind.DeletePod } step
+                        && step.Target == pod.Name
+                        && pod is { Ready: false, Restarts: > 0 }
             )
             .Select(view.DataClaim)
             .OfType<ObservedClaim>();
 
-    /// <summary>Returns the time to record when an operation starts. Null if the servers to start can have been stopped at any time.</summary>
+    /// <summary>
+    /// Returns the time to record when an operation starts. Null if the servers to start can have been stopped at any
+    /// time.
+    /// </summary>
     public static DateTimeOffset? Since(OperationView view) =>
         view.Operation.Kind switch
         {
-            OperationKind.Suspend when view.Observation.State is not { Kind: OperationKind.Suspend or OperationKind.Resume } => view.Set.Taken,
+            OperationKind.Suspend
+                when view.Observation.State is not { Kind: OperationKind.Suspend or OperationKind.Resume } =>
+                view.Set.Taken,
             OperationKind.Suspend or OperationKind.Resume => view.Observation.State?.StoppedAt,
             _ => null,
         };

@@ -8,7 +8,9 @@ internal sealed record Waivers
 {
     public static Waivers None { get; } = new();
 
-    /// <summary>For a command that takes its own change back. The servers have run with the previous template.</summary>
+    /// <summary>
+    /// For a command that takes its own change back. The servers have run with the previous template.
+    /// </summary>
     public static Waivers OfTakeBack { get; } = new() { Controller = true, Trial = true };
 
     /// <summary>Whether an interrupted operation continues after another client has changed the set.</summary>
@@ -17,22 +19,38 @@ internal sealed record Waivers
     /// <summary>Whether the set changes although a GitOps controller would revert the change.</summary>
     public bool Controller { get; init; }
 
-    /// <summary>Whether servers stop although no Pod has tried the image and the configuration files, or their license has ended.</summary>
+    /// <summary>
+    /// Whether servers stop although no Pod has tried the image and the configuration files, or their license has
+    /// ended.
+    /// </summary>
     public bool Trial { get; init; }
 
-    /// <summary>Whether servers can get an older version, an unsupported newer one, or one that may not read their data.</summary>
+    /// <summary>
+    /// Whether servers can get an older version, an unsupported newer one, or one that may not read their data.
+    /// </summary>
     public bool VersionRules { get; init; }
 
-    /// <summary>Whether servers stop although only a new Pod can bring them a valid certificate: their reload has failed, or no known Secret has one.</summary>
+    /// <summary>
+    /// Whether servers stop although only a new Pod can bring them a valid certificate: their reload has failed, or no
+    /// known Secret has one.
+    /// </summary>
     public bool Reload { get; init; }
 
-    /// <summary>Whether the operation continues although a server lacks data that a restart does not bring back.</summary>
+    /// <summary>
+    /// Whether the operation continues although a server lacks data that a restart does not bring back.
+    /// </summary>
     public bool DifferentData { get; init; }
 
-    /// <summary>Whether servers get a change that harms them, such as a memory limit below their use or a limit that refuses all reads.</summary>
+    /// <summary>
+    /// Whether servers get a change that harms them, such as a memory limit below their use or a limit that refuses all
+    /// reads.
+    /// </summary>
     public bool Harm { get; init; }
 
-    /// <summary>Allows an even number of servers. For named servers, ignores the PodDisruptionBudget and restarts a server that is not a voter yet.</summary>
+    /// <summary>
+    /// Allows an even number of servers. For named servers, ignores the PodDisruptionBudget and restarts a server that
+    /// is not a voter yet.
+    /// </summary>
     public bool Limits { get; init; }
 
     public static Waivers Of(OperationRequest request, bool force) =>

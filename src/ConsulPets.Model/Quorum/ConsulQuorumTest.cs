@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace ConsulPets;
 
 /// <summary>The values of <see cref="ConsulQuorumTest.Answer"/>.</summary>
@@ -22,7 +24,9 @@ public sealed record ConsulQuorumTest : ClusterObject
     /// <summary>The servers that stop.</summary>
     public required TextList Without { get; init; }
 
-    /// <summary>Whether the servers leave the Raft configuration when they stop. Otherwise they stay in it as failed voters.</summary>
+    /// <summary>
+    /// Whether the servers leave the Raft configuration when they stop. Otherwise they stay in it as failed voters.
+    /// </summary>
     public bool Graceful { get; init; }
 
     /// <summary>Yes, No, or Unknown.</summary>
@@ -40,14 +44,21 @@ public sealed record ConsulQuorumTest : ClusterObject
     /// <summary>The number of healthy voters after the servers stopped. Null if unknown.</summary>
     public int? HealthyVotersAfter { get; init; }
 
-    /// <summary>The number of voters that can fail after that without losing quorum. Negative if quorum is lost, null if unknown.</summary>
+    /// <summary>
+    /// The number of voters that can fail after that without losing quorum. Negative if quorum is lost, null if
+    /// unknown.
+    /// </summary>
     public int? ToleranceAfter { get; init; }
 
     /// <summary>The reasons for the answer, one sentence each.</summary>
     public required TextList Reasons { get; init; }
 
     /// <param name="servers">Names of Pods or Consul servers. Duplicates count once.</param>
-    internal static ConsulQuorumTest Of(PetSetObservation observation, IReadOnlyCollection<string> servers, bool graceful)
+    internal static ConsulQuorumTest Of(
+        PetSetObservation observation,
+        IReadOnlyCollection<string> servers,
+        bool graceful
+    )
     {
         if (ConsulPreconditions.Refusal(observation) is { } refusal)
         {
@@ -64,7 +75,12 @@ public sealed record ConsulQuorumTest : ClusterObject
             (string? id, bool isKnown) = Find(server, observation, matcher);
             if (!isKnown)
             {
-                return Result(QuorumAnswer.Unknown, before, null, $"'{server}' does not match a known server of '{observation.Workload.Name}'.");
+                return Result(
+                    QuorumAnswer.Unknown,
+                    before,
+                    null,
+                    $"'{server}' does not match a known server of '{observation.Workload.Name}'."
+                );
             }
 
             if (matcher.Peer(id) is not { IsVoter: true })
@@ -84,7 +100,12 @@ public sealed record ConsulQuorumTest : ClusterObject
 
         if (!before.HasQuorum)
         {
-            return Result(QuorumAnswer.No, before, before.AfterStop(stopped.Count), [.. reasons, "Quorum is already lost."]);
+            return Result(
+                QuorumAnswer.No,
+                before,
+                before.AfterStop(stopped.Count),
+                [.. reasons, "Quorum is already lost."]
+            );
         }
 
         RaftQuorum? after = graceful ? before.AfterLeave(stopped.Count) : before.AfterStop(stopped.Count);
@@ -93,8 +114,14 @@ public sealed record ConsulQuorumTest : ClusterObject
             {
                 null => Invariant($"The remaining servers would lose quorum before all {stopped.Count} have left."),
                 { HasQuorum: false } => $"After that, {after.Summary}",
-                { Tolerance: 0 } => Invariant($"After that, {after.HealthyVoters} of {after.Voters} are healthy, and no more can fail."),
-                _ => Invariant($"After that, {after.HealthyVoters} of {after.Voters} are healthy, and {after.Tolerance} more can fail."),
+                { Tolerance: 0 } => Invariant(
+                    $"After that, {after.HealthyVoters} of {after.Voters} are healthy, and no more can fail."
+                ),
+                _ => string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"After that, {after.HealthyVoters} of {after.Voters} are healthy, "
+                        + $"and {after.Tolerance} more can fail."
+                ),
             }
         );
         return Result(after is { HasQuorum: true } ? QuorumAnswer.Yes : QuorumAnswer.No, before, after, [.. reasons]);
@@ -122,14 +149,28 @@ public sealed record ConsulQuorumTest : ClusterObject
     private static HashSet<string> HealthyVoterIds(PetSetObservation observation, ServerMatcher matcher)
     {
         ObservedConsul consul = observation.Consul!;
-        IEnumerable<string?> stopping = observation.Pods.Where(static pod => pod.Deleting || !pod.Running).Select(pod => matcher.Member(pod)?.NodeId);
-        return [.. consul.Peers!.Where(peer => peer.IsVoter && consul.IsHealthy(peer.Id)).Select(static peer => peer.Id).Except(stopping.OfType<string>())];
+        IEnumerable<string?> stopping = observation
+            .Pods.Where(static pod => pod.Deleting || !pod.Running)
+            .Select(pod => matcher.Member(pod)?.NodeId);
+        return
+        [
+            .. consul
+                .Peers!.Where(peer => peer.IsVoter && consul.IsHealthy(peer.Id))
+                .Select(static peer => peer.Id)
+                .Except(stopping.OfType<string>()),
+        ];
     }
 
-    // A Pod that never ran has no server yet, so nothing is lost. A Pod that runs without a known member could be any voter.
+    // A Pod that never ran has no server yet, so nothing is lost. A Pod that runs without a known member could be any
+    // voter.
     private static (string? Id, bool IsKnown) Find(string server, PetSetObservation observation, ServerMatcher matcher)
     {
-        if (observation.Pods.FirstOrDefault(pod => string.Equals(pod.Name, server, StringComparison.OrdinalIgnoreCase)) is { } pod)
+        if (
+            observation.Pods.FirstOrDefault(pod =>
+                string.Equals(pod.Name, server, StringComparison.OrdinalIgnoreCase)
+            ) is
+            { } pod
+        )
         {
             string? id = matcher.Member(pod)?.NodeId;
             return (id, id is not null || !pod.Running);

@@ -11,7 +11,9 @@ public enum QuorumRepairStep
     /// <summary>Prevents empty servers that restart from electing a leader among themselves.</summary>
     SetBootstrapExpect,
 
-    /// <summary>Saves the data of all survivors on this computer, and records the server with the newest data in an annotation.</summary>
+    /// <summary>
+    /// Saves the data of all survivors on this computer, and records the server with the newest data in an annotation.
+    /// </summary>
     StartRepair,
 
     /// <summary>Writes the file that makes this server the only voter when it restarts.</summary>
@@ -52,7 +54,10 @@ internal sealed record QuorumRepairObservation
 
     public ObservedBootstrap Bootstrap { get; init; } = new([], null);
 
-    /// <summary>The gossip keys that decide whether empty servers can join the survivor. Null if there are none, or if there is a leader.</summary>
+    /// <summary>
+    /// The gossip keys that decide whether empty servers can join the survivor. Null if there are none, or if there is
+    /// a leader.
+    /// </summary>
     public Fact<GossipKeyUse>? GossipKeys { get; init; }
 
     /// <summary>Whether a repair is in progress, or this command has changed something.</summary>

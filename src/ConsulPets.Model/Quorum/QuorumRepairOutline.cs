@@ -15,7 +15,11 @@ internal sealed class QuorumRepairOutline(QuorumRepairObservation observation)
 
     /// <summary>What is lost, as a sentence for the prompt.</summary>
     public string Loss =>
-        isLoss ? Invariant($"{Newest} has the newest data, up to index {End?.Index}. Newer writes are lost, if there were any.") : "No data is lost.";
+        isLoss
+            ? Invariant(
+                $"{Newest} has the newest data, up to index {End?.Index}. Newer writes are lost, if there were any."
+            )
+            : "No data is lost.";
 
     /// <summary>The data of each server.</summary>
     public IEnumerable<string> Data =>
@@ -31,11 +35,19 @@ internal sealed class QuorumRepairOutline(QuorumRepairObservation observation)
     {
         get
         {
-            ConsulPetStep catalog = new("correct the catalog of", observation.Set.Workload.Name, "if it has outdated entries");
+            ConsulPetStep catalog = new(
+                "correct the catalog of",
+                observation.Set.Workload.Name,
+                "if it has outdated entries"
+            );
             if (QuorumRepairPlanner.OnlyRejoins(observation))
             {
                 string leaving = Phrases.List(QuorumRepairPlanner.ReportedAsLeaving(observation.Set));
-                return [new("join", leaving, "to the others again, to correct the status 'leaving' in gossip"), catalog];
+                return
+                [
+                    new("join", leaving, "to the others again, to correct the status 'leaving' in gossip"),
+                    catalog,
+                ];
             }
 
             var steps = new List<ConsulPetStep>();
@@ -47,7 +59,9 @@ internal sealed class QuorumRepairOutline(QuorumRepairObservation observation)
 
             string[] crashing =
             [
-                .. observation.Set.Pods.Where(static pod => pod is { Running: false, Phase: "CrashLoopBackOff" }).Select(static pod => pod.Name),
+                .. observation
+                    .Set.Pods.Where(static pod => pod is { Running: false, Phase: "CrashLoopBackOff" })
+                    .Select(static pod => pod.Name),
             ];
             if (crashing.Length > 0)
             {
@@ -65,5 +79,6 @@ internal sealed class QuorumRepairOutline(QuorumRepairObservation observation)
         }
     }
 
-    private static string Names(IEnumerable<ObservedServer> servers) => Phrases.List([.. servers.Select(static server => server.Pod)]);
+    private static string Names(IEnumerable<ObservedServer> servers) =>
+        Phrases.List([.. servers.Select(static server => server.Pod)]);
 }

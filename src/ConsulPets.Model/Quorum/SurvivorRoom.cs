@@ -11,10 +11,14 @@ internal readonly record struct SurvivorRoom(MemoryLimit? Limit, long? Used)
     // A catalog is about seven times as large in memory as in a file.
     private const int MemoryPerStoredByte = 10;
 
-    /// <summary>A snapshot creates garbage for each item, and Go lets the heap double before it collects garbage.</summary>
+    /// <summary>
+    /// A snapshot creates garbage for each item, and Go lets the heap double before it collects garbage.
+    /// </summary>
     public bool AllowsSnapshot => HasRoom(0);
 
-    /// <summary>Returns whether a second server fits beside the survivor, even if the heap of the survivor doubles.</summary>
+    /// <summary>
+    /// Returns whether a second server fits beside the survivor, even if the heap of the survivor doubles.
+    /// </summary>
     public bool AllowsReplay(long raftBytes) => HasRoom(ForAgents + (MemoryPerStoredByte * raftBytes));
 
     private bool HasRoom(long bytes) => Limit is null || (Used is { } used && Limit.Peak(used) + bytes < Limit.Bytes);

@@ -1,3 +1,4 @@
+using System.Globalization;
 using static System.FormattableString;
 
 namespace ConsulPets.Raft;
@@ -20,7 +21,9 @@ public sealed record AutopilotChange
     /// <summary>How long a new server must be healthy before it votes.</summary>
     public TimeSpan? ServerStabilizationTime { get; init; }
 
-    /// <summary>Returns the changed configuration. Its <see cref="AutopilotConfiguration.Document"/> does not change.</summary>
+    /// <summary>
+    /// Returns the changed configuration. Its <see cref="AutopilotConfiguration.Document"/> does not change.
+    /// </summary>
     internal AutopilotConfiguration ApplyTo(AutopilotConfiguration settings)
     {
         return settings with
@@ -37,7 +40,10 @@ public sealed record AutopilotChange
 /// <summary>Decides how to change Autopilot's configuration.</summary>
 internal static class AutopilotPlanner
 {
-    /// <summary>The shortest accepted time except zero. PowerShell converts a number without a unit to units of 100 ns, and the user meant seconds.</summary>
+    /// <summary>
+    /// The shortest accepted time except zero. PowerShell converts a number without a unit to units of 100 ns, and the
+    /// user meant seconds.
+    /// </summary>
     public static readonly TimeSpan ShortestTime = TimeSpan.FromMilliseconds(1);
 
     /// <summary>Refuses values that are invalid for every cluster.</summary>
@@ -47,9 +53,13 @@ internal static class AutopilotPlanner
         {
             _ when change == new AutopilotChange() => Invalid(
                 "No setting was specified.",
-                "Specify -CleanupDeadServers, -LastContactThreshold, -MaxTrailingLogs, -MinQuorum, or -ServerStabilizationTime."
+                "Specify -CleanupDeadServers, -LastContactThreshold, -MaxTrailingLogs, -MinQuorum, "
+                    + "or -ServerStabilizationTime."
             ),
-            { MinQuorum: < 0 } => Invalid($"MinQuorum cannot be {Number(change.MinQuorum)}.", "Specify a number of servers, or 0 for no lower limit."),
+            { MinQuorum: < 0 } => Invalid(
+                $"MinQuorum cannot be {Number(change.MinQuorum)}.",
+                "Specify a number of servers, or 0 for no lower limit."
+            ),
             { MaxTrailingLogs: < 0 } => Invalid(
                 $"MaxTrailingLogs cannot be {Number(change.MaxTrailingLogs)}.",
                 "Specify a number of log entries, for example 250."
@@ -58,7 +68,8 @@ internal static class AutopilotPlanner
                 $"With a LastContactThreshold of {ConsulDuration.Text(threshold)}, every server would be unhealthy.",
                 "Specify a time with a unit, for example 200ms, which is Consul's default."
             ),
-            { ServerStabilizationTime: { } time } when time < TimeSpan.Zero || (time > TimeSpan.Zero && time < ShortestTime) => Invalid(
+            { ServerStabilizationTime: { } time }
+                when time < TimeSpan.Zero || (time > TimeSpan.Zero && time < ShortestTime) => Invalid(
                 $"ServerStabilizationTime cannot be {ConsulDuration.Text(time)}.",
                 "Specify a time with a unit, for example 10s, which is Consul's default."
             ),
@@ -68,14 +79,21 @@ internal static class AutopilotPlanner
 
     /// <param name="servers">The number of servers, or the set's size if that is larger.</param>
     /// <returns>One step for each setting that changes.</returns>
-    public static ConsulPetPlan Plan(string target, AutopilotChange change, AutopilotConfiguration settings, int servers, bool force = false)
+    public static ConsulPetPlan Plan(
+        string target,
+        AutopilotChange change,
+        AutopilotConfiguration settings,
+        int servers,
+        bool force = false
+    )
     {
         if (Refusal(change) is { } refusal)
         {
             return new ConsulPetPlan(target, [], refusal);
         }
 
-        // Consul accepts such a value, but its cleanup stops at this number of servers. So each dead server counts for the quorum until somebody removes it.
+        // Consul accepts such a value, but its cleanup stops at this number of servers. So each dead server counts for
+        // the quorum until somebody removes it.
         if (change.MinQuorum is { } minimum && minimum != settings.MinQuorum && minimum > servers && !force)
         {
             return new ConsulPetPlan(
@@ -83,19 +101,39 @@ internal static class AutopilotPlanner
                 [],
                 new PlanRefusal(
                     ErrorId.MinQuorumTooLarge,
-                    Invariant($"With MinQuorum {minimum} and {servers} servers, Autopilot would never remove a dead server of '{target}'."),
-                    Invariant($"Specify {RaftQuorum.Majority(servers)}, the majority of {servers}. If you will add servers, use -Force.")
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"With MinQuorum {minimum} and {servers} servers, Autopilot would never remove a dead "
+                            + $"server of '{target}'."
+                    ),
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"Specify {RaftQuorum.Majority(servers)}, the majority of {servers}. "
+                            + $"If you will add servers, use -Force."
+                    )
                 )
             );
         }
 
         AutopilotConfiguration wanted = change.ApplyTo(settings);
         var steps = new List<ConsulPetStep>();
-        Add("CleanupDeadServers", settings.CleanupDeadServers ? "true" : "false", wanted.CleanupDeadServers ? "true" : "false");
-        Add("LastContactThreshold", ConsulDuration.Text(settings.LastContactThreshold), ConsulDuration.Text(wanted.LastContactThreshold));
+        Add(
+            "CleanupDeadServers",
+            settings.CleanupDeadServers ? "true" : "false",
+            wanted.CleanupDeadServers ? "true" : "false"
+        );
+        Add(
+            "LastContactThreshold",
+            ConsulDuration.Text(settings.LastContactThreshold),
+            ConsulDuration.Text(wanted.LastContactThreshold)
+        );
         Add("MaxTrailingLogs", Number(settings.MaxTrailingLogs), Number(wanted.MaxTrailingLogs));
         Add("MinQuorum", Number(settings.MinQuorum), Number(wanted.MinQuorum));
-        Add("ServerStabilizationTime", ConsulDuration.Text(settings.ServerStabilizationTime), ConsulDuration.Text(wanted.ServerStabilizationTime));
+        Add(
+            "ServerStabilizationTime",
+            ConsulDuration.Text(settings.ServerStabilizationTime),
+            ConsulDuration.Text(wanted.ServerStabilizationTime)
+        );
         return new ConsulPetPlan(target, steps);
 
         void Add(string name, string before, string after)
@@ -107,7 +145,8 @@ internal static class AutopilotPlanner
         }
     }
 
-    private static PlanRefusal Invalid(string message, string action) => new(ErrorId.AutopilotValueInvalid, message, action);
+    private static PlanRefusal Invalid(string message, string action) =>
+        new(ErrorId.AutopilotValueInvalid, message, action);
 
     private static string Number(long? value) => Invariant($"{value}");
 }

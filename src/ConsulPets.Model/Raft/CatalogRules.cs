@@ -1,17 +1,22 @@
 namespace ConsulPets.Raft;
 
 /// <summary>
-/// Finds catalog entries that hide a running server. If a server returns empty under its old name without having left, and after a restore, the catalog keeps
-/// the old ID and address. DNS then returns a dead address until someone deregisters the node (hashicorp/consul#4741, #5485).
+/// Finds catalog entries that hide a running server. If a server returns empty under its old name without having left,
+/// and after a restore, the catalog keeps the old ID and address. DNS then returns a dead address until someone
+/// deregisters the node (hashicorp/consul#4741, #5485).
 /// </summary>
 internal static class CatalogRules
 {
     /// <param name="Outdated">The node to replace next.</param>
     /// <param name="Server">The running server with its name.</param>
-    /// <param name="Missing">The server that is not registered yet. Wait for it first, so that DNS always returns the other servers.</param>
+    /// <param name="Missing">
+    /// The server that is not registered yet. Wait for it first, so that DNS always returns the other servers.
+    /// </param>
     internal readonly record struct Decision(CatalogNode? Outdated, ObservedMember? Server, string? Missing);
 
-    /// <summary>Returns the servers with ACLs whose agent has not completed its entry. Without a token, it never does.</summary>
+    /// <summary>
+    /// Returns the servers with ACLs whose agent has not completed its entry. Without a token, it never does.
+    /// </summary>
     public static IEnumerable<ObservedPod> WithoutAgentToken(PetSetObservation set, IReadOnlyList<CatalogNode> nodes)
     {
         var matcher = new ServerMatcher(set);
@@ -22,38 +27,68 @@ internal static class CatalogRules
         );
     }
 
-    /// <summary>Returns whether a line of an agent's log shows that its token is missing, unknown, or too weak (Consul 1.8 to 2.1).</summary>
-    public static bool IsRejection(string line) => line.Contains("update blocked by ACLs", StringComparison.Ordinal) || IsUnknownToken(line);
+    /// <summary>
+    /// Returns whether a line of an agent's log shows that its token is missing, unknown, or too weak (Consul 1.8 to
+    /// 2.1).
+    /// </summary>
+    public static bool IsRejection(string line) =>
+        line.Contains("update blocked by ACLs", StringComparison.Ordinal) || IsUnknownToken(line);
 
     /// <summary>Returns whether a line of an agent's log shows that Consul does not know the agent's token.</summary>
     public static bool IsUnknownToken(string line) =>
         line.Contains("ACL not found", StringComparison.Ordinal)
-        && (line.Contains("Coordinate update error", StringComparison.Ordinal) || line.Contains("failed to sync remote state", StringComparison.Ordinal));
+        && (
+            line.Contains("Coordinate update error", StringComparison.Ordinal)
+            || line.Contains("failed to sync remote state", StringComparison.Ordinal)
+        );
 
     public static string DescribeMissingToken(ObservedWorkload workload, IReadOnlyList<string> servers) =>
-        $"{string.Join(", ", servers)} {(servers.Count == 1 ? "has" : "have")} no valid ACL token for the agent, so Consul does not update the catalog. "
+        $"{string.Join(", ", servers)} {(servers.Count == 1 ? "has" : "have")} no valid ACL token for the "
+        + "agent, so Consul does not update the catalog. "
         + TokenCure(workload);
 
     public static string TokenCure(ObservedWorkload workload) =>
         workload is { IsOfChart: true, Release: not null }
-            ? "The chart sets these tokens only without a pause: when no rollout is pending, run 'helm upgrade' with the installed version of the chart, "
-                + "--reuse-values, and --set server.updatePartition=0."
-            : $"Run {(workload.Release is null ? null : "'helm upgrade', or run ")}'consul acl set-agent-token agent <token>' in each of these Pods.";
+            ? "The chart sets these tokens only without a pause: when no rollout is pending, run 'helm upgrade' "
+                + "with the installed version of the chart, --reuse-values, and --set server.updatePartition=0."
+            : $"Run {(workload.Release is null ? null : "'helm upgrade', or run ")}'consul acl set-agent-token "
+                + "agent <token>' in each of these Pods.";
 
-    /// <summary>Returns the result of a command that has started servers with empty volumes. The chart keeps their agent tokens only there.</summary>
+    /// <summary>
+    /// Returns the result of a command that has started servers with empty volumes. The chart keeps their agent tokens
+    /// only there.
+    /// </summary>
     public static string WithLostTokens(string result, PetSetObservation set)
     {
-        IEnumerable<ObservedMember> members = set.Servers.Select(static server => server.Member).OfType<ObservedMember>().Concat(set.Consul?.Members ?? []);
-        return set.Workload.IsOfChart && members.Any(static member => member.Tags.GetValueOrDefault("acls") is not (null or "0"))
-            ? $"{result} Servers that started with an empty volume need their agent token again. {TokenCure(set.Workload)}"
+        IEnumerable<ObservedMember> members = set
+            .Servers.Select(static server => server.Member)
+            .OfType<ObservedMember>()
+            .Concat(set.Consul?.Members ?? []);
+        return
+            set.Workload.IsOfChart
+            && members.Any(static member => member.Tags.GetValueOrDefault("acls") is not (null or "0"))
+            ? $"{result} Servers that started with an empty volume need their agent token again. "
+                + $"{TokenCure(set.Workload)}"
             : result;
     }
 
     public static Decision Decide(IEnumerable<ObservedMember> members, IReadOnlyList<CatalogNode> nodes)
     {
-        ObservedMember[] servers = [.. members.Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive, NodeId: not null })];
-        CatalogNode? EntryOf(ObservedMember server) => nodes.FirstOrDefault(node => node.Name.Equals(server.Name, StringComparison.OrdinalIgnoreCase));
-        ObservedMember? hidden = servers.FirstOrDefault(server => EntryOf(server) is { } entry && entry.Id != server.NodeId);
-        return new Decision(hidden is null ? null : EntryOf(hidden), hidden, servers.FirstOrDefault(server => EntryOf(server) is null)?.Name);
+        ObservedMember[] servers =
+        [
+            .. members.Where(static member =>
+                member is { IsServer: true, Status: ConsulMemberStatus.Alive, NodeId: not null }
+            ),
+        ];
+        CatalogNode? EntryOf(ObservedMember server) =>
+            nodes.FirstOrDefault(node => node.Name.Equals(server.Name, StringComparison.OrdinalIgnoreCase));
+        ObservedMember? hidden = servers.FirstOrDefault(server =>
+            EntryOf(server) is { } entry && entry.Id != server.NodeId
+        );
+        return new Decision(
+            hidden is null ? null : EntryOf(hidden),
+            hidden,
+            servers.FirstOrDefault(server => EntryOf(server) is null)?.Name
+        );
     }
 }

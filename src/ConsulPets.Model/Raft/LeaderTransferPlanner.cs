@@ -1,18 +1,24 @@
 namespace ConsulPets.Raft;
 
 /// <param name="Plan">One step, or none if the leader remains.</param>
-/// <param name="Warning">What the user must know because the servers run different versions, or hold different data.</param>
+/// <param name="Warning">
+/// What the user must know because the servers run different versions, or hold different data.
+/// </param>
 internal sealed record LeaderTransfer(ConsulPetPlan Plan, ObservedPeer? From, ObservedPeer? To, string? Warning = null);
 
 /// <summary>Decides whether leadership can be transferred, and to which server.</summary>
 internal static class LeaderTransferPlanner
 {
-    /// <summary>The first Consul version whose API can transfer leadership (hashicorp/consul, pull request 14132).</summary>
+    /// <summary>
+    /// The first Consul version whose API can transfer leadership (hashicorp/consul, pull request 14132).
+    /// </summary>
     public static readonly Version FirstVersion = new(1, 15);
 
     private const string Risk = "A newer leader can write entries that older servers cannot read.";
 
-    /// <param name="to">The new leader. Null for the healthy voter with the oldest version, then the latest log entry.</param>
+    /// <param name="to">
+    /// The new leader. Null for the healthy voter with the oldest version, then the latest log entry.
+    /// </param>
     /// <param name="data">Null if the servers were not compared.</param>
     public static LeaderTransfer Plan(string? to, PetSetObservation observation, DataComparison? data = null)
     {
@@ -26,7 +32,9 @@ internal static class LeaderTransferPlanner
         ObservedConsul consul = observation.Consul!;
         ObservedPeer leader = consul.Leader!;
         var matcher = new ServerMatcher(observation);
-        ObservedPod? pod = observation.Pods.FirstOrDefault(candidate => string.Equals(candidate.Name, to, StringComparison.OrdinalIgnoreCase));
+        ObservedPod? pod = observation.Pods.FirstOrDefault(candidate =>
+            string.Equals(candidate.Name, to, StringComparison.OrdinalIgnoreCase)
+        );
         if (to is not null && pod is null)
         {
             return Refuse(ConsulPreconditions.PetNotFound(to, observation));
@@ -42,7 +50,8 @@ internal static class LeaderTransferPlanner
             return Refuse(
                 new PlanRefusal(
                     ErrorId.LeaderTransferUnsupported,
-                    $"'{old.Name}' runs Consul {old.Build}. The API can transfer leadership only if all servers run Consul {FirstVersion} or later.",
+                    $"'{old.Name}' runs Consul {old.Build}. "
+                        + $"The API can transfer leadership only if all servers run Consul {FirstVersion} or later.",
                     Advice.Run(
                         "To make the others elect a new leader",
                         $"Restart-ConsulPet {PodOf(leader, observation, matcher)?.Name ?? leader.Name} -PetSet {set}"
@@ -57,14 +66,19 @@ internal static class LeaderTransferPlanner
         }
 
         var choice = new LeaderData(observation, data ?? new());
-        ObservedPeer? successor = pod is null ? Successor(observation, matcher, choice) : matcher.Peer(matcher.Member(pod)?.NodeId);
+        ObservedPeer? successor = pod is null
+            ? Successor(observation, matcher, choice)
+            : matcher.Peer(matcher.Member(pod)?.NodeId);
         if (pod is not null && Problem(pod, successor, observation) is { } problem)
         {
             return Refuse(
                 new PlanRefusal(
                     ErrorId.PetCannotBeLeader,
                     $"'{pod.Name}' cannot become the leader: {problem}.",
-                    Advice.Run("Specify another server, or wait until this one is healthy. To wait", new Suggestion.Wait(WaitCondition.Stable).For(set))
+                    Advice.Run(
+                        "Specify another server, or wait until this one is healthy. To wait",
+                        new Suggestion.Wait(WaitCondition.Stable).For(set)
+                    )
                 )
             );
         }
@@ -90,8 +104,11 @@ internal static class LeaderTransferPlanner
             string name = PodOf(successor, observation, matcher)?.Name ?? successor.Name;
             string voters = data is { Gaps.Count: > 0 } ? "healthy voters with the right data" : "healthy voters";
             string remains =
-                $"'{leader.Name}' remains the leader, because all other {voters} run a newer version than its Consul {consul.VersionOf(leader.Id)}. "
-                + Advice.Run($"{Risk} To transfer leadership anyway", $"Move-ConsulLeader {set} -To {name}").In(observation.Workload.Scope);
+                $"'{leader.Name}' remains the leader, because all other {voters} run a newer version than its "
+                + $"Consul {consul.VersionOf(leader.Id)}. "
+                + Advice
+                    .Run($"{Risk} To transfer leadership anyway", $"Move-ConsulLeader {set} -To {name}")
+                    .In(observation.Workload.Scope);
             return new LeaderTransfer(new ConsulPetPlan(target, []), leader, leader, remains);
         }
 
@@ -107,30 +124,41 @@ internal static class LeaderTransferPlanner
             ToleranceBefore = quorum.Tolerance,
             ToleranceAfter = quorum.Tolerance,
         };
-        return new LeaderTransfer(new ConsulPetPlan(target, [step]), leader, successor, choice.Warning(successor) ?? VersionWarning(consul, successor));
+        return new LeaderTransfer(
+            new ConsulPetPlan(target, [step]),
+            leader,
+            successor,
+            choice.Warning(successor) ?? VersionWarning(consul, successor)
+        );
 
         LeaderTransfer Refuse(PlanRefusal refusal) => new(new ConsulPetPlan(target, [], refusal), null, null);
     }
 
-    /// <summary>Returns a warning if a server that leads, or will lead, runs a newer version than others. Otherwise null.</summary>
+    /// <summary>
+    /// Returns a warning if a server that leads, or will lead, runs a newer version than others. Otherwise null.
+    /// </summary>
     public static string? VersionWarning(ObservedConsul consul, ObservedPeer leader) =>
         OlderThan(consul, leader) is { Length: > 0 } older
-            ? $"'{leader.Name}' runs Consul {consul.VersionOf(leader.Id)}, which is newer than the version of {Phrases.List(older)}. {Risk} "
-                + "Let an older server lead until the upgrade is complete."
+            ? $"'{leader.Name}' runs Consul {consul.VersionOf(leader.Id)}, which is newer than the version of "
+                + $"{Phrases.List(older)}. {Risk} Let an older server lead until the upgrade is complete."
             : null;
 
     /// <summary>
-    /// Returns a server that is too old for a transfer. Any server forwards the request to the leader, and Consul refuses it unless all servers support it. If
-    /// a server does not report its version, Consul decides.
+    /// Returns a server that is too old for a transfer. Any server forwards the request to the leader, and Consul
+    /// refuses it unless all servers support it. If a server does not report its version, Consul decides.
     /// </summary>
     internal static ObservedMember? TooOld(ObservedConsul consul) =>
         consul
             .Members.Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive })
-            .FirstOrDefault(static member => ConsulBuild.Parse(member.Build) is { } build && build.Number < FirstVersion);
+            .FirstOrDefault(static member =>
+                ConsulBuild.Parse(member.Build) is { } build && build.Number < FirstVersion
+            );
 
     private static ObservedPeer? Successor(PetSetObservation observation, ServerMatcher matcher, LeaderData choice) =>
         observation
-            .Consul!.Peers!.Where(peer => !peer.IsLeader && Problem(PodOf(peer, observation, matcher), peer, observation) is null)
+            .Consul!.Peers!.Where(peer =>
+                !peer.IsLeader && Problem(PodOf(peer, observation, matcher), peer, observation) is null
+            )
             .OrderBy(choice.Rank)
             .ThenBy(peer => OlderThan(observation.Consul, peer).Length)
             .ThenByDescending(static peer => peer.LastIndex ?? 0)
@@ -153,8 +181,9 @@ internal static class LeaderTransferPlanner
             _ when observation.Consul!.NeedsNoVote(peer.Id) => "it is a read replica or a standby server",
             (_, { IsVoter: false }) => "it is not a voter yet",
             _ when !observation.Consul!.IsHealthy(peer.Id) => "Autopilot reports it as unhealthy",
-            _ when !observation.Consul!.Members.Any(member => member.NodeId == peer.Id && member.Status == ConsulMemberStatus.Alive) =>
-                "it is not alive in gossip",
+            _ when !observation.Consul!.Members.Any(member =>
+                    member.NodeId == peer.Id && member.Status == ConsulMemberStatus.Alive
+                ) => "it is not alive in gossip",
             _ => null,
         };
 }

@@ -18,7 +18,8 @@ internal static class RemoveStalePlanner
 
         RaftQuorum? before = observation.Consul?.Quorum;
         ObservedPeer? peer = Peer(stale, observation);
-        RaftQuorum? after = peer is { IsVoter: true } && before is not null ? before with { Voters = before.Voters - 1 } : before;
+        RaftQuorum? after =
+            peer is { IsVoter: true } && before is not null ? before with { Voters = before.Voters - 1 } : before;
         var steps = new List<ConsulPetStep>();
         if (stale.Kind is StalePetKind.Member or StalePetKind.WanMember)
         {
@@ -27,7 +28,11 @@ internal static class RemoveStalePlanner
 
         if (stale.Kind == StalePetKind.RaftPeer || peer is not null)
         {
-            Add("remove the Raft peer", stale.NodeId ?? stale.Name, stale.Kind == StalePetKind.RaftPeer ? stale.Reason : "if it still exists");
+            Add(
+                "remove the Raft peer",
+                stale.NodeId ?? stale.Name,
+                stale.Kind == StalePetKind.RaftPeer ? stale.Reason : "if it still exists"
+            );
         }
 
         if (stale.Kind == StalePetKind.Volume)
@@ -61,14 +66,19 @@ internal static class RemoveStalePlanner
         };
 
     /// <summary>
-    /// Returns the Raft peer of a stale member. Null if it has none, or if its ID has another name now (a Pod that kept its data on the node).
+    /// Returns the Raft peer of a stale member. Null if it has none, or if its ID has another name now (a Pod that kept
+    /// its data on the node).
     /// </summary>
     public static ObservedPeer? Peer(StalePet stale, PetSetObservation observation)
     {
         bool isReused = observation.Consul?.Members.Any(member =>
-            member.NodeId == stale.NodeId && member.Name != stale.Name && member.Status is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving
+            member.NodeId == stale.NodeId
+            && member.Name != stale.Name
+            && member.Status is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving
         ) ?? false;
-        return stale.NodeId is null || isReused ? null : observation.Consul?.Peers?.FirstOrDefault(peer => peer.Id == stale.NodeId);
+        return stale.NodeId is null || isReused
+            ? null
+            : observation.Consul?.Peers?.FirstOrDefault(peer => peer.Id == stale.NodeId);
     }
 
     public static bool IsThis(ObservedMember member, StalePet stale) =>
@@ -77,12 +87,16 @@ internal static class RemoveStalePlanner
     private static PlanRefusal? Refusal(StalePet stale, PetSetObservation observation)
     {
         // If Consul's answer is incomplete, it proves nothing, and the preconditions below refuse.
-        if (observation.Consul is { FilteredByAcls: false, Leader: not null } && !StaleRules.Find(observation).Any(found => StaleRules.IsSame(found, stale)))
+        if (
+            observation.Consul is { FilteredByAcls: false, Leader: not null }
+            && !StaleRules.Find(observation).Any(found => StaleRules.IsSame(found, stale))
+        )
         {
             return new PlanRefusal(
                 ErrorId.MemberNotStale,
                 stale.Kind == StalePetKind.Volume
-                    ? $"'{stale.Name}' is not stale: the set uses it, or it might contain the data of a server that Raft still knows."
+                    ? $"'{stale.Name}' is not stale: the set uses it, or it might contain the data of a server "
+                        + "that Raft still knows."
                     : $"'{stale.Name}' is no longer stale: it is alive again, or the set uses its name.",
                 Advice.Run("To list what is stale", $"Find-StalePet -PetSet {observation.Workload.Name}")
             );
@@ -91,7 +105,8 @@ internal static class RemoveStalePlanner
         if (
             stale.Kind == StalePetKind.WanMember
             && observation.Consul?.Members.Any(static member =>
-                member is { IsServer: true, Status: ConsulMemberStatus.Alive } && ConsulBuild.Parse(member.Build) is { Number: { Major: 1, Minor: < 11 } }
+                member is { IsServer: true, Status: ConsulMemberStatus.Alive }
+                && ConsulBuild.Parse(member.Build) is { Number: { Major: 1, Minor: < 11 } }
             ) == true
         )
         {
@@ -102,8 +117,8 @@ internal static class RemoveStalePlanner
             );
         }
 
-        // An update of a StatefulSet never starts a server with an ordinal that the set does not have, or with an ID that no server has although all run. It
-        // can wait for the removal.
+        // An update of a StatefulSet never starts a server with an ordinal that the set does not have, or with an ID
+        // that no server has although all run. It can wait for the removal.
         bool isGone =
             observation.Workload.Kind == PetSetKind.StatefulSet
             && (
@@ -116,6 +131,10 @@ internal static class RemoveStalePlanner
             );
         PlanRefusal? updating = isGone ? null : ConsulPreconditions.UpdateRefusal(observation);
         return ConsulPreconditions.Refusal(observation)
-            ?? (stale.Kind == StalePetKind.Volume ? null : updating ?? ConsulPreconditions.RemovalRefusal(stale.Name, Peer(stale, observation), observation));
+            ?? (
+                stale.Kind == StalePetKind.Volume
+                    ? null
+                    : updating ?? ConsulPreconditions.RemovalRefusal(stale.Name, Peer(stale, observation), observation)
+            );
     }
 }

@@ -3,7 +3,9 @@ using static System.FormattableString;
 
 namespace ConsulPets.Reports;
 
-/// <summary>A page that loads nothing and runs no script. It is built as a tree, so text cannot become markup.</summary>
+/// <summary>
+/// A page that loads nothing and runs no script. It is built as a tree, so text cannot become markup.
+/// </summary>
 internal static class HtmlReport
 {
     // The default of Autopilot's MaxTrailingLogs.
@@ -11,7 +13,9 @@ internal static class HtmlReport
 
     public static string Render(Report report)
     {
-        string title = report.Sets is [var only] ? $"{only.Name}: {only.Status}" : Phrases.Count(report.Sets.Count, "pet set");
+        string title = report.Sets is [var only]
+            ? $"{only.Name}: {only.Status}"
+            : Phrases.Count(report.Sets.Count, "pet set");
         XElement? index =
             report.Sets.Count < 2
                 ? null
@@ -20,7 +24,12 @@ internal static class HtmlReport
                     null,
                     report.WorstFirst.Select(
                         (set, number) =>
-                            Tag("a", $"badge {report.ResultOf(set)}", new XAttribute("href", Invariant($"#set{number}")), $"{set.Name}: {set.Status}")
+                            Tag(
+                                "a",
+                                $"badge {report.ResultOf(set)}",
+                                new XAttribute("href", Invariant($"#set{number}")),
+                                $"{set.Name}: {set.Status}"
+                            )
                     )
                 );
         return $"""
@@ -35,7 +44,12 @@ internal static class HtmlReport
             {HtmlStyle.Text}
             </style>
             </head>
-            {Tag("body", null, index, Tag("main", null, report.WorstFirst.Select((set, number) => Set(report, set, number))))}
+            {Tag(
+                "body",
+                null,
+                index,
+                Tag("main", null, report.WorstFirst.Select((set, number) => Set(report, set, number)))
+            )}
             </html>
 
             """;
@@ -52,7 +66,12 @@ internal static class HtmlReport
                 "header",
                 report.ResultOf(set),
                 Tag("p", "note", Join("Consul servers", set.State?.Context, report.Time)),
-                Tag("h1", null, $"{set.Name} ", Tag("span", set.Status == PetSetStatus.Healthy ? "badge Passed" : "badge", set.Status)),
+                Tag(
+                    "h1",
+                    null,
+                    $"{set.Name} ",
+                    Tag("span", set.Status == PetSetStatus.Healthy ? "badge Passed" : "badge", set.Status)
+                ),
                 set.State is null ? null : Folded(null, set.State.Message, ". "),
                 Tag("a", "state", new XAttribute("href", Invariant($"#checks{number}")), set.Counts)
             ),
@@ -72,21 +91,42 @@ internal static class HtmlReport
             Tag("div", null, new XAttribute("id", Invariant($"checks{number}"))),
             set.Findings.Any() ? Tag("section", null, Tag("h2", null, "Findings"), set.Findings.Select(Check)) : null,
             others.Length > 0
-                ? Tag("details", null, Tag("summary", null, $"{Phrases.Count(others.Length, "check")} without a finding"), others.Select(Check))
+                ? Tag(
+                    "details",
+                    null,
+                    Tag("summary", null, $"{Phrases.Count(others.Length, "check")} without a finding"),
+                    others.Select(Check)
+                )
                 : null
         );
     }
 
     private static XElement Picture(ReportedSet set, ConsulPetSetState state)
     {
-        string[] unused = [.. set.Claims.Select(static claim => claim.Name).Where(name => state.Servers.All(server => server.Volume != name))];
+        string[] unused =
+        [
+            .. set
+                .Claims.Select(static claim => claim.Name)
+                .Where(name => state.Servers.All(server => server.Volume != name)),
+        ];
         return Tag(
             "section",
             null,
             Tag("h2", null, "Servers"),
             state.Servers.Count == 0 ? Tag("p", "note", "The pet set has no servers.") : null,
-            Tag("div", "nodes", state.Servers.GroupBy(static server => server.Node).Select(servers => Node(set, servers))),
-            unused.Length > 0 ? Tag("div", "unused", Tag("p", "note", "Other volumes of the set"), unused.Select(name => Volume(set, name))) : null
+            Tag(
+                "div",
+                "nodes",
+                state.Servers.GroupBy(static server => server.Node).Select(servers => Node(set, servers))
+            ),
+            unused.Length > 0
+                ? Tag(
+                    "div",
+                    "unused",
+                    Tag("p", "note", "Other volumes of the set"),
+                    unused.Select(name => Volume(set, name))
+                )
+                : null
         );
     }
 
@@ -100,11 +140,17 @@ internal static class HtmlReport
             Tag(
                 "h3",
                 "note",
-                servers.Key is null ? "Not on a node" : Join($"Node {servers.Key}", node?.Labels.GetValueOrDefault("topology.kubernetes.io/zone")),
+                servers.Key is null
+                    ? "Not on a node"
+                    : Join($"Node {servers.Key}", node?.Labels.GetValueOrDefault("topology.kubernetes.io/zone")),
                 node is { Ready: false } ? Tag("span", "state Failed", " · not ready") : null,
                 node is { Cordoned: true } ? Tag("span", "state Warning", " · cordoned") : null
             ),
-            Tag("div", "servers", servers.Select(server => Tag("div", "stack", Server(server), Volume(set, server.Volume))))
+            Tag(
+                "div",
+                "servers",
+                servers.Select(server => Tag("div", "stack", Server(server), Volume(set, server.Volume)))
+            )
         );
     }
 
@@ -134,10 +180,19 @@ internal static class HtmlReport
             Tag(
                 "p",
                 "note",
-                Join(server.Version is null ? null : $"Consul {server.Version}", server.Restarts is { } count ? Phrases.Count(count, "restart") : null)
+                Join(
+                    server.Version is null ? null : $"Consul {server.Version}",
+                    server.Restarts is { } count ? Phrases.Count(count, "restart") : null
+                )
             ),
             Tag("p", "row lag", Tag("span", "note", "Raft log"), Tag("span", null, ReportText.Lag(server))),
-            Tag("div", "bar", server.LogLag is null ? null : Tag("div", null, new XAttribute("style", Invariant($"width: {100 - percent}%"))))
+            Tag(
+                "div",
+                "bar",
+                server.LogLag is null
+                    ? null
+                    : Tag("div", null, new XAttribute("style", Invariant($"width: {100 - percent}%")))
+            )
         );
     }
 
@@ -171,7 +226,10 @@ internal static class HtmlReport
 
     private static XElement Tag(string name, string? classes, params object?[] content)
     {
-        var element = new XElement(name, content.Select(static item => item is string text ? ReportText.Line(text) : item));
+        var element = new XElement(
+            name,
+            content.Select(static item => item is string text ? ReportText.Line(text) : item)
+        );
         element.SetAttributeValue("class", classes);
 
         // Browsers do not read <div /> as a closed element.

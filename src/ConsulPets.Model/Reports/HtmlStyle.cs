@@ -1,6 +1,8 @@
 namespace ConsulPets.Reports;
 
-/// <summary>The style sheet of <see cref="HtmlReport"/>. Each result of a check is a class that sets the color.</summary>
+/// <summary>
+/// The style sheet of <see cref="HtmlReport"/>. Each result of a check is a class that sets the color.
+/// </summary>
 internal static class HtmlStyle
 {
     public const string Text = """

@@ -3,7 +3,9 @@ using System.Xml.Linq;
 
 namespace ConsulPets.Reports;
 
-/// <summary>A report in the JUnit schema of Apache Ant. It has one suite, because Azure DevOps merges several.</summary>
+/// <summary>
+/// A report in the JUnit schema of Apache Ant. It has one suite, because Azure DevOps merges several.
+/// </summary>
 internal static class JUnitReport
 {
     public static string Render(Report report)
@@ -24,7 +26,13 @@ internal static class JUnitReport
             new XElement("properties"),
             cases,
             // The schema has no other place for warnings.
-            new XElement("system-out", string.Join('\n', report.Sets.SelectMany(static set => set.Findings.Select(check => ReportText.Finding(set, check))))),
+            new XElement(
+                "system-out",
+                string.Join(
+                    '\n',
+                    report.Sets.SelectMany(static set => set.Findings.Select(check => ReportText.Finding(set, check)))
+                )
+            ),
             new XElement("system-err")
         );
         return $"{new XDeclaration("1.0", "utf-8", null)}\n{new XElement("testsuites", suite)}\n";
@@ -39,7 +47,9 @@ internal static class JUnitReport
             new XAttribute("classname", ReportText.Line(set.Name)),
             new XAttribute("name", ReportText.Line($"{check.Name} of {set.Name}")),
             new XAttribute("time", 0),
-            report.Fails(check) ? new XElement(problem, message, new XAttribute("type", check.Result), ReportText.Finding(set, check)) : null,
+            report.Fails(check)
+                ? new XElement(problem, message, new XAttribute("type", check.Result), ReportText.Finding(set, check))
+                : null,
             check.Result == CheckResult.Skipped ? new XElement("skipped", message) : null
         );
     }

@@ -10,7 +10,8 @@ internal enum CISystem
 /// <summary>The lines that a report adds to the log of a job.</summary>
 internal static class JobLog
 {
-    // Both systems show 10 errors and 10 warnings of a step. One counts the rest, and the runner adds one for the exit code.
+    // Both systems show 10 errors and 10 warnings of a step. One counts the rest, and the runner adds one for the exit
+    // code.
     private const int MostAnnotations = 8;
     private const int LongestAnnotation = 4000;
 
@@ -34,7 +35,10 @@ internal static class JobLog
             if (isAnnotated)
             {
                 // A suggested command that is cut off could do something else.
-                string shown = text.Length <= LongestAnnotation ? text : ReportText.Finding(set, check with { Detail = "See the log.", Fix = null });
+                string shown =
+                    text.Length <= LongestAnnotation
+                        ? text
+                        : ReportText.Finding(set, check with { Detail = "See the log.", Fix = null });
                 yield return Annotation(system, report.Fails(check), $"Consul check {check.Name}", shown);
             }
 
@@ -44,7 +48,11 @@ internal static class JobLog
             }
         }
 
-        foreach (bool isError in levels.Where(static level => level.Count() > MostAnnotations).Select(static level => level.Key))
+        foreach (
+            bool isError in levels
+                .Where(static level => level.Count() > MostAnnotations)
+                .Select(static level => level.Key)
+        )
         {
             string rest = Phrases.Count(levels[isError].Count() - MostAnnotations, "more finding");
             yield return Annotation(system, isError, "Consul checks", $"The log and the summary have {rest}.");

@@ -11,7 +11,9 @@ internal static partial class MarkdownReport
     private static IEnumerable<string> Blocks(Report report, ReportedSet set)
     {
         yield return $"## {Icon(report.ResultOf(set))} {Text(set.Name)}: {set.Status}";
-        yield return $"Checks at {report.Time}{(set.State?.Context is { } context ? $" in context {Text(context)}" : null)}: {set.Counts}.";
+        yield return "Checks at "
+            + $"{report.Time}{(set.State?.Context is { } context ? $" in context {Text(context)}" : null)}: "
+            + $"{set.Counts}.";
         foreach (ConsulPetSetCheck check in set.Findings)
         {
             yield return $"{Icon(check.Result)} **{check.Name}** ({check.Result}): {Text(check.Detail)}";
@@ -27,23 +29,46 @@ internal static partial class MarkdownReport
             yield break;
         }
 
-        yield return Table([.. set.Facts.Select(static fact => fact.Name)], [set.Facts.Select(static fact => fact.Value)]);
+        yield return Table(
+            [.. set.Facts.Select(static fact => fact.Name)],
+            [set.Facts.Select(static fact => fact.Value)]
+        );
         if (state.Servers.Count > 0)
         {
-            yield return Table(["Server", "Role", "Health", "Raft log", "Version", "Node", "Volume"], state.Servers.Select(Cells));
+            yield return Table(
+                ["Server", "Role", "Health", "Raft log", "Version", "Node", "Volume"],
+                state.Servers.Select(Cells)
+            );
         }
 
-        foreach (IGrouping<string, ConsulPetSetCheck> same in set.Checks.Except(set.Findings).GroupBy(static check => check.Result))
+        foreach (
+            IGrouping<string, ConsulPetSetCheck> same in set
+                .Checks.Except(set.Findings)
+                .GroupBy(static check => check.Result)
+        )
         {
             yield return $"{same.Key}: {string.Join(", ", same.Select(static check => check.Name))}.";
         }
     }
 
     private static string?[] Cells(ConsulPetState server) =>
-        [server.Name, ReportText.Role(server), ReportText.Health(server), ReportText.Lag(server), server.Version, server.Node, server.Volume];
+        [
+            server.Name,
+            ReportText.Role(server),
+            ReportText.Health(server),
+            ReportText.Lag(server),
+            server.Version,
+            server.Node,
+            server.Volume,
+        ];
 
     private static string Table(string[] header, IEnumerable<IEnumerable<string?>> rows) =>
-        string.Join('\n', rows.Prepend(header.Select(static _ => "---")).Prepend(header).Select(static row => $"| {string.Join(" | ", row.Select(Text))} |"));
+        string.Join(
+            '\n',
+            rows.Prepend(header.Select(static _ => "---"))
+                .Prepend(header)
+                .Select(static row => $"| {string.Join(" | ", row.Select(Text))} |")
+        );
 
     private static string Icon(string result) =>
         result switch
@@ -56,8 +81,14 @@ internal static partial class MarkdownReport
 
     // Dialects differ in what a backslash escapes, but all read character references.
     private static string Text(string? text) =>
-        Markup().Replace(ReportText.Line(text ?? string.Empty), static match => FormattableString.Invariant($"&#{(int)match.Value[0]};"));
+        Markup()
+            .Replace(ReportText.Line(text ?? string.Empty), static match =>
+                FormattableString.Invariant($"&#{(int)match.Value[0]};")
+            );
 
-    [GeneratedRegex(@"[\\`*\[\]<>&|~$#@]|(?<![a-z0-9])_|_(?![a-z0-9])|:(?=//)|(?<=www)\.", RegexOptions.CultureInvariant | RegexOptions.IgnoreCase)]
+    [GeneratedRegex(
+        @"[\\`*\[\]<>&|~$#@]|(?<![a-z0-9])_|_(?![a-z0-9])|:(?=//)|(?<=www)\.",
+        RegexOptions.CultureInvariant | RegexOptions.IgnoreCase
+    )]
     private static partial Regex Markup();
 }

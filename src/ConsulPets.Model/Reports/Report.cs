@@ -3,7 +3,12 @@ using ConsulPets.Diagnostics;
 namespace ConsulPets.Reports;
 
 /// <summary>The results of one command for all its pet sets.</summary>
-internal sealed record Report(IReadOnlyList<ReportedSet> Sets, DateTimeOffset Started, TimeSpan Duration, bool WarningAsError)
+internal sealed record Report(
+    IReadOnlyList<ReportedSet> Sets,
+    DateTimeOffset Started,
+    TimeSpan Duration,
+    bool WarningAsError
+)
 {
     public IEnumerable<ConsulPetSetCheck> Checks => Sets.SelectMany(static set => set.Checks);
 
@@ -16,9 +21,12 @@ internal sealed record Report(IReadOnlyList<ReportedSet> Sets, DateTimeOffset St
     public IReadOnlyList<string> Accepted { get; private init; } = [];
 
     public bool Fails(ConsulPetSetCheck check) =>
-        !Accepted.Contains(check.Name) && (!PetSetChecks.AllWell([check]) || (WarningAsError && check.Result == CheckResult.Warning));
+        !Accepted.Contains(check.Name)
+        && (!PetSetChecks.AllWell([check]) || (WarningAsError && check.Result == CheckResult.Warning));
 
-    /// <summary>Returns the report in which the findings of some checks keep their results, but say that they are accepted.</summary>
+    /// <summary>
+    /// Returns the report in which the findings of some checks keep their results, but say that they are accepted.
+    /// </summary>
     public Report Accept(IReadOnlyList<string> names) =>
         this with
         {
@@ -50,14 +58,19 @@ internal sealed record Report(IReadOnlyList<ReportedSet> Sets, DateTimeOffset St
         : set.Findings.Any() ? CheckResult.Warning
         : CheckResult.Passed;
 
-    /// <summary>Returns the error that fails a step, or null. PowerShell wraps its message, so it has no free text that could begin a line.</summary>
+    /// <summary>
+    /// Returns the error that fails a step, or null. PowerShell wraps its message, so it has no free text that could
+    /// begin a line.
+    /// </summary>
     public ConsulPetsException? Failure()
     {
         ConsulPetSetCheck[] failed = [.. Checks.Where(Fails)];
         string[] sets =
         [
             .. Sets.Where(set => set.Checks.Any(Fails))
-                .Select(set => $"{set.Name} ({Phrases.List([.. set.Checks.Where(Fails).Select(static check => check.Name)])})"),
+                .Select(set =>
+                    $"{set.Name} ({Phrases.List([.. set.Checks.Where(Fails).Select(static check => check.Name)])})"
+                ),
         ];
         return failed.Length == 0
             ? null

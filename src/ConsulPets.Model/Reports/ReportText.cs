@@ -6,18 +6,29 @@ namespace ConsulPets.Reports;
 /// <summary>The text that all formats share.</summary>
 internal static partial class ReportText
 {
-    /// <summary>Returns one line that XML can hold, and that contains no command for a terminal or a CI system. It must not begin a line of a log.</summary>
+    /// <summary>
+    /// Returns one line that XML can hold, and that contains no command for a terminal or a CI system. It must not
+    /// begin a line of a log.
+    /// </summary>
     public static string Line(string text) =>
         Attachment()
             .Replace(
-                PlainText.Of(StateProjection.Printable(string.Concat(text.EnumerateRunes().Where(static one => one.Value is not (0xFFFE or 0xFFFF))))),
+                PlainText.Of(
+                    StateProjection.Printable(
+                        string.Concat(text.EnumerateRunes().Where(static one => one.Value is not (0xFFFE or 0xFFFF)))
+                    )
+                ),
                 "$0 "
             );
 
     public static string Finding(ReportedSet set, ConsulPetSetCheck check) =>
-        Line($"{check.Result}: {check.Name} of {set.Name}: {check.Detail}{(check.Fix is null ? null : $" Run: {check.Fix}")}");
+        Line(
+            $"{check.Result}: {check.Name} of {set.Name}: "
+                + $"{check.Detail}{(check.Fix is null ? null : $" Run: {check.Fix}")}"
+        );
 
-    public static string Health(ConsulPetState server) => server.Reason ?? (server.Healthy == true ? "healthy" : "health unknown");
+    public static string Health(ConsulPetState server) =>
+        server.Reason ?? (server.Healthy == true ? "healthy" : "health unknown");
 
     public static string Role(ConsulPetState server) =>
         server.RaftRole switch

@@ -14,7 +14,9 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
     public string Status => State?.Status ?? "Not checked";
 
     public IEnumerable<ConsulPetSetCheck> Findings =>
-        Checks.Where(static check => check.Result is not (CheckResult.Passed or CheckResult.Skipped) || PetSetChecks.IsUnanswered(check));
+        Checks.Where(static check =>
+            check.Result is not (CheckResult.Passed or CheckResult.Skipped) || PetSetChecks.IsUnanswered(check)
+        );
 
     /// <summary>For example "2 failed, 1 warning, 20 passed".</summary>
     public string Counts =>
@@ -23,7 +25,9 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
             Checks
                 .GroupBy(static check => check.Result)
                 .Select(static same =>
-                    same.Key == CheckResult.Warning ? Phrases.Count(same.Count(), "warning") : Invariant($"{same.Count()} {same.Key.ToLowerInvariant()}")
+                    same.Key == CheckResult.Warning
+                        ? Phrases.Count(same.Count(), "warning")
+                        : Invariant($"{same.Count()} {same.Key.ToLowerInvariant()}")
                 )
         );
 
@@ -32,7 +36,10 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
     {
         get
         {
-            string[] failed = [.. Checks.Where(static check => !PetSetChecks.AllWell([check])).Select(static check => check.Name)];
+            string[] failed =
+            [
+                .. Checks.Where(static check => !PetSetChecks.AllWell([check])).Select(static check => check.Name),
+            ];
             string[] others = [.. Findings.Select(static check => check.Name)];
             if (failed.Length > 0)
             {
@@ -50,16 +57,33 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
             ? []
             :
             [
-                ("Leader", "Leader", State.Leader ?? (State.Status is PetSetStatus.Unreachable or PetSetStatus.Unknown ? "unknown" : "none")),
-                ("Healthy voters", "Voters", State is { HealthyVoters: { } healthy, Voters: { } voters } ? Invariant($"{healthy} of {voters}") : "unknown"),
-                ("Failure tolerance", "Quorum", State.FailureTolerance is { } tolerance ? Phrases.Count(tolerance, "server") : "unknown"),
+                (
+                    "Leader",
+                    "Leader",
+                    State.Leader
+                        ?? (State.Status is PetSetStatus.Unreachable or PetSetStatus.Unknown ? "unknown" : "none")
+                ),
+                (
+                    "Healthy voters",
+                    "Voters",
+                    State is { HealthyVoters: { } healthy, Voters: { } voters }
+                        ? Invariant($"{healthy} of {voters}")
+                        : "unknown"
+                ),
+                (
+                    "Failure tolerance",
+                    "Quorum",
+                    State.FailureTolerance is { } tolerance ? Phrases.Count(tolerance, "server") : "unknown"
+                ),
                 ("Backup", "Backups", State.Backup),
                 ("Certificate", "Certificates", State.Certificate),
             ];
 
     public static ReportedSet Of(PetSetObservation observation, PetSetSurroundings surroundings)
     {
-        ObservedCertificate[]? certificates = surroundings.Certificates.Value is { } own ? [.. own, .. surroundings.CACertificates.Value ?? []] : null;
+        ObservedCertificate[]? certificates = surroundings.Certificates.Value is { } own
+            ? [.. own, .. surroundings.CACertificates.Value ?? []]
+            : null;
         ConsulPetSetState state = observation.ToState(surroundings.Backups.Value, certificates);
         return new ReportedSet(observation.Workload.FullName, PetSetChecks.Run(observation, surroundings), state)
         {
@@ -68,7 +92,9 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
         };
     }
 
-    /// <summary>Returns an error as a failed check, so that no report looks good because a set is missing from it.</summary>
+    /// <summary>
+    /// Returns an error as a failed check, so that no report looks good because a set is missing from it.
+    /// </summary>
     public static ReportedSet Unreadable(string name, ErrorId error, string detail) =>
         new(
             name,
@@ -84,9 +110,16 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
             null
         );
 
-    /// <summary>Adds the context to the names if the sets are in several clusters, where they often have the same name.</summary>
+    /// <summary>
+    /// Adds the context to the names if the sets are in several clusters, where they often have the same name.
+    /// </summary>
     public static IReadOnlyList<ReportedSet> Distinguish(IReadOnlyList<ReportedSet> sets) =>
         sets.Select(static set => set.State?.Context).OfType<string>().Distinct().Count() < 2
             ? sets
-            : [.. sets.Select(static set => set.State?.Context is { } context ? set with { Name = $"{set.Name} in {context}" } : set)];
+            :
+            [
+                .. sets.Select(static set =>
+                    set.State?.Context is { } context ? set with { Name = $"{set.Name} in {context}" } : set
+                ),
+            ];
 }

@@ -2,14 +2,20 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Services;
 
-/// <summary>What a login gives to the ServiceAccounts that the selector matches. Consul evaluates a selector only in a login, which creates a token.</summary>
+/// <summary>
+/// What a login gives to the ServiceAccounts that the selector matches. Consul evaluates a selector only in a login,
+/// which creates a token.
+/// </summary>
 internal sealed partial record BindingRule(string Method, string Selector, string Type, string Name)
 {
     public string NameFor(ServicePod pod) =>
         Name.Replace("${serviceaccount.name}", pod.Account, StringComparison.Ordinal)
             .Replace("${serviceaccount.namespace}", pod.Id.Namespace, StringComparison.Ordinal);
 
-    /// <summary>Returns null if the answer depends on a part of the language (hashicorp/go-bexpr) that this method does not know.</summary>
+    /// <summary>
+    /// Returns null if the answer depends on a part of the language (hashicorp/go-bexpr) that this method does not
+    /// know.
+    /// </summary>
     public bool? Matches(ServicePod pod)
     {
         var words = new Queue<string>(Word().Matches(Selector).Select(static word => word.Value));
@@ -56,7 +62,11 @@ internal sealed partial record BindingRule(string Method, string Selector, strin
             "serviceaccount.namespace" => pod.Id.Namespace,
             _ => null,
         };
-        if (actual is null || value.Contains('\\', StringComparison.Ordinal) || value.Contains("[:", StringComparison.Ordinal))
+        if (
+            actual is null
+            || value.Contains('\\', StringComparison.Ordinal)
+            || value.Contains("[:", StringComparison.Ordinal)
+        )
         {
             return null;
         }

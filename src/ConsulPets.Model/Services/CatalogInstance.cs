@@ -6,7 +6,9 @@ namespace ConsulPets.Services;
 /// <param name="Address">That of the node, if the instance has none.</param>
 internal sealed record CatalogInstance(string Id, string Node, string Address, int Port)
 {
-    /// <summary>The name as it was registered. The catalog ignores its case, but intentions and Kubernetes do not.</summary>
+    /// <summary>
+    /// The name as it was registered. The catalog ignores its case, but intentions and Kubernetes do not.
+    /// </summary>
     public string? Service { get; init; }
 
     public NamedPod? Pod { get; init; }
@@ -34,7 +36,14 @@ internal sealed record CatalogInstance(string Id, string Node, string Address, i
     public bool IsPassing => Checks.All(static check => check.IsPassing);
 }
 
-internal sealed record InstanceCheck(string Id, string Name, string Status, string Output, bool IsOfNode = false, string Type = "")
+internal sealed record InstanceCheck(
+    string Id,
+    string Name,
+    string Status,
+    string Output,
+    bool IsOfNode = false,
+    string Type = ""
+)
 {
     public bool IsCritical => Status == "critical";
 

@@ -13,10 +13,19 @@ internal static class HealthLink
             return CheckVerdict.Skipped("No instance was found.");
         }
 
-        CheckVerdict?[] faults = [Unhealthy(view, instances, "instance"), Unhealthy(view, [.. view.Concerned(view.Proxies ?? [])], "proxy instance")];
-        bool hasChecks = view.Name == "consul" || instances.All(static one => one.Checks.Any(static check => !check.IsOfNode));
+        CheckVerdict?[] faults =
+        [
+            Unhealthy(view, instances, "instance"),
+            Unhealthy(view, [.. view.Concerned(view.Proxies ?? [])], "proxy instance"),
+        ];
+        bool hasChecks =
+            view.Name == "consul" || instances.All(static one => one.Checks.Any(static check => !check.IsOfNode));
         return faults.OfType<CheckVerdict>().MinBy(static fault => fault.Result != CheckResult.Failed)
-            ?? CheckVerdict.Passed(hasChecks ? "All checks pass." : "No check fails, but an instance has no check, so Consul cannot notice its failure.");
+            ?? CheckVerdict.Passed(
+                hasChecks
+                    ? "All checks pass."
+                    : "No check fails, but an instance has no check, so Consul cannot notice its failure."
+            );
     }
 
     /// <summary>Returns the check that explains most. A failed node makes the other checks meaningless.</summary>
@@ -42,15 +51,18 @@ internal static class HealthLink
         string? cure = check switch
         {
             { Id: "serfHealth" } => " Start the agent of this node, or allow its gossip.",
-            _ when check.Id.Split(':')[0] is "_node_maintenance" or "_service_maintenance" => " To end the maintenance, use 'consul maint -disable' there.",
+            _ when check.Id.Split(':')[0] is "_node_maintenance" or "_service_maintenance" =>
+                " To end the maintenance, use 'consul maint -disable' there.",
             { Type: "ttl" } => $" The application must report to the agent '{instance.Node}' within the TTL.",
             { Type: "kubernetes-readiness" } => " Find out why the Pod is not ready.",
-            { Type: "http" or "tcp" or "grpc" } => $" The agent '{instance.Node}' runs this check, so the address must work from there.",
+            { Type: "http" or "tcp" or "grpc" } =>
+                $" The agent '{instance.Node}' runs this check, so the address must work from there.",
             _ => null,
         };
         return new(
             healthy == 0 ? CheckResult.Failed : CheckResult.Warning,
-            $"{healthy} of {Phrases.Count(instances.Length, noun)} can serve. The check '{check.Name}' of {owner} has the status {check.Status}{output}{cure}",
+            $"{healthy} of {Phrases.Count(instances.Length, noun)} can serve. "
+                + $"The check '{check.Name}' of {owner} has the status {check.Status}{output}{cure}",
             view.Pods.FirstOrDefault(pod => !pod.IsReady && pod.Owns(instance))?.Describe()
                 ?? view.ShowApi($"health/node/{Uri.EscapeDataString(instance.Node)}"),
             [.. instances.Where(static one => !one.IsPassing).Select(static one => one.Id)]

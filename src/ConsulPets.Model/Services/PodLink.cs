@@ -23,9 +23,13 @@ internal static class PodLink
 
         string names = Phrases.List([.. pods.Select(static pod => $"{pod}")]);
         bool othersServe = pods.Any(static pod => pod.IsReady);
-        IEnumerable<CheckVerdict?> faults = pods.Select(pod => pod.IsInjected ? Injected(view, pod) : NotInjected(view, pod));
+        IEnumerable<CheckVerdict?> faults = pods.Select(pod =>
+            pod.IsInjected ? Injected(view, pod) : NotInjected(view, pod)
+        );
         return faults.Concat(pods.Select(pod => Stopped(pod, othersServe))).OfType<CheckVerdict>().FirstOrDefault()
-            ?? CheckVerdict.Passed($"{pods.Count(static pod => pod.IsReady)} of {Phrases.Count(pods.Length, "Pod")} ready: {names}.");
+            ?? CheckVerdict.Passed(
+                $"{pods.Count(static pod => pod.IsReady)} of {Phrases.Count(pods.Length, "Pod")} ready: {names}."
+            );
     }
 
     private static CheckVerdict? NotInjected(ServiceView view, ServicePod pod)
@@ -35,7 +39,12 @@ internal static class PodLink
             return Failed(pod, $"asks for a sidecar, but is not injected. {WhyNotInjected(view, pod)}");
         }
 
-        if (view.Injectors.Count == 0 || pod.Mesh is not null || !view.Unregistered.Contains(pod) || !(view.IsMissing || view.IsInMesh))
+        if (
+            view.Injectors.Count == 0
+            || pod.Mesh is not null
+            || !view.Unregistered.Contains(pod)
+            || !(view.IsMissing || view.IsInMesh)
+        )
         {
             return null;
         }
@@ -46,15 +55,19 @@ internal static class PodLink
 
     private static string WhyNotInjected(ServiceView view, ServicePod pod)
     {
-        const string Settings = "'namespaceSelector', 'k8sAllowNamespaces', and 'k8sDenyNamespaces' in the chart's 'connectInject'";
+        const string Settings =
+            "'namespaceSelector', 'k8sAllowNamespaces', and 'k8sDenyNamespaces' in the chart's 'connectInject'";
         if (!view.Injectors.Any(static injector => injector.IsReady))
         {
-            return $"No injector is ready in the namespace '{view.Set.Workload.Namespace}'. Start the injector, then replace the Pod.";
+            return $"No injector is ready in the namespace '{view.Set.Workload.Namespace}'. "
+                + "Start the injector, then replace the Pod.";
         }
 
         return view.Injectors.Any(injector => injector.Started < pod.Created)
-            ? $"The injector was running, so it has excluded the namespace or was not reachable. Check {Settings}, then replace the Pod."
-            : $"The injector started later, so it was probably down. Replace the Pod. If the new one is not injected either, check {Settings}.";
+            ? "The injector was running, so it has excluded the namespace or was not reachable. "
+                + $"Check {Settings}, then replace the Pod."
+            : "The injector started later, so it was probably down. Replace the Pod. "
+                + $"If the new one is not injected either, check {Settings}.";
     }
 
     private static CheckVerdict? Injected(ServiceView view, ServicePod pod)
@@ -67,7 +80,11 @@ internal static class PodLink
 
         if (isUnregistered && pod.Services is [])
         {
-            return Failed(pod, "cannot join the mesh, because no Kubernetes Service selects it. Give it the labels that its Service selects, or create one.");
+            return Failed(
+                pod,
+                "cannot join the mesh, because no Kubernetes Service selects it. "
+                    + "Give it the labels that its Service selects, or create one."
+            );
         }
 
         if (pod is { Services.Count: > 1, Names.Count: 0, IsReady: false })
@@ -79,13 +96,29 @@ internal static class PodLink
             );
         }
 
-        if (isUnregistered && pod.Names is [var other, ..] && !pod.Names.Contains(view.Name, StringComparer.OrdinalIgnoreCase))
+        if (
+            isUnregistered
+            && pod.Names is [var other, ..]
+            && !pod.Names.Contains(view.Name, StringComparer.OrdinalIgnoreCase)
+        )
         {
-            return CheckVerdict.Failed($"The annotation 'connect-service' of {pod} names the service '{other}'.", view.TestService(other), $"{pod}");
+            return CheckVerdict.Failed(
+                $"The annotation 'connect-service' of {pod} names the service '{other}'.",
+                view.TestService(other),
+                $"{pod}"
+            );
         }
 
-        return isUnregistered && pod.Mesh?.Role == MeshRole.Sidecar && view.Injectors is [var injector, ..] && !view.Injectors.Any(static one => one.IsReady)
-            ? CheckVerdict.Failed($"The injector {injector.Workload} is not ready, so nothing registers {pod}.", view.TestMesh(), $"{pod}")
+        return
+            isUnregistered
+            && pod.Mesh?.Role == MeshRole.Sidecar
+            && view.Injectors is [var injector, ..]
+            && !view.Injectors.Any(static one => one.IsReady)
+            ? CheckVerdict.Failed(
+                $"The injector {injector.Workload} is not ready, so nothing registers {pod}.",
+                view.TestMesh(),
+                $"{pod}"
+            )
             : null;
     }
 
@@ -106,9 +139,12 @@ internal static class PodLink
             : verdict with
             {
                 Detail = $"{verdict.Detail} The log says: {ServiceChecks.Quote(pod.LastError)}",
-                Fix = new Suggestion.Show($"kubectl logs {pod.Id.Name} --container {pod.Container} --namespace {pod.Id.Namespace}"),
+                Fix = new Suggestion.Show(
+                    $"kubectl logs {pod.Id.Name} --container {pod.Container} --namespace {pod.Id.Namespace}"
+                ),
             };
     }
 
-    private static CheckVerdict Failed(ServicePod pod, string text) => CheckVerdict.Failed($"The Pod {pod} {text}", pod.Describe(), $"{pod}");
+    private static CheckVerdict Failed(ServicePod pod, string text) =>
+        CheckVerdict.Failed($"The Pod {pod} {text}", pod.Describe(), $"{pod}");
 }

@@ -14,10 +14,14 @@ internal static class RegistrationLink
         }
 
         CatalogInstance[] instances = [.. view.Concerned(view.Instances)];
-        const string Permissions = "Use -Token to specify a token with service:read for this service, and node:read for all nodes.";
+        const string Permissions =
+            "Use -Token to specify a token with service:read for this service, and node:read for all nodes.";
         if (instances.Length == 0 && !view.IsComplete)
         {
-            return CheckVerdict.Unknown($"Cannot tell whether '{view.Name}' is registered, because ACLs can hide it from your token. {Permissions}");
+            return CheckVerdict.Unknown(
+                $"Cannot tell whether '{view.Name}' is registered, because ACLs can hide it from your token. "
+                    + $"{Permissions}"
+            );
         }
 
         if (view.Instances.Count == 0)
@@ -26,9 +30,18 @@ internal static class RegistrationLink
         }
 
         // An instance with a wrong address belongs to no Pod, so it can be that of the Pod in question.
-        IEnumerable<CatalogInstance> suspects = instances.Length > 0 ? instances : view.Instances.Where(static one => one.Pod is null);
-        CheckVerdict?[] faults = [Dead(view), .. suspects.Select(one => Misplaced(view, one)), Unregistered(view), Duplicate(view, instances)];
-        string found = $"{Phrases.Count(instances.Length, "instance")}: {Phrases.List([.. instances.Select(static one => $"{one.Address}:{one.Port}")])}.";
+        IEnumerable<CatalogInstance> suspects =
+            instances.Length > 0 ? instances : view.Instances.Where(static one => one.Pod is null);
+        CheckVerdict?[] faults =
+        [
+            Dead(view),
+            .. suspects.Select(one => Misplaced(view, one)),
+            Unregistered(view),
+            Duplicate(view, instances),
+        ];
+        string found =
+            $"{Phrases.Count(instances.Length, "instance")}: "
+            + $"{Phrases.List([.. instances.Select(static one => $"{one.Address}:{one.Port}")])}.";
         return faults.OfType<CheckVerdict>().MinBy(static fault => fault.Result != CheckResult.Failed)
             ?? CheckVerdict.Passed(view.IsComplete ? found : $"{found} ACLs can hide more. {Permissions}");
     }
@@ -38,7 +51,10 @@ internal static class RegistrationLink
         string missing = $"The catalog has no service '{view.Name}'{(view.Asked is { } pod ? $" for {pod}" : null)}.";
         if (view.Set.Consul!.Members.Any(static member => member is { IsServer: true, IsEnterprise: true }))
         {
-            return CheckVerdict.Unknown($"{missing} It can be in another namespace or partition of Consul Enterprise, which this command does not read.");
+            return CheckVerdict.Unknown(
+                $"{missing} It can be in another namespace or partition of Consul Enterprise, "
+                    + "which this command does not read."
+            );
         }
 
         if (view.Pods.Any(static one => one.IsInjected))
@@ -46,16 +62,27 @@ internal static class RegistrationLink
             return CheckVerdict.Failed($"{missing} The injector has not registered its Pods.", view.TestMesh());
         }
 
-        string similar = Spelling.DidYouMean(view.Name, view.OtherNames.Where(static name => !name.EndsWith("-sidecar-proxy", StringComparison.Ordinal)));
-        string advice = view.Logins.Denials.FirstOrDefault(static one => one is { IsRegistration: true, Permission: null }) is { } denial
-            ? $" Consul has denied a registration from {denial.Sender}, without logging its name. Check that the application's token has service:write."
-            : " The application, the injector, or catalog sync must register it. An instance also ends with its agent, or by 'DeregisterCriticalServiceAfter'.";
+        string similar = Spelling.DidYouMean(
+            view.Name,
+            view.OtherNames.Where(static name => !name.EndsWith("-sidecar-proxy", StringComparison.Ordinal))
+        );
+        string advice = view.Logins.Denials.FirstOrDefault(static one =>
+            one is { IsRegistration: true, Permission: null }
+        )
+            is { } denial
+            ? $" Consul has denied a registration from {denial.Sender}, without logging its name. "
+                + "Check that the application's token has service:write."
+            : " The application, the injector, or catalog sync must register it. "
+                + "An instance also ends with its agent, or by 'DeregisterCriticalServiceAfter'.";
         return CheckVerdict.Failed(missing + (similar.Length > 0 ? similar : advice), view.ShowApi("catalog/services"));
     }
 
     private static CheckVerdict? Dead(ServiceView view)
     {
-        if (view.WithoutPod.OrderBy(static one => one.Pod is null).ThenBy(static one => one.IsCritical).ToArray() is not [var first, ..] dead)
+        if (
+            view.WithoutPod.OrderBy(static one => one.Pod is null).ThenBy(static one => one.IsCritical).ToArray()
+            is not [var first, ..] dead
+        )
         {
             return null;
         }
@@ -75,8 +102,8 @@ internal static class RegistrationLink
 
         return new(
             first.IsCritical && view.Instances.Count > dead.Length ? CheckResult.Warning : CheckResult.Failed,
-            $"The instance '{first.Id}' {harm}, but its Pod {first.Pod.FullName} is gone.{others} "
-                + "If no other Kubernetes cluster uses these servers, pipe the results of Find-StalePet to Remove-StalePet.",
+            $"The instance '{first.Id}' {harm}, but its Pod {first.Pod.FullName} is gone.{others} If no other "
+                + "Kubernetes cluster uses these servers, pipe the results of Find-StalePet to Remove-StalePet.",
             new Suggestion.Show($"Find-StalePet {view.Set.Workload.Name} -Kind Service -SingleCluster"),
             ids
         );
@@ -92,30 +119,55 @@ internal static class RegistrationLink
 
         ServicePod? pod = view.Pods.FirstOrDefault(one => !one.IsEnding && one.Owns(instance));
         bool hasProxy = view.Proxies?.Any(proxy => proxy.SidecarOf == instance.Id) != false;
-        bool isLocal = instance.Address is "localhost" or "0.0.0.0" || (IPAddress.TryParse(instance.Address, out IPAddress? ip) && IPAddress.IsLoopback(ip));
+        bool isLocal =
+            instance.Address is "localhost" or "0.0.0.0"
+            || (IPAddress.TryParse(instance.Address, out IPAddress? ip) && IPAddress.IsLoopback(ip));
         if (instance.UsesNodeAddress && view.IsOnServer(instance) && pod?.Ports.Contains(instance.Port) != true)
         {
-            return Failed($"has no address, so clients get that of the server '{instance.Node}'. Register it with the IP address of its Pod.");
+            return Failed(
+                $"has no address, so clients get that of the server '{instance.Node}'. "
+                    + "Register it with the IP address of its Pod."
+            );
         }
 
         if (instance is { Port: 0, Kind: "" } && view.Source is not null && pod is { IsInjected: true })
         {
-            return Failed("has no port, so its sidecar cannot reach it. Declare the port in its container and its Kubernetes Service.");
+            return Failed(
+                "has no port, so its sidecar cannot reach it. "
+                    + "Declare the port in its container and its Kubernetes Service."
+            );
         }
 
         if (pod is null)
         {
-            return isLocal && !hasProxy ? Failed($"has the address {instance.Address}, which no other Pod reaches. Register the IP address of its Pod.") : null;
+            return isLocal && !hasProxy
+                ? Failed(
+                    $"has the address {instance.Address}, which no other Pod reaches. "
+                        + "Register the IP address of its Pod."
+                )
+                : null;
         }
 
         if (instance.Address == pod.Id.Name)
         {
-            return Failed($"has the host name of {pod} as its address, which no other Pod can resolve. Register the IP address of the Pod.");
+            return Failed(
+                $"has the host name of {pod} as its address, which no other Pod can resolve. "
+                    + "Register the IP address of the Pod."
+            );
         }
 
-        if (instance is { Pod: not null, IsGateway: false } && pod.Address is not null && pod.Address != instance.Address)
+        if (
+            instance is { Pod: not null, IsGateway: false }
+            && pod.Address is not null
+            && pod.Address != instance.Address
+        )
         {
-            return Failed($"has the address {instance.Address}, but {pod} has {pod.Address}. The injector has not updated it.") with { Fix = view.TestMesh() };
+            return Failed(
+                $"has the address {instance.Address}, but {pod} has {pod.Address}. The injector has not updated it."
+            ) with
+            {
+                Fix = view.TestMesh(),
+            };
         }
 
         if (pod is { IsInjected: true, IsReady: true } && instance.Kind.Length == 0 && !hasProxy && view.IsComplete)
@@ -129,11 +181,17 @@ internal static class RegistrationLink
             return null;
         }
 
-        CheckVerdict port = Failed($"has the port {instance.Port}, but {pod} declares {string.Join(", ", pod.Ports)}. Register the port of the container.");
-        bool isUnreachable = instance.Checks.Any(static check => check is { IsCritical: true, IsOfNode: false, Type: "http" or "tcp" or "grpc" });
+        CheckVerdict port = Failed(
+            $"has the port {instance.Port}, but {pod} declares {string.Join(", ", pod.Ports)}. "
+                + "Register the port of the container."
+        );
+        bool isUnreachable = instance.Checks.Any(static check =>
+            check is { IsCritical: true, IsOfNode: false, Type: "http" or "tcp" or "grpc" }
+        );
         return isUnreachable ? port : port with { Result = CheckResult.Warning };
 
-        CheckVerdict Failed(string text) => CheckVerdict.Failed($"The instance '{instance.Id}' {text}", view.ShowInstances(), instance.Id);
+        CheckVerdict Failed(string text) =>
+            CheckVerdict.Failed($"The instance '{instance.Id}' {text}", view.ShowInstances(), instance.Id);
     }
 
     private static CheckVerdict? Unregistered(ServiceView view)
@@ -151,18 +209,26 @@ internal static class RegistrationLink
         }
 
         // These are the default IDs of Consul and of Spring Cloud.
-        CatalogInstance? shared = view.Instances.FirstOrDefault(one => one.Id == view.Name || one.Id == $"{view.Name}-{one.Port}");
+        CatalogInstance? shared = view.Instances.FirstOrDefault(one =>
+            one.Id == view.Name || one.Id == $"{view.Name}-{one.Port}"
+        );
         string cure = shared is null
             ? "Check that each Pod registers its own address, with an ID that no other Pod uses."
-            : $"Pods that register the same ID '{shared.Id}' on the node '{shared.Node}' overwrite each other. Add the name of the Pod to the ID.";
+            : $"Pods that register the same ID '{shared.Id}' on the node '{shared.Node}' overwrite each other. "
+                + "Add the name of the Pod to the ID.";
         return CheckVerdict.Failed($"{detail} {cure}", view.ShowInstances(), names);
     }
 
     private static CheckVerdict? Duplicate(ServiceView view, CatalogInstance[] instances) =>
-        instances.Where(view.IsOnServer).GroupBy(static one => (one.Id, one.Address, one.Port)).FirstOrDefault(static same => same.Count() > 1) is { } copies
+        instances
+            .Where(view.IsOnServer)
+            .GroupBy(static one => (one.Id, one.Address, one.Port))
+            .FirstOrDefault(static same => same.Count() > 1)
+            is { } copies
             ? CheckVerdict.Warning(
-                $"The instance '{copies.Key.Id}' is registered on {Phrases.List([.. copies.Select(static one => one.Node)])}. "
-                    + "A deregistration or a TTL update reaches only one of these servers. Let the application always use the same agent.",
+                $"The instance '{copies.Key.Id}' is registered on "
+                    + $"{Phrases.List([.. copies.Select(static one => one.Node)])}. A deregistration or a TTL update "
+                    + "reaches only one of these servers. Let the application always use the same agent.",
                 view.ShowInstances(),
                 copies.Key.Id
             )

@@ -49,7 +49,9 @@ internal static class ServiceChecks
         [
             .. from one in links
             let verdict = WithUnread(view, one.Link, one.Verdict)
-            orderby Order.TakeWhile(result => result != verdict.Result).Count(), verdict.IsMinor ? ServiceLink.Login : one.Link, verdict.IsMinor
+            orderby Order.TakeWhile(result => result != verdict.Result).Count(), verdict.IsMinor
+                ? ServiceLink.Login
+                : one.Link, verdict.IsMinor
             select Result(one.Link, verdict, view.Set),
         ];
     }
@@ -67,7 +69,8 @@ internal static class ServiceChecks
     private static CheckVerdict Servers(PetSetObservation set) =>
         set.Consul!.Quorum is { } quorum && quorum.HealthyVoters < quorum.Voters
             ? CheckVerdict.Warning(
-                $"Only {quorum.HealthyVoters} of {quorum.Voters} voters are healthy, so clients of the other servers can fail.",
+                $"Only {quorum.HealthyVoters} of {quorum.Voters} voters are healthy, "
+                    + "so clients of the other servers can fail.",
                 new Suggestion.Show($"Test-ConsulPetSet {set.Workload.Name}")
             )
             : CheckVerdict.Passed($"{set.Workload.FullName} has a leader.");
@@ -82,7 +85,10 @@ internal static class ServiceChecks
     // A missing permission is not a fault of the service. Any other error leaves the answer open.
     private static CheckVerdict WithUnread(ServiceView view, ServiceLink link, CheckVerdict verdict)
     {
-        ObservedFailure? failure = view.Unread.Where(one => one.Link == link).Select(static one => one.Failure).MinBy(static one => one.IsDenied);
+        ObservedFailure? failure = view
+            .Unread.Where(one => one.Link == link)
+            .Select(static one => one.Failure)
+            .MinBy(static one => one.IsDenied);
         if (failure is null || verdict.Result == CheckResult.Failed)
         {
             return verdict;
@@ -90,6 +96,12 @@ internal static class ServiceChecks
 
         string reason = Describe(failure, view.Set);
         string result = verdict.Result == CheckResult.Passed ? CheckResult.Skipped : verdict.Result;
-        return failure.IsDenied ? verdict with { Result = result, Detail = $"{verdict.Detail} {reason}" } : CheckVerdict.Unknown(reason);
+        return failure.IsDenied
+            ? verdict with
+            {
+                Result = result,
+                Detail = $"{verdict.Detail} {reason}",
+            }
+            : CheckVerdict.Unknown(reason);
     }
 }

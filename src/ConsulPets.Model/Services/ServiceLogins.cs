@@ -3,7 +3,9 @@ using ConsulPets.Leftovers;
 
 namespace ConsulPets.Services;
 
-/// <summary>How the Pods of a service get their tokens, and what Consul has denied them. A part that is null was not read.</summary>
+/// <summary>
+/// How the Pods of a service get their tokens, and what Consul has denied them. A part that is null was not read.
+/// </summary>
 internal sealed record ServiceLogins
 {
     /// <summary>The auth methods of the type kubernetes.</summary>
@@ -23,11 +25,25 @@ internal sealed record ServiceLogins
 }
 
 /// <param name="Others">The names of the policies and roles.</param>
-internal sealed record TokenGrants(IReadOnlyList<string> Services, IReadOnlyList<string> Nodes, IReadOnlyList<string> Others);
+internal sealed record TokenGrants(
+    IReadOnlyList<string> Services,
+    IReadOnlyList<string> Nodes,
+    IReadOnlyList<string> Others
+);
 
-/// <summary>A request that Consul has denied. Only logs record it. Before Consul 1.12, they name neither the token nor the permission.</summary>
+/// <summary>
+/// A request that Consul has denied. Only logs record it. Before Consul 1.12, they name neither the token nor the
+/// permission.
+/// </summary>
 /// <param name="Sender">The address of the client.</param>
-internal sealed partial record Denial(DateTimeOffset Time, string? Sender, string? Path, string? Accessor, string? Permission, string? Resource)
+internal sealed partial record Denial(
+    DateTimeOffset Time,
+    string? Sender,
+    string? Path,
+    string? Accessor,
+    string? Permission,
+    string? Resource
+)
 {
     public bool IsTokenUnknown { get; init; }
 
@@ -38,7 +54,8 @@ internal sealed partial record Denial(DateTimeOffset Time, string? Sender, strin
 
     public bool IsLogin => Path == "acl/login";
 
-    public bool IsRegistration => Permission == "service:write" || Path is "agent/service/register" or "catalog/register";
+    public bool IsRegistration =>
+        Permission == "service:write" || Path is "agent/service/register" or "catalog/register";
 
     /// <summary>Returns null unless the line, as text or as JSON, reports a denial.</summary>
     public static Denial? Parse(string line, DateTimeOffset time)
@@ -51,7 +68,14 @@ internal sealed partial record Denial(DateTimeOffset Time, string? Sender, strin
 
         MatchCollection fields = Fields().Matches(line);
         string? sender = NetworkAddress.Parse(Field("sender"))?.Value.ToString();
-        return new(time, sender, Field("path"), Field("accessor"), isOfAgent ? "service:write" : Field("permission"), Field("resource"))
+        return new(
+            time,
+            sender,
+            Field("path"),
+            Field("accessor"),
+            isOfAgent ? "service:write" : Field("permission"),
+            Field("resource")
+        )
         {
             IsTokenUnknown = Has("ACL not found"),
             IsAnonymous = Has("anonymous token") || Has("00000000-0000-0000-0000-000000000002"),
@@ -60,7 +84,8 @@ internal sealed partial record Denial(DateTimeOffset Time, string? Sender, strin
 
         bool Has(string text) => line.Contains(text, StringComparison.Ordinal);
 
-        string? Field(string name) => fields.Select(match => match.Groups[name]).FirstOrDefault(static group => group.Success)?.Value;
+        string? Field(string name) =>
+            fields.Select(match => match.Groups[name]).FirstOrDefault(static group => group.Success)?.Value;
     }
 
     // The rest of a path can be a secret.

@@ -17,7 +17,9 @@ internal sealed record ServicePod(NamedPod Id, string Account, string? Address)
     /// <summary>The names in Consul that its annotations specify.</summary>
     public IReadOnlyList<string> Names { get; init; } = [];
 
-    /// <summary>The Kubernetes Services that select it, without those that the injector ignores. Null if they were not read.</summary>
+    /// <summary>
+    /// The Kubernetes Services that select it, without those that the injector ignores. Null if they were not read.
+    /// </summary>
     public IReadOnlyList<string>? Services { get; init; }
 
     public IReadOnlyList<int> Ports { get; init; } = [];

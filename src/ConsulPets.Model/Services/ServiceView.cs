@@ -2,7 +2,9 @@ using ConsulPets.Mesh;
 
 namespace ConsulPets.Services;
 
-/// <summary>What Kubernetes and Consul have for one service. A part that is null was not read, and proves nothing.</summary>
+/// <summary>
+/// What Kubernetes and Consul have for one service. A part that is null was not read, and proves nothing.
+/// </summary>
 internal sealed record ServiceView(PetSetObservation Set, string Name)
 {
     /// <summary>The Pod that the user has asked about. It is then the only one in <see cref="Pods"/>.</summary>
@@ -15,7 +17,9 @@ internal sealed record ServiceView(PetSetObservation Set, string Name)
 
     public IReadOnlyList<CatalogInstance> Instances { get; init; } = [];
 
-    /// <summary>What accepts the connections of the mesh: sidecars, terminating gateways, and native instances.</summary>
+    /// <summary>
+    /// What accepts the connections of the mesh: sidecars, terminating gateways, and native instances.
+    /// </summary>
     public IReadOnlyList<CatalogInstance>? Proxies { get; init; } = [];
 
     /// <summary>Whether ACLs are known to hide no instance.</summary>
@@ -34,7 +38,9 @@ internal sealed record ServiceView(PetSetObservation Set, string Name)
     /// <summary>Whether a request without a token finds an instance.</summary>
     public bool? IsPublic { get; init; }
 
-    /// <summary>Where config entries or the upstream of the source send requests. Empty if they simply go to the instances.</summary>
+    /// <summary>
+    /// Where config entries or the upstream of the source send requests. Empty if they simply go to the instances.
+    /// </summary>
     public IReadOnlyList<ServiceRoute> Routes { get; init; } = [];
 
     /// <summary>The custom resources for this service.</summary>
@@ -47,40 +53,56 @@ internal sealed record ServiceView(PetSetObservation Set, string Name)
 
     public IReadOnlyList<(ServiceLink Link, ObservedFailure Failure)> Unread { get; init; } = [];
 
-    public bool IsInMesh => Proxies is [_, ..] || Pods.Any(static pod => pod.IsInjected) || Instances.Any(static one => one.IsGateway);
+    public bool IsInMesh =>
+        Proxies is [_, ..] || Pods.Any(static pod => pod.IsInjected) || Instances.Any(static one => one.IsGateway);
 
-    /// <summary>Whether the name only leads to other services, datacenters, or peers, or to an address outside the mesh.</summary>
+    /// <summary>
+    /// Whether the name only leads to other services, datacenters, or peers, or to an address outside the mesh.
+    /// </summary>
     public bool IsVirtual =>
-        Asked is null && Instances.Count == 0 && (Defaults.HasDestination || Routes.Any(route => route.Active.Service != Name || route.Active.IsRemote));
+        Asked is null
+        && Instances.Count == 0
+        && (Defaults.HasDestination || Routes.Any(route => route.Active.Service != Name || route.Active.IsRemote));
 
     public bool IsMissing => IsComplete && !IsVirtual && !Concerned(Instances).Any();
 
     /// <summary>The Pods that should have an instance and have none.</summary>
-    public IEnumerable<ServicePod> Unregistered => Pods.Where(pod => IsComplete && !IsVirtual && !pod.IsEnding && !Instances.Any(pod.Owns));
+    public IEnumerable<ServicePod> Unregistered =>
+        Pods.Where(pod => IsComplete && !IsVirtual && !pod.IsEnding && !Instances.Any(pod.Owns));
 
     /// <summary>Returns the instances that the user has asked about.</summary>
-    public IEnumerable<CatalogInstance> Concerned(IEnumerable<CatalogInstance> instances) => instances.Where(one => Asked?.Owns(one) != false);
+    public IEnumerable<CatalogInstance> Concerned(IEnumerable<CatalogInstance> instances) =>
+        instances.Where(one => Asked?.Owns(one) != false);
 
-    public bool IsOnServer(CatalogInstance instance) => Set.Consul!.Members.Any(member => member.IsServer && member.Name == instance.Node);
+    public bool IsOnServer(CatalogInstance instance) =>
+        Set.Consul!.Members.Any(member => member.IsServer && member.Name == instance.Node);
 
     public bool HasVersion(int major, int minor) =>
-        Set.Consul!.Members.Where(static one => one.IsServer).Min(static one => ConsulBuild.Parse(one.Build)?.Number) >= new Version(major, minor);
+        Set.Consul!.Members.Where(static one => one.IsServer).Min(static one => ConsulBuild.Parse(one.Build)?.Number)
+        >= new Version(major, minor);
 
     /// <summary>Returns whether a Pod looks for its servers in another namespace.</summary>
-    public bool UsesOtherServers(ServicePod pod) => pod.Mesh?.Servers.Split('.') is [_, var space, "svc", ..] && space != Set.Workload.Namespace;
+    public bool UsesOtherServers(ServicePod pod) =>
+        pod.Mesh?.Servers.Split('.') is [_, var space, "svc", ..] && space != Set.Workload.Namespace;
 
     public Suggestion ShowApi(string path) => new Suggestion.Show($"Invoke-ConsulApi {path} {Set.Workload.Name}");
 
     public Suggestion ShowInstances() => ShowApi($"health/service/{Uri.EscapeDataString(Name)}");
 
-    public Suggestion TestService(string name) => new Suggestion.Show($"Test-ConsulService {name} -PetSet {Set.Workload.Name}");
+    public Suggestion TestService(string name) =>
+        new Suggestion.Show($"Test-ConsulService {name} -PetSet {Set.Workload.Name}");
 
     public Suggestion TestMesh() => new Suggestion.Show($"Test-ConsulPetSet {Set.Workload.Name} -Deep");
 }
 
 /// <param name="AllowsConnections">What applies if no intention matches.</param>
 /// <param name="DnsOmitsWarnings">The setting <c>dns_config.only_passing</c>.</param>
-internal sealed record AccessSettings(bool HasAcls, bool AllowsConnections, bool DnsOmitsWarnings = false, bool HasMesh = true);
+internal sealed record AccessSettings(
+    bool HasAcls,
+    bool AllowsConnections,
+    bool DnsOmitsWarnings = false,
+    bool HasMesh = true
+);
 
 /// <param name="HasDestination">Whether the name stands for addresses that a terminating gateway reaches.</param>
 /// <param name="IsPermissive">Whether the proxies also accept connections without mutual TLS.</param>
@@ -114,7 +136,8 @@ internal sealed record RouteTarget(string Service, string? Datacenter = null, st
 internal sealed record ServiceRoute(RouteTarget Target, IReadOnlyList<RouteTarget> Failover, bool IsRest = false)
 {
     /// <summary>The target that gets the requests now.</summary>
-    public RouteTarget Active => Target.Healthy == 0 ? Failover.FirstOrDefault(static one => one.Healthy > 0, Target) : Target;
+    public RouteTarget Active =>
+        Target.Healthy == 0 ? Failover.FirstOrDefault(static one => one.Healthy > 0, Target) : Target;
 }
 
 /// <summary>The service of -From.</summary>
@@ -124,7 +147,9 @@ internal sealed record ServiceSource(string Name, string? Peer = null)
 
     public IReadOnlyList<CatalogInstance>? Proxies { get; init; }
 
-    /// <summary>The intentions for each service to which the routes lead in this datacenter, with the highest precedence first.</summary>
+    /// <summary>
+    /// The intentions for each service to which the routes lead in this datacenter, with the highest precedence first.
+    /// </summary>
     public IReadOnlyDictionary<string, Intention[]>? Intentions { get; init; }
 
     /// <inheritdoc cref="RouteTarget.PeeringState"/>
@@ -137,13 +162,22 @@ internal sealed record ServiceSource(string Name, string? Peer = null)
 }
 
 /// <param name="Permissions">The rules for HTTP requests, which replace the action.</param>
-internal sealed record Intention(string Source, string? Peer, string Destination, bool Allows, IReadOnlyList<(bool Allows, string Requests)> Permissions)
+internal sealed record Intention(
+    string Source,
+    string? Peer,
+    string Destination,
+    bool Allows,
+    IReadOnlyList<(bool Allows, string Requests)> Permissions
+)
 {
     public IReadOnlyList<string> JwtProviders { get; init; } = [];
 
     /// <summary>Null if the default decides. No request gets past a rule for all paths.</summary>
     public bool? AllowsAnyRequest =>
-        Permissions.Where(static one => one.Allows || one.Requests is "/*" or ".*" or "/.*").Select(static one => (bool?)one.Allows).FirstOrDefault();
+        Permissions
+            .Where(static one => one.Allows || one.Requests is "/*" or ".*" or "/.*")
+            .Select(static one => (bool?)one.Allows)
+            .FirstOrDefault();
 
     public override string ToString() => $"'{Source} => {Destination}'";
 }

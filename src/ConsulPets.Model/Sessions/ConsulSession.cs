@@ -4,18 +4,25 @@ namespace ConsulPets;
 public enum ConsulRoute
 {
     /// <summary>
-    /// Through the API server's Pod proxy. Requires permissions for pods/proxy. If a Pod uses HTTPS, the API server does not verify its certificate.
+    /// Through the API server's Pod proxy. Requires permissions for pods/proxy. If a Pod uses HTTPS, the API server
+    /// does not verify its certificate.
     /// </summary>
     ApiProxy,
 
-    /// <summary>Through a port-forward to one server. Opens no local port. Requires the verbs get and create for pods/portforward.</summary>
+    /// <summary>
+    /// Through a port-forward to one server. Opens no local port. Requires the verbs get and create for
+    /// pods/portforward.
+    /// </summary>
     PortForward,
 
     /// <summary>Directly to the IP addresses of the Pods, for example from inside the cluster.</summary>
     Direct,
 }
 
-/// <summary>A connection to the Consul servers of a pet set. Commands for this pet set use it until Disconnect-ConsulPetSet closes it.</summary>
+/// <summary>
+/// A connection to the Consul servers of a pet set. Commands for this pet set use it until Disconnect-ConsulPetSet
+/// closes it.
+/// </summary>
 public sealed record ConsulSession : ClusterObject
 {
     /// <summary>The number of the session in this process.</summary>

@@ -6,7 +6,9 @@ public sealed record ConsulSnapshot : ClusterObject
     /// <summary>The full path of the file.</summary>
     public required string Path { get; init; }
 
-    /// <summary>The pet set that the snapshot was saved from, or the one that the names of its servers suggest. Null if unknown.</summary>
+    /// <summary>
+    /// The pet set that the snapshot was saved from, or the one that the names of its servers suggest. Null if unknown.
+    /// </summary>
     public string? PetSet { get; init; }
 
     /// <summary>The Consul datacenter. Null if unknown.</summary>
@@ -66,7 +68,9 @@ public sealed record ConsulSnapshot : ClusterObject
         init => base.KubeConfig = value;
     }
 
-    /// <summary>The file with the manifest of the pet set. Only an uploaded backup that was just saved has one.</summary>
+    /// <summary>
+    /// The file with the manifest of the pet set. Only an uploaded backup that was just saved has one.
+    /// </summary>
     public string? ManifestPath { get; init; }
 
     /// <inheritdoc/>

@@ -37,7 +37,9 @@ public sealed record ConsulSnapshotTest : ClusterObject
 /// <summary>The number of records of one type.</summary>
 /// <param name="Type">The type, as <c>consul snapshot inspect</c> names it.</param>
 /// <param name="Snapshot">The number in the snapshot.</param>
-/// <param name="Restored">The number in the temporary server. It adds records of its own, and removes nodes that it cannot reach.</param>
+/// <param name="Restored">
+/// The number in the temporary server. It adds records of its own, and removes nodes that it cannot reach.
+/// </param>
 /// <param name="PetSet">The number in the running pet set. Null if it was not asked.</param>
 public sealed record ConsulRecordCount(string Type, int Snapshot, int? Restored, int? PetSet)
 {

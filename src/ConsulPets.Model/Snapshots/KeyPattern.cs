@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Snapshots;
 
 /// <summary>
-/// The name of a key with the wildcards * and ?, which a backtick escapes. It is stricter than PowerShell's patterns: case matters, and the name <c>a[1]</c>
-/// never selects the key <c>a1</c>.
+/// The name of a key with the wildcards * and ?, which a backtick escapes. It is stricter than PowerShell's patterns:
+/// case matters, and the name <c>a[1]</c> never selects the key <c>a1</c>.
 /// </summary>
 internal sealed partial class KeyPattern(string text)
 {
@@ -15,7 +15,8 @@ internal sealed partial class KeyPattern(string text)
     public bool HasWildcard => Symbol().Matches(text).Any(static symbol => symbol.Value is "*" or "?");
 
     /// <summary>Returns the pattern that matches only this name.</summary>
-    public static string Escape(string name) => string.Concat(name.Select(static letter => letter is '*' or '?' or '`' ? $"`{letter}" : $"{letter}"));
+    public static string Escape(string name) =>
+        string.Concat(name.Select(static letter => letter is '*' or '?' or '`' ? $"`{letter}" : $"{letter}"));
 
     public bool Matches(string name) => expression.IsMatch(name);
 

@@ -1,14 +1,29 @@
 namespace ConsulPets.Snapshots;
 
-/// <summary>Decides which keys of a snapshot can be written back. The servers never read the file, so its version does not matter.</summary>
+/// <summary>
+/// Decides which keys of a snapshot can be written back. The servers never read the file, so its version does not
+/// matter.
+/// </summary>
 internal static class KeyRestoreRules
 {
     private static readonly (KeyState State, string Reason, string Action)[] Obstacles =
     [
         (KeyState.Conflict, "that a client changed after the comparison", "To compare again, run the same command."),
-        (KeyState.Locked, "that a session holds as a lock", "After the client has released its lock, run the command again."),
-        (KeyState.Unsupported, "whose name cannot be sent to Consul unchanged", "Read the value with Get-ConsulSnapshotKey, and write it under another name."),
-        (KeyState.Rejected, "whose name Consul rejects", "Read the value with Get-ConsulSnapshotKey, and write it under another name."),
+        (
+            KeyState.Locked,
+            "that a session holds as a lock",
+            "After the client has released its lock, run the command again."
+        ),
+        (
+            KeyState.Unsupported,
+            "whose name cannot be sent to Consul unchanged",
+            "Read the value with Get-ConsulSnapshotKey, and write it under another name."
+        ),
+        (
+            KeyState.Rejected,
+            "whose name Consul rejects",
+            "Read the value with Get-ConsulSnapshotKey, and write it under another name."
+        ),
     ];
 
     public static KeyState Compare(KeyEntry saved, KeyEntry? current) =>
@@ -23,7 +38,9 @@ internal static class KeyRestoreRules
             _ => KeyState.Changed,
         };
 
-    /// <summary>Returns what became of a write that Consul rejected. An earlier attempt can have succeeded without a response.</summary>
+    /// <summary>
+    /// Returns what became of a write that Consul rejected. An earlier attempt can have succeeded without a response.
+    /// </summary>
     /// <returns>Null if another key of the transaction was the reason.</returns>
     public static KeyState? AfterRejection(KeyEntry write, KeyEntry? current) =>
         current is { IsRejected: true } ? KeyState.Rejected
@@ -31,7 +48,9 @@ internal static class KeyRestoreRules
         : write.Index != (current?.Index ?? 0) ? KeyState.Conflict
         : null;
 
-    /// <summary>Returns each key from the pipeline once. Keys from several snapshots could have different values.</summary>
+    /// <summary>
+    /// Returns each key from the pipeline once. Keys from several snapshots could have different values.
+    /// </summary>
     /// <exception cref="ConsulPetsException">InvalidArgument.</exception>
     public static KeyEntry[] Distinct(IReadOnlyList<ConsulSnapshotKey> keys) =>
         keys.DistinctBy(static key => (key.Origin.Path, key.Origin.Snapshot.Index, key.Entry.Scope)).Count() == 1
@@ -60,7 +79,8 @@ internal static class KeyRestoreRules
         {
             return new PlanRefusal(
                 ErrorId.SnapshotKeyNotRestored,
-                $"A restore of all data of '{set.Workload.Name}' is not finished, and can still replace what you restore now.",
+                $"A restore of all data of '{set.Workload.Name}' is not finished, "
+                    + "and can still replace what you restore now.",
                 Advice.Run("Finish that restore first. To see how", $"Test-ConsulPetSet {set.Workload.Name}")
             );
         }
@@ -76,7 +96,11 @@ internal static class KeyRestoreRules
         }
 
         return RestoreRules.OtherDatacenter(request.Snapshot, request.File, set, request.Force) is { } other
-            ? new PlanRefusal(ErrorId.SnapshotOfOtherDatacenter, other.Message, "Check the file. To restore from it anyway, use -Force.")
+            ? new PlanRefusal(
+                ErrorId.SnapshotOfOtherDatacenter,
+                other.Message,
+                "Check the file. To restore from it anyway, use -Force."
+            )
             : null;
     }
 

@@ -31,7 +31,9 @@ internal sealed class KeyTally(string singular = "key", string plural = "keys")
     /// <summary>Returns the first names, and the number of the others.</summary>
     public static string List(IReadOnlyList<string> names) => List(names.Take(ShownNames), names.Count);
 
-    /// <summary>Returns the numbers of all items in a state, such as <c>2 keys and 1 intention</c>. Empty if there are none.</summary>
+    /// <summary>
+    /// Returns the numbers of all items in a state, such as <c>2 keys and 1 intention</c>. Empty if there are none.
+    /// </summary>
     public static string CountOf(KeyState state, IEnumerable<KeyTally> tallies) =>
         tallies.Where(tally => tally[state] > 0).Select(tally => tally.CountOf(state)).ToArray() switch
         {
@@ -50,10 +52,13 @@ internal sealed class KeyTally(string singular = "key", string plural = "keys")
 
     public string CountOf(KeyState state) => this[state] == 1 ? $"1 {singular}" : Invariant($"{this[state]} {plural}");
 
-    public string NamesOf(KeyState state) => List(names.Where(key => key.State == state).Select(static key => key.Name), this[state]);
+    public string NamesOf(KeyState state) =>
+        List(names.Where(key => key.State == state).Select(static key => key.Name), this[state]);
 
-    public override string ToString() => string.Join('\n', counts.Keys.Order().Select(state => $"  {state} ({CountOf(state)}): {NamesOf(state)}"));
+    public override string ToString() =>
+        string.Join('\n', counts.Keys.Order().Select(state => $"  {state} ({CountOf(state)}): {NamesOf(state)}"));
 
     private static string List(IEnumerable<string> shown, int count) =>
-        string.Join(", ", shown) + (count > ShownNames ? Invariant($", and {count - ShownNames} more (-Verbose lists all)") : null);
+        string.Join(", ", shown)
+        + (count > ShownNames ? Invariant($", and {count - ShownNames} more (-Verbose lists all)") : null);
 }

@@ -10,7 +10,11 @@ internal static class MeshRestoreRules
     public static MeshView Predict(MeshView now, DateTimeOffset? saved)
     {
         MeshPod[] older = [.. now.Pods.Where(pod => !(pod.Started > saved))];
-        IEnumerable<LoginToken> assumed = older.Select(pod => new LoginToken(string.Empty, default, NamedPod.Parse(pod.Gateway, null) ?? pod.Id)
+        IEnumerable<LoginToken> assumed = older.Select(pod => new LoginToken(
+            string.Empty,
+            default,
+            NamedPod.Parse(pod.Gateway, null) ?? pod.Id
+        )
         {
             Created = saved,
             IsShared = pod.Gateway is not null,
@@ -23,14 +27,25 @@ internal static class MeshRestoreRules
         };
     }
 
-    /// <summary>Returns the sentence about Pods that the account cannot list. Consul's data still shows which of them lose something.</summary>
+    /// <summary>
+    /// Returns the sentence about Pods that the account cannot list. Consul's data still shows which of them lose
+    /// something.
+    /// </summary>
     public static IEnumerable<string> Unlisted(MeshView now, MeshView after)
     {
-        IEnumerable<LoginToken> lost = (now.Tokens ?? []).ExceptBy((after.Tokens ?? []).Select(static one => one.AccessorId), static one => one.AccessorId);
-        string[] names = [.. lost.Select(static token => token.Pod.FullName).Except(now.Pods.SelectMany(static pod => pod.LoginNames))];
+        IEnumerable<LoginToken> lost = (now.Tokens ?? []).ExceptBy(
+            (after.Tokens ?? []).Select(static one => one.AccessorId),
+            static one => one.AccessorId
+        );
+        string[] names =
+        [
+            .. lost.Select(static token => token.Pod.FullName)
+                .Except(now.Pods.SelectMany(static pod => pod.LoginNames)),
+        ];
         if (!now.HasAllPods)
         {
-            yield return "In other namespaces, each mesh Pod that started after the snapshot needs a restart after that of the injector"
+            yield return "In other namespaces, each mesh Pod that started after the snapshot needs a restart after "
+                + "that of the injector"
                 + (names.Length > 0 ? $": {Phrases.List(names)}." : ".");
         }
     }
@@ -39,7 +54,12 @@ internal static class MeshRestoreRules
     {
         var faults = MeshFaults.Of(after);
         return faults.Exist
-            ? ["After the restore, the mesh has these faults until you run the commands in the result:", .. Bullets(faults), .. faults.Notes()]
+            ?
+            [
+                "After the restore, the mesh has these faults until you run the commands in the result:",
+                .. Bullets(faults),
+                .. faults.Notes(),
+            ]
             : faults.Notes();
     }
 
@@ -47,14 +67,23 @@ internal static class MeshRestoreRules
     public static IEnumerable<string> Result(MeshFaults faults, ObservedWorkload set)
     {
         MeshView view = faults.View;
-        bool withInjector = faults.IsInjectorBroken || faults.NeedsSync || view.BrokenLogins.Count + view.Unread.Count > 0;
-        bool hasDead = view.HasAllPods && (view.Registered ?? []).ExceptBy(view.Pods.Select(static pod => pod.Id.FullName), static pod => pod.FullName).Any();
+        bool withInjector =
+            faults.IsInjectorBroken || faults.NeedsSync || view.BrokenLogins.Count + view.Unread.Count > 0;
+        bool hasDead =
+            view.HasAllPods
+            && (view.Registered ?? [])
+                .ExceptBy(view.Pods.Select(static pod => pod.Id.FullName), static pod => pod.FullName)
+                .Any();
         if (!faults.Exist && !withInjector && !hasDead)
         {
             return faults.Notes();
         }
 
-        List<string> lines = [faults.Exist ? "The mesh has these faults now:" : "Consul's data about the mesh can be outdated now.", .. Bullets(faults)];
+        List<string> lines =
+        [
+            faults.Exist ? "The mesh has these faults now:" : "Consul's data about the mesh can be outdated now.",
+            .. Bullets(faults),
+        ];
         List<ShellCommand> commands = [.. MeshCure.Restarts(faults, withInjector)];
         if (view.WithOldDomain.Count > 0)
         {
@@ -75,16 +104,24 @@ internal static class MeshRestoreRules
         }
 
         commands.Add($"Test-ConsulPetSet {set.Name} -Deep");
-        lines.Add($"To heal the mesh, run these commands in this order. {(withInjector ? MeshCure.LeaseNote : null)}".TrimEnd());
+        lines.Add(
+            $"To heal the mesh, run these commands in this order. {(withInjector ? MeshCure.LeaseNote : null)}".TrimEnd()
+        );
         return [.. lines, .. commands.Select(set.Scope.Locate), .. MeshCure.Unrestartable(faults), .. faults.Notes()];
     }
 
     /// <summary>Returns the note for a snapshot without the token of the command.</summary>
     /// <param name="isCertain">False if only the age of a backup suggests that.</param>
     public static string LostToken(bool isCertain) =>
-        (isCertain ? "The snapshot lacks the token of this command." : "The backup is older than the set, so it can lack the token of this command.")
-        + " Unless the configuration of the servers has that token, the command stops after it has replaced the data. To finish, run it again with a"
-        + " management token of the installation that saved the snapshot, or with a new one from docs/runbooks/acl-token.md in the module folder.";
+        (
+            isCertain
+                ? "The snapshot lacks the token of this command."
+                : "The backup is older than the set, so it can lack the token of this command."
+        )
+        + " Unless the configuration of the servers has that token, the command stops after it has replaced the "
+        + "data. To finish, run it again with a management token of the installation that saved the snapshot, "
+        + "or with a new one from docs/runbooks/acl-token.md in the module folder.";
 
-    private static IEnumerable<string> Bullets(MeshFaults faults) => faults.Sentences().Select(static sentence => $"- {sentence}");
+    private static IEnumerable<string> Bullets(MeshFaults faults) =>
+        faults.Sentences().Select(static sentence => $"- {sentence}");
 }

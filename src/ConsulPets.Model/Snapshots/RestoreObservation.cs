@@ -5,14 +5,20 @@ namespace ConsulPets.Snapshots;
 /// <param name="Path">The full path of the snapshot file.</param>
 /// <param name="PreviousPath">The full path of the file for the current data.</param>
 /// <param name="Force">Whether the snapshot can be from another datacenter.</param>
-internal sealed record RestoreRequest(string Path, SnapshotContent Snapshot, string PreviousPath, bool Force, bool SkipTest)
+internal sealed record RestoreRequest(
+    string Path,
+    SnapshotContent Snapshot,
+    string PreviousPath,
+    bool Force,
+    bool SkipTest
+)
 {
     /// <summary>Identifies this run of the command.</summary>
     public string Run { get; init; } = Guid.NewGuid().ToString("n");
 
     /// <summary>
-    /// How long the result of a request can be unknown. A leader that has received a snapshot verifies and restores it, even if the client has gone. Followers
-    /// learn the restored tokens a moment later.
+    /// How long the result of a request can be unknown. A leader that has received a snapshot verifies and restores it,
+    /// even if the client has gone. Followers learn the restored tokens a moment later.
     /// </summary>
     public TimeSpan SettlingTime { get; init; } = TimeSpan.FromSeconds(30);
 
@@ -24,10 +30,15 @@ internal sealed record RestoreObservation
 {
     public required PetSetObservation Set { get; init; }
 
-    /// <summary>The unfinished restore from the workload's annotation. Without it, the properties below are not read.</summary>
+    /// <summary>
+    /// The unfinished restore from the workload's annotation. Without it, the properties below are not read.
+    /// </summary>
     public RestoreState? State { get; init; }
 
-    /// <summary>The key <see cref="RestoreState.Marker"/>: its value, and the index of its last change. Null if it does not exist.</summary>
+    /// <summary>
+    /// The key <see cref="RestoreState.Marker"/>: its value, and the index of its last change. Null if it does not
+    /// exist.
+    /// </summary>
     public (string Run, long Index)? Marker { get; init; }
 
     public AutopilotConfiguration? Autopilot { get; init; }
@@ -35,10 +46,14 @@ internal sealed record RestoreObservation
     public IReadOnlyList<CatalogNode> Nodes { get; init; } = [];
 }
 
-/// <summary>What this run of the command knows. If it is interrupted, the next run needs only what is in the cluster.</summary>
+/// <summary>
+/// What this run of the command knows. If it is interrupted, the next run needs only what is in the cluster.
+/// </summary>
 internal sealed record RestoreProgress
 {
-    /// <summary>The unfinished restore when the user agreed to the plan, then the one of the last observation.</summary>
+    /// <summary>
+    /// The unfinished restore when the user agreed to the plan, then the one of the last observation.
+    /// </summary>
     public RestoreState? Known { get; init; }
 
     /// <summary>The completed steps, and a restore that was sent.</summary>
@@ -60,17 +75,25 @@ internal sealed record RestoreProgress
     public string Outcome =>
         this switch
         {
-            { Last: RestoreStep.Record or RestoreStep.Cancel } => "The data was not replaced. To clean up, run the command again.",
-            { IsConfirmed: true } or { Last: > RestoreStep.Restore } => "The data was replaced. To finish the restore, run the command again.",
+            { Last: RestoreStep.Record or RestoreStep.Cancel } =>
+                "The data was not replaced. To clean up, run the command again.",
+            { IsConfirmed: true } or { Last: > RestoreStep.Restore } =>
+                "The data was replaced. To finish the restore, run the command again.",
             { Last: RestoreStep.Restore } or { Last: null, Known: not null } =>
                 "The data may have been replaced. To find out and finish, run the command again.",
             _ => "The data was not replaced.",
         };
 
-    /// <summary>Returns whether the run must end the interrupted restore of another snapshot before its own begins.</summary>
-    public bool IsEndingOther(RestoreRequest request) => Known is not null && Known.Run != request.Run && !Known.IsOf(request.Snapshot);
+    /// <summary>
+    /// Returns whether the run must end the interrupted restore of another snapshot before its own begins.
+    /// </summary>
+    public bool IsEndingOther(RestoreRequest request) =>
+        Known is not null && Known.Run != request.Run && !Known.IsOf(request.Snapshot);
 
-    /// <summary>Returns what the run knows before it carries out a decision. A refusal changes nothing, so a repeated decision is the same.</summary>
+    /// <summary>
+    /// Returns what the run knows before it carries out a decision. A refusal changes nothing, so a repeated decision
+    /// is the same.
+    /// </summary>
     public RestoreProgress Before(RestoreObservation observation, Decision<RestoreStep> decision) =>
         decision.Refusal is not null
             ? this

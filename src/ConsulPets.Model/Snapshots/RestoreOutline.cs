@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace ConsulPets.Snapshots;
 
 /// <summary>The writes of a restore, in order.</summary>
@@ -37,8 +39,17 @@ internal static class RestoreOutline
     /// <param name="file">The name of the snapshot file.</param>
     /// <param name="previous">The path for the current data.</param>
     /// <param name="unfinished">The interrupted restore that the command ends first; null for none.</param>
-    /// <param name="continues">Whether that is the restore of this snapshot, so that the command only finishes it.</param>
-    public static IReadOnlyList<ConsulPetStep> Of(PetSetObservation set, string file, string previous, bool skipTest, RestoreState? unfinished, bool continues)
+    /// <param name="continues">
+    /// Whether that is the restore of this snapshot, so that the command only finishes it.
+    /// </param>
+    public static IReadOnlyList<ConsulPetStep> Of(
+        PetSetObservation set,
+        string file,
+        string previous,
+        bool skipTest,
+        RestoreState? unfinished,
+        bool continues
+    )
     {
         string name = set.Workload.Name;
         (string Action, string Target, string Reason)[] first =
@@ -53,14 +64,22 @@ internal static class RestoreOutline
             (
                 "set Autopilot's MinQuorum for",
                 name,
-                FormattableString.Invariant($"to {RaftQuorum.Majority(set.Consul?.Peers?.Count(static peer => peer.IsVoter) ?? set.Workload.Replicas)}")
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"to "
+                        + $"{RaftQuorum.Majority(set.Consul?.Peers?.Count(static peer => peer.IsVoter) ?? set.Workload.Replicas)}"
+                )
             ),
             ("correct the catalog entries of", name, "if they are outdated"),
         ];
-        IEnumerable<(string Action, string Target, string Reason)> steps = continues ? last : first.Skip(skipTest ? 1 : 0).Concat(last);
+        IEnumerable<(string Action, string Target, string Reason)> steps = continues
+            ? last
+            : first.Skip(skipTest ? 1 : 0).Concat(last);
         if (unfinished is not null && !continues)
         {
-            steps = steps.Prepend(("end the interrupted restore of", unfinished.File, "without sending that file again"));
+            steps = steps.Prepend(
+                ("end the interrupted restore of", unfinished.File, "without sending that file again")
+            );
         }
 
         return [.. steps.Select(static step => new ConsulPetStep(step.Action, step.Target, step.Reason))];

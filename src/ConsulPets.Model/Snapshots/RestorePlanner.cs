@@ -3,14 +3,20 @@ using ConsulPets.Raft;
 namespace ConsulPets.Snapshots;
 
 /// <summary>
-/// Decides the next step of a restore. Whatever happens, the snapshot is sent only once, by the run that has saved the previous data. If this run is
-/// interrupted, the next one finds out whether the request had an effect, and completes the restore. If the next run is for another snapshot,
-/// it then restores that snapshot.
+/// Decides the next step of a restore. Whatever happens, the snapshot is sent only once, by the run that has saved the
+/// previous data. If this run is interrupted, the next one finds out whether the request had an effect, and completes
+/// the restore. If the next run is for another snapshot, it then restores that snapshot.
 /// </summary>
-/// <remarks>A snapshot that the leader cannot read stops it, and a repeated request would stop the next leader.</remarks>
+/// <remarks>
+/// A snapshot that the leader cannot read stops it, and a repeated request would stop the next leader.
+/// </remarks>
 internal static class RestorePlanner
 {
-    public static Decision<RestoreStep> Decide(RestoreRequest request, RestoreProgress progress, RestoreObservation observation)
+    public static Decision<RestoreStep> Decide(
+        RestoreRequest request,
+        RestoreProgress progress,
+        RestoreObservation observation
+    )
     {
         (PetSetObservation set, RestoreState? state) = (observation.Set, observation.State);
         bool isEndingOther = progress.IsEndingOther(request);
@@ -44,7 +50,10 @@ internal static class RestorePlanner
         }
 
         // The interrupted restore can be the reason why the servers are not healthy, so only the file is checked here.
-        if (isEndingOther && RestoreRules.FileRefusal(request.Snapshot, request.File, set, request.Force) is { } unusable)
+        if (
+            isEndingOther
+            && RestoreRules.FileRefusal(request.Snapshot, request.File, set, request.Force) is { } unusable
+        )
         {
             return unusable;
         }
@@ -52,7 +61,8 @@ internal static class RestorePlanner
         if (ConsulPreconditions.Refusal(set) is { } unknown)
         {
             // A set of this module gets its token back from its configuration when the leader has loaded the data.
-            TimeSpan patience = progress.IsConfirmed && !set.Workload.IsOurs ? request.SettlingTime / 10 : request.SettlingTime;
+            TimeSpan patience =
+                progress.IsConfirmed && !set.Workload.IsOurs ? request.SettlingTime / 10 : request.SettlingTime;
             return IsDenied(set)
                 ? WaitFor(patience, "Consul does not accept the token", TokenNotRestored(set.Workload, state, progress))
                 : new(Waiting: unknown.Message);
@@ -62,10 +72,13 @@ internal static class RestorePlanner
             ? Wait("the servers still have the previous data", RestoreStep.Cancel)
             : Complete(request, progress, observation, Wait);
 
-        Decision<RestoreStep> Wait(string reason, Decision<RestoreStep> next) => WaitFor(request.SettlingTime, reason, next);
+        Decision<RestoreStep> Wait(string reason, Decision<RestoreStep> next) =>
+            WaitFor(request.SettlingTime, reason, next);
 
         Decision<RestoreStep> WaitFor(TimeSpan time, string reason, Decision<RestoreStep> next) =>
-            progress.Waiting is { } waiting && waiting.Reason == reason && set.Taken - waiting.Since >= time ? next : new(Waiting: reason);
+            progress.Waiting is { } waiting && waiting.Reason == reason && set.Taken - waiting.Since >= time
+                ? next
+                : new(Waiting: reason);
     }
 
     private static bool IsDenied(PetSetObservation set) =>
@@ -74,7 +87,11 @@ internal static class RestorePlanner
                 or { ConsulFailure.ErrorId: ErrorId.TokenNotYetValid }
                 or { Consul: { FilteredByAcls: true } or { IsDenied: true } or { IsTokenUnknown: true } };
 
-    private static Decision<RestoreStep> Begin(RestoreRequest request, RestoreProgress progress, RestoreObservation observation)
+    private static Decision<RestoreStep> Begin(
+        RestoreRequest request,
+        RestoreProgress progress,
+        RestoreObservation observation
+    )
     {
         if (RestoreRules.Refusal(request.Snapshot, request.File, observation.Set, request.Force) is { } refusal)
         {
@@ -100,29 +117,39 @@ internal static class RestorePlanner
             return RestoreStep.Compare;
         }
 
-        if (observation.Autopilot is { HasMinQuorum: true, MinQuorum: var number } && number != RaftQuorum.Majority(set.Consul!.Quorum!.Voters))
+        if (
+            observation.Autopilot is { HasMinQuorum: true, MinQuorum: var number }
+            && number != RaftQuorum.Majority(set.Consul!.Quorum!.Voters)
+        )
         {
             return RestoreStep.SetMinQuorum;
         }
 
-        // After a restore, Autopilot calls the servers unhealthy for a few seconds, and the next command would refuse to run.
+        // After a restore, Autopilot calls the servers unhealthy for a few seconds, and the next command would refuse
+        // to run.
         return CatalogRules.Decide(set.Consul!.Members, observation.Nodes) switch
         {
             { Missing: { } missing } => new(Waiting: $"{missing} is not registered in the catalog yet"),
             { Outdated: not null } => new(RestoreStep.CorrectCatalog),
-            _ when WaitRules.CanRecoverSoon(set) => wait("Consul does not report all servers as healthy yet", RestoreStep.Finish),
+            _ when WaitRules.CanRecoverSoon(set) => wait(
+                "Consul does not report all servers as healthy yet",
+                RestoreStep.Finish
+            ),
             _ => RestoreStep.Finish,
         };
     }
 
     private static PlanRefusal NotRestored(ObservedWorkload workload, RestoreProgress progress)
     {
-        string reason = progress.Failure?.TrimEnd('.') ?? $"the command that restored '{progress.Known?.File}' was interrupted";
+        string reason = progress.Failure?.TrimEnd('.')
+            ?? $"the command that restored '{progress.Known?.File}' was interrupted";
         return new(
             ErrorId.SnapshotNotRestored,
             $"The snapshot was not restored, and '{workload.Name}' has its previous data: {reason}.",
-            Advice.Run("Check the log of the leader. To wait until all servers are healthy", new Suggestion.Wait(WaitCondition.Stable).For(workload))
-                + ". Then run the command again."
+            Advice.Run(
+                "Check the log of the leader. To wait until all servers are healthy",
+                new Suggestion.Wait(WaitCondition.Stable).For(workload)
+            ) + ". Then run the command again."
         );
     }
 
@@ -134,7 +161,8 @@ internal static class RestorePlanner
         string? secret = workload.Credentials.Token?.Name;
         return new(
             ErrorId.TokenNotRestored,
-            $"{restored} Consul no longer accepts the token of this command{(secret is null ? null : $", which by default is in the Secret '{secret}'")}.",
+            $"{restored} Consul no longer accepts the token of this "
+                + $"command{(secret is null ? null : $", which by default is in the Secret '{secret}'")}.",
             "You need a management token of the installation that saved the snapshot, such as its bootstrap token. "
                 + (
                     secret is null

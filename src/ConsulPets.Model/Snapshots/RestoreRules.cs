@@ -1,8 +1,9 @@
 namespace ConsulPets.Snapshots;
 
 /// <summary>
-/// Decides whether a pet set can restore a snapshot. A leader that cannot read a record crashes, and the snapshot is on its disk then. A new server never
-/// starts again, and repeated requests destroy the cluster (seen on 1.8.7 and 1.22.0).
+/// Decides whether a pet set can restore a snapshot. A leader that cannot read a record crashes, and the snapshot is on
+/// its disk then. A new server never starts again, and repeated requests destroy the cluster (seen on 1.8.7 and
+/// 1.22.0).
 /// </summary>
 internal static class RestoreRules
 {
@@ -13,9 +14,15 @@ internal static class RestoreRules
 
     /// <summary>Returns the refusal of a file that is damaged, or is not a snapshot.</summary>
     public static PlanRefusal Invalid(string message) =>
-        new(ErrorId.SnapshotInvalid, message, Advice.Run("Correct the file, or use another snapshot. To find a valid one", $"Get-ConsulSnapshot *.snap"));
+        new(
+            ErrorId.SnapshotInvalid,
+            message,
+            Advice.Run("Correct the file, or use another snapshot. To find a valid one", $"Get-ConsulSnapshot *.snap")
+        );
 
-    /// <summary>Returns why the file cannot be restored. If Consul cannot be read, the file is not compared with the servers.</summary>
+    /// <summary>
+    /// Returns why the file cannot be restored. If Consul cannot be read, the file is not compared with the servers.
+    /// </summary>
     public static PlanRefusal? FileRefusal(SnapshotContent snapshot, string file, PetSetObservation set, bool force)
     {
         if (snapshot.Problem is { } problem)
@@ -23,28 +30,43 @@ internal static class RestoreRules
             return Invalid($"Cannot restore '{file}': {problem}.");
         }
 
-        return ConsulPreconditions.Refusal(set) is null ? Incompatible(snapshot, file, set) ?? OtherDatacenter(snapshot, file, set, force) : null;
+        return ConsulPreconditions.Refusal(set) is null
+            ? Incompatible(snapshot, file, set) ?? OtherDatacenter(snapshot, file, set, force)
+            : null;
     }
 
-    /// <summary>Returns how many records that users wrote are missing on a server, for example <c>KVS 3 of 5</c>.</summary>
+    /// <summary>
+    /// Returns how many records that users wrote are missing on a server, for example <c>KVS 3 of 5</c>.
+    /// </summary>
     public static IReadOnlyList<string> Missing(SnapshotContent snapshot, SnapshotContent server) =>
         [
             .. SnapshotRecordType
                 .WrittenByUsers.Where(type => server.Count(type) < snapshot.Count(type))
-                .Select(type => FormattableString.Invariant($"{SnapshotRecordType.NameOf(type)} {server.Count(type)} of {snapshot.Count(type)}")),
+                .Select(type =>
+                    FormattableString.Invariant(
+                        $"{SnapshotRecordType.NameOf(type)} {server.Count(type)} of {snapshot.Count(type)}"
+                    )
+                ),
         ];
 
     /// <summary>Returns what a restore does to the locks of applications. Null if there are no sessions.</summary>
     public static string? SessionNote(IReadOnlyList<ObservedSession> sessions) =>
         sessions.Count == 0
             ? null
-            : $"Applications hold {ObservedSession.Describe(sessions)}. The restore ends each session that is newer than the snapshot,"
-                + " and brings ended ones back. An application can notice that late, so stop those that hold locks first.";
+            : $"Applications hold {ObservedSession.Describe(sessions)}. "
+                + "The restore ends each session that is newer than the snapshot, and brings ended ones back. "
+                + "An application can notice that late, so stop those that hold locks first.";
 
-    /// <summary>Returns what the user must know if the servers are newer than the snapshot. Null if they have its version.</summary>
+    /// <summary>
+    /// Returns what the user must know if the servers are newer than the snapshot. Null if they have its version.
+    /// </summary>
     public static string? VersionNote(SnapshotContent snapshot, PetSetObservation set)
     {
-        if (snapshot.ConsulVersion is not { } from || ConsulBuild.Parse(OldestBuild(set)) is not { } to || to.Number <= from)
+        if (
+            snapshot.ConsulVersion is not { } from
+            || ConsulBuild.Parse(OldestBuild(set)) is not { } to
+            || to.Number <= from
+        )
         {
             return null;
         }
@@ -52,7 +74,8 @@ internal static class RestoreRules
         string versions = $"The snapshot is from Consul {from}, and the servers run {to.Number}";
         return UpgradeSteps.Between(to with { Number = from }, to) is { Count: > 1 } steps
             ? $"{versions}. Consul supports this upgrade only in {steps.Count} steps: {string.Join(", ", steps)}. "
-                + $"The supported way is to restore the snapshot into servers of version {from}, and then to update those servers."
+                + $"The supported way is to restore the snapshot into servers of version {from}, "
+                + "and then to update those servers."
             : $"{versions}, which is a supported upgrade of the data.";
     }
 
@@ -75,10 +98,13 @@ internal static class RestoreRules
         if (snapshot.ConsulVersion > version)
         {
             ImageReference present = ImageReference.Parse(set.Workload.Image);
-            string image = present.IsConsul ? present.WithVersion(snapshot.ConsulVersion) : $"{ConsulRelease.Repository}:{snapshot.ConsulVersion}";
+            string image = present.IsConsul
+                ? present.WithVersion(snapshot.ConsulVersion)
+                : $"{ConsulRelease.Repository}:{snapshot.ConsulVersion}";
             return new PlanRefusal(
                 ErrorId.SnapshotNotSupported,
-                $"'{file}' is from Consul {snapshot.ConsulVersion}, and '{name}' runs {version}. Older servers can crash when they restore it.",
+                $"'{file}' is from Consul {snapshot.ConsulVersion}, and '{name}' runs {version}. "
+                    + "Older servers can crash when they restore it.",
                 Advice.Run("Update the servers first. For example", new Suggestion.Update(image).For(name))
             );
         }
@@ -88,9 +114,11 @@ internal static class RestoreRules
             ? null
             : new PlanRefusal(
                 ErrorId.SnapshotNotSupported,
-                $"'{file}' contains records that Consul {build} cannot read: {string.Join(", ", unknown)}. The servers would crash.",
+                $"'{file}' contains records that Consul {build} cannot read: {string.Join(", ", unknown)}. "
+                    + "The servers would crash.",
                 Advice.Run(
-                    "Restore the snapshot into servers of the version and edition that saved it. To see the version and edition",
+                    "Restore the snapshot into servers of the version and edition that saved it. "
+                        + "To see the version and edition",
                     $"Get-ConsulSnapshot {file}"
                 )
             );
@@ -104,7 +132,8 @@ internal static class RestoreRules
             : new PlanRefusal(
                 ErrorId.SnapshotOfOtherDatacenter,
                 $"'{file}' is from datacenter '{snapshot.Datacenter}', and '{set.Workload.Name}' is in '{datacenter}'.",
-                $"Check the file. To restore it anyway, use -Force. Its catalog entries then stay in datacenter '{snapshot.Datacenter}'."
+                $"Check the file. To restore it anyway, use -Force. "
+                    + $"Its catalog entries then stay in datacenter '{snapshot.Datacenter}'."
             );
     }
 

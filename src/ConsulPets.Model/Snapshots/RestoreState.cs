@@ -3,13 +3,14 @@ using System.Globalization;
 namespace ConsulPets.Snapshots;
 
 /// <summary>
-/// The state of a restore. It is an annotation of the workload from just before the request until the follow-up work is done, so the next run can finish it.
+/// The state of a restore. It is an annotation of the workload from just before the request until the follow-up work is
+/// done, so the next run can finish it.
 /// </summary>
 internal sealed record RestoreState
 {
     /// <summary>
-    /// A key with the value of <see cref="Run"/>. It is written just before the request, and the restore removes it with all other data. So it shows whether
-    /// the request had an effect, even if its response was lost.
+    /// A key with the value of <see cref="Run"/>. It is written just before the request, and the restore removes it
+    /// with all other data. So it shows whether the request had an effect, even if its response was lost.
     /// </summary>
     public const string Marker = "consulpets/restore";
 
@@ -25,13 +26,19 @@ internal sealed record RestoreState
     /// <summary>Where the previous data was saved, as <c>path on computer</c>.</summary>
     public required string Previous { get; init; }
 
-    /// <summary>The checksum of the snapshot, because an edited copy keeps the ID. Null if version 0.5.0 or an earlier one started the restore.</summary>
+    /// <summary>
+    /// The checksum of the snapshot, because an edited copy keeps the ID. Null if version 0.5.0 or an earlier one
+    /// started the restore.
+    /// </summary>
     public string? Checksum { get; init; }
 
     /// <summary>Returns whether this is the restore of a snapshot, whatever the name of its file is.</summary>
-    public bool IsOf(SnapshotContent snapshot) => snapshot.Problem is null && Snapshot == IdOf(snapshot) && (Checksum is null || Checksum == snapshot.Checksum);
+    public bool IsOf(SnapshotContent snapshot) =>
+        snapshot.Problem is null && Snapshot == IdOf(snapshot) && (Checksum is null || Checksum == snapshot.Checksum);
 
-    /// <summary>Returns the path of the previous data, and its computer only if that is not the specified one.</summary>
+    /// <summary>
+    /// Returns the path of the previous data, and its computer only if that is not the specified one.
+    /// </summary>
     public string DescribePrevious(string computer)
     {
         const string On = " on ";
@@ -46,5 +53,8 @@ internal sealed record RestoreState
     }
 
     public static string IdOf(SnapshotContent snapshot) =>
-        string.Create(CultureInfo.InvariantCulture, $"{snapshot.Term}-{snapshot.Index}-{snapshot.Time?.ToUnixTimeMilliseconds()}");
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{snapshot.Term}-{snapshot.Index}-{snapshot.Time?.ToUnixTimeMilliseconds()}"
+        );
 }

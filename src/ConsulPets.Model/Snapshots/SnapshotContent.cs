@@ -31,7 +31,10 @@ internal sealed record SnapshotContent
     /// <summary>The number of service instances.</summary>
     public int Services { get; init; }
 
-    /// <summary>The provider of the service mesh's CA: <see cref="BuiltInCA"/>, <c>vault</c>, or <c>aws-pca</c>. Null if there is none.</summary>
+    /// <summary>
+    /// The provider of the service mesh's CA: <see cref="BuiltInCA"/>, <c>vault</c>, or <c>aws-pca</c>. Null if there
+    /// is none.
+    /// </summary>
     public string? CAProvider { get; init; }
 
     /// <summary>Why the snapshot cannot be used, as part of a sentence. Null if it is complete and unchanged.</summary>
@@ -42,8 +45,14 @@ internal sealed record SnapshotContent
     /// <summary>Returns the names of the record types on which a server would crash.</summary>
     public string[] UnreadableFor(ConsulBuild build) =>
         [
-            .. Records.Keys.Order().Where(type => !ConsulVersions.CanRead(build, type) && !IsFrom(build, type)).Select(SnapshotRecordType.NameOf),
-            .. ConsulVersions.Entries.Where(row => row.Series > build.Series && !IsKnownTo(build)).SelectMany(static row => row.Kinds).Intersect(EntryKinds),
+            .. Records
+                .Keys.Order()
+                .Where(type => !ConsulVersions.CanRead(build, type) && !IsFrom(build, type))
+                .Select(SnapshotRecordType.NameOf),
+            .. ConsulVersions
+                .Entries.Where(row => row.Series > build.Series && !IsKnownTo(build))
+                .SelectMany(static row => row.Kinds)
+                .Intersect(EntryKinds),
         ];
 
     /// <summary>Returns the object that users see.</summary>
@@ -65,14 +74,20 @@ internal sealed record SnapshotContent
             Tokens = Count(SnapshotRecordType.Token),
             Records = Records
                 .OrderBy(static pair => pair.Key)
-                .ToDictionary(static pair => SnapshotRecordType.NameOf(pair.Key), static pair => pair.Value, SnapshotRecordType.NameComparer),
+                .ToDictionary(
+                    static pair => SnapshotRecordType.NameOf(pair.Key),
+                    static pair => pair.Value,
+                    SnapshotRecordType.NameComparer
+                ),
             IsValid = Problem is null,
             Problem = Problem,
         };
 
     // Whatever the tables say, a series reads what it or an earlier one has written.
-    private bool IsKnownTo(ConsulBuild build) => ConsulVersion is { } writer && new ConsulBuild(writer).Series <= build.Series;
+    private bool IsKnownTo(ConsulBuild build) =>
+        ConsulVersion is { } writer && new ConsulBuild(writer).Series <= build.Series;
 
     // Only its records show that a snapshot is from Consul Enterprise. The highest bit of a type is a flag.
-    private bool IsFrom(ConsulBuild build, byte type) => IsKnownTo(build) && type % 128 < ConsulVersions.FirstEnterpriseRecord;
+    private bool IsFrom(ConsulBuild build, byte type) =>
+        IsKnownTo(build) && type % 128 < ConsulVersions.FirstEnterpriseRecord;
 }

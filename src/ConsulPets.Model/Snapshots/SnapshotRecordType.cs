@@ -64,9 +64,11 @@ internal static class SnapshotRecordType
     };
 
     /// <summary>
-    /// Keys, prepared queries, ACLs, configuration entries, and peerings. The servers and agents themselves add and remove the records of other types.
+    /// Keys, prepared queries, ACLs, configuration entries, and peerings. The servers and agents themselves add and
+    /// remove the records of other types.
     /// </summary>
-    public static IReadOnlyList<byte> WrittenByUsers { get; } = [Key, 7, Token, Policy, ConfigEntry, Role, 25, 27, 35, 38];
+    public static IReadOnlyList<byte> WrittenByUsers { get; } =
+    [Key, 7, Token, Policy, ConfigEntry, Role, 25, 27, 35, 38];
 
     /// <summary>Also finds a type by the name that it has in an earlier version of ConsulPets.</summary>
     public static IEqualityComparer<string> NameComparer { get; } =
@@ -75,7 +77,8 @@ internal static class SnapshotRecordType
             static name => StringComparer.Ordinal.GetHashCode(Current(name)!)
         );
 
-    public static string NameOf(byte type) => Names.TryGetValue(type, out string? name) ? name : FormattableString.Invariant($"Unknown({type})");
+    public static string NameOf(byte type) =>
+        Names.TryGetValue(type, out string? name) ? name : FormattableString.Invariant($"Unknown({type})");
 
     private static string? Current(string? name) =>
         name switch

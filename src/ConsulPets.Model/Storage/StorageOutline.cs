@@ -16,7 +16,13 @@ internal static class StorageOutline
         var steps = new List<ConsulPetStep>();
         if (observation.Template?.Meets(wanted) == false)
         {
-            steps.Add(new("replace the StatefulSet", set, "Kubernetes cannot change the volumes of an existing StatefulSet. The servers keep running"));
+            steps.Add(
+                new(
+                    "replace the StatefulSet",
+                    set,
+                    "Kubernetes cannot change the volumes of an existing StatefulSet. The servers keep running"
+                )
+            );
         }
 
         foreach (DataVolume volume in observation.Volumes.Where(volume => StoragePlanner.CanExpand(volume, wanted)))
@@ -28,7 +34,14 @@ internal static class StorageOutline
         steps.AddRange(
             later
                 .Except(steps.Select(static step => step.Server))
-                .Select(static server => new ConsulPetStep("replace the volume", server!, "an interrupted command is completed first") { Server = server })
+                .Select(static server => new ConsulPetStep(
+                    "replace the volume",
+                    server!,
+                    "an interrupted command is completed first"
+                )
+                {
+                    Server = server,
+                })
         );
         return steps;
     }

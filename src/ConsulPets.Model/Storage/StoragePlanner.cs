@@ -7,13 +7,20 @@ internal sealed record StorageSettings(decimal Size, string? StorageClass)
 {
     public bool Meets(StorageSettings wanted) => Size == wanted.Size && HasClassOf(wanted);
 
-    public bool HasClassOf(StorageSettings wanted) => wanted.StorageClass is null || wanted.StorageClass == StorageClass;
+    public bool HasClassOf(StorageSettings wanted) =>
+        wanted.StorageClass is null || wanted.StorageClass == StorageClass;
 }
 
 /// <param name="Name">The name of the claim.</param>
 /// <param name="Capacity">The current size in bytes. It changes some time after the requested one.</param>
 /// <param name="IsExpandable">Whether the cluster accepts the larger size.</param>
-internal sealed record DataVolume(string Name, string Server, StorageSettings Settings, decimal Capacity, bool IsExpandable);
+internal sealed record DataVolume(
+    string Name,
+    string Server,
+    StorageSettings Settings,
+    decimal Capacity,
+    bool IsExpandable
+);
 
 /// <summary>The writes that change the size without a restart. Each can be repeated after a crash.</summary>
 public enum StorageStep
@@ -47,11 +54,17 @@ internal enum StatefulSetCopyState
 
 /// <param name="Template">What the StatefulSet requests for new volumes. Null if the StatefulSet is missing.</param>
 /// <param name="IsDeleting">Whether Kubernetes is deleting the StatefulSet.</param>
-internal sealed record StorageObservation(StorageSettings? Template, bool IsDeleting, StatefulSetCopyState Copy, IReadOnlyList<DataVolume> Volumes);
+internal sealed record StorageObservation(
+    StorageSettings? Template,
+    bool IsDeleting,
+    StatefulSetCopyState Copy,
+    IReadOnlyList<DataVolume> Volumes
+);
 
 /// <summary>
-/// Decides how the volumes of a set get another size or StorageClass. Kubernetes refuses to change the claim templates of a StatefulSet (kubernetes#68737), so
-/// it is replaced while its Pods keep running. Volumes that cannot be expanded are replaced by <see cref="OperationKind.Reset"/>.
+/// Decides how the volumes of a set get another size or StorageClass. Kubernetes refuses to change the claim templates
+/// of a StatefulSet (kubernetes#68737), so it is replaced while its Pods keep running. Volumes that cannot be expanded
+/// are replaced by <see cref="OperationKind.Reset"/>.
 /// </summary>
 internal static class StoragePlanner
 {
@@ -70,7 +83,9 @@ internal static class StoragePlanner
 
         if (!template.Meets(wanted))
         {
-            return observation.Copy == StatefulSetCopyState.Current ? StorageStep.DeleteStatefulSet : StorageStep.SaveStatefulSet;
+            return observation.Copy == StatefulSetCopyState.Current
+                ? StorageStep.DeleteStatefulSet
+                : StorageStep.SaveStatefulSet;
         }
 
         if (observation.Copy != StatefulSetCopyState.Missing)
@@ -83,14 +98,23 @@ internal static class StoragePlanner
             return new(StorageStep.ExpandVolume, small.Name);
         }
 
-        return observation.Volumes.FirstOrDefault(volume => volume.Settings.Meets(wanted) && volume.Capacity < wanted.Size) is { } growing
-            ? new(Waiting: $"{growing.Name} is still smaller. Some storage systems expand a volume only when its server restarts (Restart-ConsulPet)")
+        return
+            observation.Volumes.FirstOrDefault(volume => volume.Settings.Meets(wanted) && volume.Capacity < wanted.Size)
+                is { } growing
+            ? new(
+                Waiting: $"{growing.Name} is still smaller. "
+                    + "Some storage systems expand a volume only when its server restarts (Restart-ConsulPet)"
+            )
             : new();
     }
 
     /// <summary>Returns the servers whose volumes must be replaced.</summary>
     public static IReadOnlyList<string> ToReplace(StorageSettings wanted, IEnumerable<DataVolume> volumes) =>
-        [.. volumes.Where(volume => !volume.Settings.Meets(wanted) && !CanExpand(volume, wanted)).Select(static volume => volume.Server)];
+        [
+            .. volumes
+                .Where(volume => !volume.Settings.Meets(wanted) && !CanExpand(volume, wanted))
+                .Select(static volume => volume.Server),
+        ];
 
     public static bool CanExpand(DataVolume volume, StorageSettings wanted) =>
         volume.IsExpandable && volume.Settings.HasClassOf(wanted) && volume.Settings.Size < wanted.Size;

@@ -5,7 +5,10 @@ using ConsulPets.Sandbox.Store;
 
 namespace ConsulPets.Sandbox.Admission;
 
-/// <summary>Sets the fields that a manifest omits, as the API server does. Controllers rely on them, and <c>Compare-ConsulPetSet</c> expects them.</summary>
+/// <summary>
+/// Sets the fields that a manifest omits, as the API server does. Controllers rely on them, and
+/// <c>Compare-ConsulPetSet</c> expects them.
+/// </summary>
 internal static class Defaults
 {
     public const string DefaultClass = "storageclass.kubernetes.io/is-default-class";
@@ -54,7 +57,10 @@ internal static class Defaults
             ),
             ("spec.updateStrategy.type", "RollingUpdate"),
             ("spec.updateStrategy.rollingUpdate.partition", 0),
-            ("spec.persistentVolumeClaimRetentionPolicy", new JsonObject { ["whenDeleted"] = "Retain", ["whenScaled"] = "Retain" }),
+            (
+                "spec.persistentVolumeClaimRetentionPolicy",
+                new JsonObject { ["whenDeleted"] = "Retain", ["whenScaled"] = "Retain" }
+            ),
             ("spec.persistentVolumeClaimRetentionPolicy.whenDeleted", "Retain"),
             ("spec.persistentVolumeClaimRetentionPolicy.whenScaled", "Retain"),
             ("spec.volumeClaimTemplates[].apiVersion", "v1"),
@@ -86,7 +92,11 @@ internal static class Defaults
             ("spec.internalTrafficPolicy", "Cluster"),
             ("spec.ports[].protocol", "TCP"),
         ],
-        ["PersistentVolumeClaim"] = [("spec.volumeMode", "Filesystem"), ("status", new JsonObject { ["phase"] = "Pending" })],
+        ["PersistentVolumeClaim"] =
+        [
+            ("spec.volumeMode", "Filesystem"),
+            ("status", new JsonObject { ["phase"] = "Pending" }),
+        ],
         ["PersistentVolume"] =
         [
             ("spec.volumeMode", "Filesystem"),
@@ -193,10 +203,15 @@ internal static class Defaults
 
         foreach (JsonObject container in spec.Items("initContainers").Concat(spec.Items("containers")))
         {
-            container["imagePullPolicy"] ??= IsLatest(container.Text("image") ?? string.Empty) ? "Always" : "IfNotPresent";
+            container["imagePullPolicy"] ??= IsLatest(container.Text("image") ?? string.Empty)
+                ? "Always"
+                : "IfNotPresent";
         }
 
-        foreach (JsonObject volume in spec.Items("volumes").Where(static volume => volume.All(static field => field.Key == "name")))
+        foreach (
+            JsonObject volume in spec.Items("volumes")
+                .Where(static volume => volume.All(static field => field.Key == "name"))
+        )
         {
             volume["emptyDir"] = new JsonObject();
         }

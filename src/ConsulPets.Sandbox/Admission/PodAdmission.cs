@@ -4,7 +4,9 @@ using ConsulPets.Sandbox.Store;
 
 namespace ConsulPets.Sandbox.Admission;
 
-/// <summary>Adds to new Pods what the admission plugins of Kubernetes add: tolerations, the service account, and its token.</summary>
+/// <summary>
+/// Adds to new Pods what the admission plugins of Kubernetes add: tolerations, the service account, and its token.
+/// </summary>
 internal static class PodAdmission
 {
     private const string TokenFolder = "/var/run/secrets/kubernetes.io/serviceaccount";
@@ -13,7 +15,9 @@ internal static class PodAdmission
     public static void Admit(ObjectStore store, JsonObject pod)
     {
         JsonObject spec = pod.Make("spec");
-        foreach (string taint in (ReadOnlySpan<string>)["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"])
+        foreach (
+            string taint in (ReadOnlySpan<string>)["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"]
+        )
         {
             if (!spec.Items("tolerations").Any(toleration => Covers(toleration, taint)))
             {
@@ -38,7 +42,8 @@ internal static class PodAdmission
         // In a new namespace, the default account can still be missing. The sandbox does not wait for it.
         if (account is null && name != "default")
         {
-            string why = $"error looking up service account {namespaceName}/{name}: serviceaccount \"{name}\" not found";
+            string why =
+                $"error looking up service account {namespaceName}/{name}: serviceaccount \"{name}\" not found";
             throw ApiException.Forbidden(ResourceKinds.Pods, pod.Text("metadata", "name") ?? string.Empty, why);
         }
 
@@ -51,7 +56,8 @@ internal static class PodAdmission
     }
 
     private static bool Covers(JsonObject toleration, string taint) =>
-        (toleration.Text("key") is null or "" || toleration.Text("key") == taint) && toleration.Text("effect") is null or "" or "NoExecute";
+        (toleration.Text("key") is null or "" || toleration.Text("key") == taint)
+        && toleration.Text("effect") is null or "" or "NoExecute";
 
     private static void MountToken(JsonObject spec)
     {
@@ -59,7 +65,9 @@ internal static class PodAdmission
         [
             .. spec.Items("initContainers")
                 .Concat(spec.Items("containers"))
-                .Where(static container => container.Items("volumeMounts").All(static mount => mount.Text("mountPath") != TokenFolder)),
+                .Where(static container =>
+                    container.Items("volumeMounts").All(static mount => mount.Text("mountPath") != TokenFolder)
+                ),
         ];
         if (containers.Length == 0)
         {

@@ -39,13 +39,20 @@ internal sealed class ServiceAddresses(byte block)
         for (int attempt = 0; attempt < Networks * Hosts; attempt++)
         {
             uint index = (uint)Interlocked.Increment(ref last) % (Networks * Hosts);
-            string address = string.Create(CultureInfo.InvariantCulture, $"127.{block}.{FirstNetwork + (index / Hosts)}.{1 + (index % Hosts)}");
+            string address = string.Create(
+                CultureInfo.InvariantCulture,
+                $"127.{block}.{FirstNetwork + (index / Hosts)}.{1 + (index % Hosts)}"
+            );
             if (!used.Contains(address))
             {
                 return address;
             }
         }
 
-        throw new ApiException(500, "InternalError", "Internal error occurred: failed to allocate a serviceIP: range is full");
+        throw new ApiException(
+            500,
+            "InternalError",
+            "Internal error occurred: failed to allocate a serviceIP: range is full"
+        );
     }
 }

@@ -6,15 +6,18 @@ using ConsulPets.Sandbox.Store;
 namespace ConsulPets.Sandbox.Admission;
 
 /// <summary>
-/// Refuses the invalid objects that users of the module are most likely to send: bad names, labels, and amounts, missing parts, and changes of immutable
-/// fields. A real cluster refuses more.
+/// Refuses the invalid objects that users of the module are most likely to send: bad names, labels, and amounts,
+/// missing parts, and changes of immutable fields. A real cluster refuses more.
 /// </summary>
 internal static partial class Validation
 {
-    private const string NameRule = "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.'";
+    private const string NameRule =
+        "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.'";
     private const string KeyRule = "name part must consist of alphanumeric characters, '-', '_' or '.'";
-    private const string ValueRule = "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.'";
-    private const string AmountRule = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
+    private const string ValueRule =
+        "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.'";
+    private const string AmountRule =
+        "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
 
     private static readonly string[] MutableFields =
     [
@@ -26,7 +29,8 @@ internal static partial class Validation
         "minReadySeconds",
     ];
 
-    private static readonly string ImmutableRule = $"updates to statefulset spec for fields other than '{string.Join("', '", MutableFields)}' are forbidden";
+    private static readonly string ImmutableRule =
+        $"updates to statefulset spec for fields other than '{string.Join("', '", MutableFields)}' are forbidden";
 
     /// <summary>Returns the problems of an object that already has its defaults.</summary>
     public static IReadOnlyList<FieldProblem> Problems(ResourceKind kind, JsonObject json, JsonObject? live)
@@ -41,7 +45,10 @@ internal static partial class Validation
             case "StatefulSet" or "DaemonSet":
                 problems.AddRange(Workload(spec, live.Part("spec"), kind == ResourceKinds.StatefulSets));
                 break;
-            case "Service" when spec.Text("clusterIP") != "None" && spec.Text("type") != "ExternalName" && !spec.Items("ports").Any():
+            case "Service"
+                when spec.Text("clusterIP") != "None"
+                    && spec.Text("type") != "ExternalName"
+                    && !spec.Items("ports").Any():
                 problems.Add(Required("spec.ports"));
                 break;
             case "PersistentVolumeClaim":
@@ -88,19 +95,30 @@ internal static partial class Validation
         }
         else if (!ObjectSelector.OfManifest(selector).Matches(labels))
         {
-            yield return Invalid("spec.template.metadata.labels", string.Join(',', labels.Keys), "`selector` does not match template `labels`");
+            yield return Invalid(
+                "spec.template.metadata.labels",
+                string.Join(',', labels.Keys),
+                "`selector` does not match template `labels`"
+            );
         }
 
         if (live is not null && !JsonNode.DeepEquals(spec?["selector"], live["selector"]))
         {
-            yield return Invalid("spec.selector", spec?["selector"]?.ToJsonString() ?? string.Empty, "field is immutable");
+            yield return Invalid(
+                "spec.selector",
+                spec?["selector"]?.ToJsonString() ?? string.Empty,
+                "field is immutable"
+            );
         }
         else if (live is not null && isStatefulSet && !JsonNode.DeepEquals(Immutable(spec), Immutable(live)))
         {
             yield return new FieldProblem("FieldValueForbidden", "spec", $"Forbidden: {ImmutableRule}");
         }
 
-        foreach (FieldProblem problem in Labels(labels, "spec.template.labels").Concat(PodSpec(spec.Part("template", "spec"), "spec.template.spec")))
+        foreach (
+            FieldProblem problem in Labels(labels, "spec.template.labels")
+                .Concat(PodSpec(spec.Part("template", "spec"), "spec.template.spec"))
+        )
         {
             yield return problem;
         }
@@ -146,20 +164,36 @@ internal static partial class Validation
 
     private static FieldProblem Required(string field) => new("FieldValueRequired", field, "Required value");
 
-    private static FieldProblem Invalid(string field, string value, string rule) => new("FieldValueInvalid", field, $"Invalid value: \"{value}\": {rule}");
+    private static FieldProblem Invalid(string field, string value, string rule) =>
+        new("FieldValueInvalid", field, $"Invalid value: \"{value}\": {rule}");
 
-    [GeneratedRegex(@"^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\z", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        @"^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\z",
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
+    )]
     private static partial Regex SubdomainForm();
 
-    [GeneratedRegex(@"^[a-z]([-a-z0-9]{0,61}[a-z0-9])?\z", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        @"^[a-z]([-a-z0-9]{0,61}[a-z0-9])?\z",
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
+    )]
     private static partial Regex HostForm();
 
-    [GeneratedRegex(@"^([-a-z0-9.]{1,253}/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?\z", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        @"^([-a-z0-9.]{1,253}/)?[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?\z",
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
+    )]
     private static partial Regex LabelKeyForm();
 
-    [GeneratedRegex(@"^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?\z", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        @"^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?\z",
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
+    )]
     private static partial Regex LabelValueForm();
 
-    [GeneratedRegex(@"^[+-]?[0-9]*\.?[0-9]+([numkMGTPE]|[KMGTPE]i|[eE][+-]?[0-9]+)?\z", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        @"^[+-]?[0-9]*\.?[0-9]+([numkMGTPE]|[KMGTPE]i|[eE][+-]?[0-9]+)?\z",
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
+    )]
     private static partial Regex AmountForm();
 }

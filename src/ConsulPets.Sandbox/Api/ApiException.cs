@@ -3,8 +3,12 @@ using ConsulPets.Sandbox.Store;
 
 namespace ConsulPets.Sandbox.Api;
 
-/// <summary>A refusal, sent as a Kubernetes <c>Status</c> object. Clients read the reasons, so they match those of a real API server.</summary>
-internal sealed class ApiException(int code, string reason, string message, JsonObject? details = null) : Exception(message)
+/// <summary>
+/// A refusal, sent as a Kubernetes <c>Status</c> object. Clients read the reasons, so they match those of a real API
+/// server.
+/// </summary>
+internal sealed class ApiException(int code, string reason, string message, JsonObject? details = null)
+    : Exception(message)
 {
     public int Code { get; } = code;
 
@@ -22,14 +26,37 @@ internal sealed class ApiException(int code, string reason, string message, Json
         ResourceKind kind,
         string name,
         string why = "the object has been modified; please apply your changes to the latest version and try again"
-    ) => new(409, "Conflict", $"Operation cannot be fulfilled on {kind.QualifiedName} \"{name}\": {why}", About(kind, name));
+    ) =>
+        new(
+            409,
+            "Conflict",
+            $"Operation cannot be fulfilled on {kind.QualifiedName} \"{name}\": {why}",
+            About(kind, name)
+        );
 
     /// <summary>Refuses a deletion whose precondition names another object or version.</summary>
-    public static ApiException NotMeant(ResourceKind kind, string name, string field, string asked, string found, string why) =>
-        Conflict(kind, name, $"the {field} in the precondition ({asked}) does not match the {field} in record ({found}). The object might have been {why}");
+    public static ApiException NotMeant(
+        ResourceKind kind,
+        string name,
+        string field,
+        string asked,
+        string found,
+        string why
+    ) =>
+        Conflict(
+            kind,
+            name,
+            $"the {field} in the precondition ({asked}) does not match the {field} in record ({found}). "
+                + $"The object might have been {why}"
+        );
 
     public static ApiException Forbidden(ResourceKind kind, string name, string why) =>
-        new(403, "Forbidden", $"{kind.QualifiedName}{(name.Length == 0 ? string.Empty : $" \"{name}\"")} is forbidden: {why}", About(kind, name));
+        new(
+            403,
+            "Forbidden",
+            $"{kind.QualifiedName}{(name.Length == 0 ? string.Empty : $" \"{name}\"")} is forbidden: {why}",
+            About(kind, name)
+        );
 
     public static ApiException BadRequest(string message) => new(400, "BadRequest", message);
 
@@ -50,9 +77,11 @@ internal sealed class ApiException(int code, string reason, string message, Json
         return new ApiException(422, "Invalid", $"{subject} \"{name}\" is invalid: {list}", details);
     }
 
-    public static ApiException UnknownResource() => new(404, "NotFound", "the server could not find the requested resource");
+    public static ApiException UnknownResource() =>
+        new(404, "NotFound", "the server could not find the requested resource");
 
-    public static ApiException MethodNotAllowed() => new(405, "MethodNotAllowed", "the server does not allow this method on the requested resource");
+    public static ApiException MethodNotAllowed() =>
+        new(405, "MethodNotAllowed", "the server does not allow this method on the requested resource");
 
     public JsonObject ToStatus() =>
         new()

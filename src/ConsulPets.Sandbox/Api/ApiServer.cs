@@ -44,10 +44,18 @@ internal sealed class ApiServer : IAsyncDisposable
         builder.Services.Configure<HostOptions>(static options => options.ShutdownTimeout = TimeSpan.FromSeconds(2));
         builder.Services.AddHttpForwarder();
         builder.Services.AddSingleton<IHostLifetime, SignalFreeLifetime>();
-        builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(options => Configure(options, settings));
+        builder
+            .WebHost.UseKestrelCore()
+            .UseKestrelHttpsConfiguration()
+            .ConfigureKestrel(options => Configure(options, settings));
         application = builder.Build();
         Tokens = new ServiceAccountTokens(settings.Registry);
-        requests = new RequestHandler(settings, Tokens, application.Services.GetRequiredService<IHttpForwarder>(), stopping.Token);
+        requests = new RequestHandler(
+            settings,
+            Tokens,
+            application.Services.GetRequiredService<IHttpForwarder>(),
+            stopping.Token
+        );
         application.UseWebSockets();
         application.Run(requests.AnswerAsync);
     }

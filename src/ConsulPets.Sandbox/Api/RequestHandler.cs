@@ -10,7 +10,10 @@ using Yarp.ReverseProxy.Forwarder;
 
 namespace ConsulPets.Sandbox.Api;
 
-/// <summary>Takes every request through authentication, faults, and access rules to its handler, and turns exceptions into refusals.</summary>
+/// <summary>
+/// Takes every request through authentication, faults, and access rules to its handler, and turns exceptions into
+/// refusals.
+/// </summary>
 internal sealed class RequestHandler : IDisposable
 {
     private readonly ApiServerSettings settings;
@@ -23,7 +26,12 @@ internal sealed class RequestHandler : IDisposable
     private readonly Evictions evictions;
     private readonly PodStreams streams;
 
-    public RequestHandler(ApiServerSettings settings, ServiceAccountTokens tokens, IHttpForwarder forwarder, CancellationToken stopping)
+    public RequestHandler(
+        ApiServerSettings settings,
+        ServiceAccountTokens tokens,
+        IHttpForwarder forwarder,
+        CancellationToken stopping
+    )
     {
         this.settings = settings;
         this.stopping = stopping;
@@ -45,7 +53,10 @@ internal sealed class RequestHandler : IDisposable
         {
             await RouteAsync(context);
         }
-        catch (Exception exception) when (ended.IsCancellationRequested && exception is OperationCanceledException or IOException or SocketException)
+        catch (Exception exception)
+            when (ended.IsCancellationRequested
+                && exception is OperationCanceledException or IOException or SocketException
+            )
         {
             // The client is gone, or the server stops.
             context.Abort();
@@ -67,7 +78,11 @@ internal sealed class RequestHandler : IDisposable
         {
             ApiException refusal => refusal,
             RevisionExpiredException => new ApiException(410, "Expired", exception.Message),
-            _ => new ApiException(500, "InternalError", $"Internal error occurred: {exception.GetType().Name}: {exception.Message}"),
+            _ => new ApiException(
+                500,
+                "InternalError",
+                $"Internal error occurred: {exception.GetType().Name}: {exception.Message}"
+            ),
         };
 
     private async Task RouteAsync(HttpContext context)
@@ -81,7 +96,11 @@ internal sealed class RequestHandler : IDisposable
             RoleBasedAccess.RequireAdministrator(user, request);
             if (request.Path == "/sandbox/credentials" && HttpMethods.IsPost(context.Request.Method))
             {
-                await Answers.SendAsync(context, 200, clientCertificates.Issue(context.Request.Query["user"].ToString()));
+                await Answers.SendAsync(
+                    context,
+                    200,
+                    clientCertificates.Issue(context.Request.Query["user"].ToString())
+                );
             }
             else if (settings.AdministratorRoutes is null || !await settings.AdministratorRoutes(context))
             {
@@ -119,7 +138,8 @@ internal sealed class RequestHandler : IDisposable
             ("", "delete") => writer.DeleteAsync(call),
             ("scale", _) when call.Kind == ResourceKinds.StatefulSets => writer.ScaleAsync(call),
             ("eviction", "create") when call.Kind == ResourceKinds.Pods => evictions.CreateAsync(call),
-            ("log" or "exec" or "portforward" or "proxy", _) when call.Kind == ResourceKinds.Pods => streams.AnswerAsync(call),
+            ("log" or "exec" or "portforward" or "proxy", _) when call.Kind == ResourceKinds.Pods =>
+                streams.AnswerAsync(call),
             ("" or "status" or "eviction", _) => throw ApiException.MethodNotAllowed(),
             _ => throw ApiException.UnknownResource(),
         };

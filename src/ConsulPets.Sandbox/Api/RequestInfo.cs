@@ -7,8 +7,9 @@ using Microsoft.AspNetCore.Http.Features;
 namespace ConsulPets.Sandbox.Api;
 
 /// <summary>
-/// What a request asks for, as access rules and faults see it. The verb is that of the API, such as <c>list</c>, or the HTTP method in
-/// lowercase for a path without a resource. <c>Path</c> and <c>Rest</c>, which follows <c>proxy</c>, are percent-encoded as they were sent.
+/// What a request asks for, as access rules and faults see it. The verb is that of the API, such as <c>list</c>, or the
+/// HTTP method in lowercase for a path without a resource. <c>Path</c> and <c>Rest</c>, which follows <c>proxy</c>, are
+/// percent-encoded as they were sent.
 /// </summary>
 internal sealed partial record RequestInfo(
     string Verb,
@@ -25,7 +26,8 @@ internal sealed partial record RequestInfo(
     public bool IsResource => Resource.Length > 0;
 
     /// <summary>The kind, or null if it is not served in this version.</summary>
-    public ResourceKind? Kind => ResourceKinds.Find(Group, Resource) is { } kind && kind.Versions.Contains(Version) ? kind : null;
+    public ResourceKind? Kind =>
+        ResourceKinds.Find(Group, Resource) is { } kind && kind.Versions.Contains(Version) ? kind : null;
 
     public static RequestInfo Read(HttpRequest request)
     {

@@ -16,23 +16,33 @@ internal sealed partial class ConsulFinder(ConsulSearch search, Action<string>? 
 
     /// <summary>Returns the preferred program. Downloads one if this machine has none.</summary>
     /// <exception cref="InvalidOperationException">No program can be found or downloaded.</exception>
-    public async Task<ConsulBinary> FindAsync(CancellationToken cancellationToken) => (await FindAllAsync(cancellationToken))[0];
+    public async Task<ConsulBinary> FindAsync(CancellationToken cancellationToken) =>
+        (await FindAllAsync(cancellationToken))[0];
 
-    /// <summary>Returns one program for each version on this machine, the preferred program first. Downloads one if this machine has none.</summary>
+    /// <summary>
+    /// Returns one program for each version on this machine, the preferred program first. Downloads one if this machine
+    /// has none.
+    /// </summary>
     /// <exception cref="InvalidOperationException">No program can be found or downloaded.</exception>
     public async Task<IReadOnlyList<ConsulBinary>> FindAllAsync(CancellationToken cancellationToken)
     {
-        IEnumerable<string> paths = search.Folders.Select(static folder => Path.Combine(folder, ConsulSearch.FileName)).Concat(CachedPrograms());
+        IEnumerable<string> paths = search
+            .Folders.Select(static folder => Path.Combine(folder, ConsulSearch.FileName))
+            .Concat(CachedPrograms());
         ConsulBinary?[] found = await Task.WhenAll(paths.Select(path => ProbeAsync(path, cancellationToken)));
         ConsulBinary? preferred = search.Program is null
             ? found.FirstOrDefault(binary => binary is not null && (search.Version ?? binary.Version) == binary.Version)
             : await ProbeAsync(search.Program, cancellationToken)
-                ?? throw new InvalidOperationException($"'{search.Program}' is not a Consul program that runs on this machine.");
+                ?? throw new InvalidOperationException(
+                    $"'{search.Program}' is not a Consul program that runs on this machine."
+                );
         preferred ??= await DownloadAsync(cancellationToken);
         return [.. found.OfType<ConsulBinary>().Prepend(preferred).DistinctBy(static binary => binary.Version)];
     }
 
-    /// <summary>Returns the program of one exact version from the cache or the official release, or null if it is not available.</summary>
+    /// <summary>
+    /// Returns the program of one exact version from the cache or the official release, or null if it is not available.
+    /// </summary>
     public async Task<ConsulBinary?> FindAsync(string version, CancellationToken cancellationToken)
     {
         // The version comes from the tag of an image and becomes part of a path and an address.
@@ -44,7 +54,8 @@ internal sealed partial class ConsulFinder(ConsulSearch search, Action<string>? 
         await downloading.WaitAsync(cancellationToken);
         try
         {
-            return await ProbeAsync(PathOf(version), cancellationToken) ?? await DownloadAsync(OfficialRelease(version), cancellationToken);
+            return await ProbeAsync(PathOf(version), cancellationToken)
+                ?? await DownloadAsync(OfficialRelease(version), cancellationToken);
         }
         catch (Exception exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -63,7 +74,9 @@ internal sealed partial class ConsulFinder(ConsulSearch search, Action<string>? 
     {
         try
         {
-            string output = File.Exists(path) ? await ExternalProgram.RunAsync(path, ["version"], cancellationToken) : string.Empty;
+            string output = File.Exists(path)
+                ? await ExternalProgram.RunAsync(path, ["version"], cancellationToken)
+                : string.Empty;
             Match match = PrintedVersion().Match(output);
             return match.Success ? new ConsulBinary(match.Groups[1].Value, Path.GetFullPath(path)) : null;
         }
@@ -98,17 +111,23 @@ internal sealed partial class ConsulFinder(ConsulSearch search, Action<string>? 
             }
         }
 
-        throw new InvalidOperationException($"Cannot find Consul. Install it, or set CONSUL_BINARY to the path of a Consul program.{failures}");
+        throw new InvalidOperationException(
+            $"Cannot find Consul. Install it, or set CONSUL_BINARY to the path of a Consul program.{failures}"
+        );
     }
 
     // Several processes may download at once. Each moves a complete program to its final place.
-    private async Task<ConsulBinary> DownloadAsync(Func<string, CancellationToken, Task<string>> download, CancellationToken cancellationToken)
+    private async Task<ConsulBinary> DownloadAsync(
+        Func<string, CancellationToken, Task<string>> download,
+        CancellationToken cancellationToken
+    )
     {
         string folder = Directory.CreateDirectory(Path.Combine(search.Cache, $"download-{Guid.NewGuid():n}")).FullName;
         try
         {
             string program = await download(folder, cancellationToken);
-            ConsulBinary binary = await ProbeAsync(program, cancellationToken) ?? throw new IOException("The program does not run on this machine.");
+            ConsulBinary binary = await ProbeAsync(program, cancellationToken)
+                ?? throw new IOException("The program does not run on this machine.");
             string place = PathOf(binary.Version);
             Directory.CreateDirectory(Path.GetDirectoryName(place)!);
             File.Move(program, place, overwrite: true);
@@ -121,7 +140,8 @@ internal sealed partial class ConsulFinder(ConsulSearch search, Action<string>? 
     }
 
     private Func<string, CancellationToken, Task<string>> OfficialRelease(string version) =>
-        (folder, cancellationToken) => ConsulBinaries.OfficialRelease.DownloadAsync(search.ReleaseSite, version, folder, cancellationToken);
+        (folder, cancellationToken) =>
+            ConsulBinaries.OfficialRelease.DownloadAsync(search.ReleaseSite, version, folder, cancellationToken);
 
     private string PathOf(string version) => Path.Combine(search.Cache, version, ConsulSearch.FileName);
 

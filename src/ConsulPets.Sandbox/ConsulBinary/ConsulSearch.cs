@@ -27,16 +27,24 @@ internal sealed record ConsulSearch
     /// <param name="program">A program that replaces CONSUL_BINARY.</param>
     public static ConsulSearch OfMachine(string? program = null)
     {
-        string home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile, Environment.SpecialFolderOption.DoNotVerify);
-        string cache = Variable("CONSULPETS_CACHE") ?? Path.Combine(Variable("XDG_CACHE_HOME") ?? Path.Combine(home, ".cache"), "consulpets");
+        string home = Environment.GetFolderPath(
+            Environment.SpecialFolder.UserProfile,
+            Environment.SpecialFolderOption.DoNotVerify
+        );
+        string cache = Variable("CONSULPETS_CACHE")
+            ?? Path.Combine(Variable("XDG_CACHE_HOME") ?? Path.Combine(home, ".cache"), "consulpets");
         return new ConsulSearch
         {
             Program = program ?? Variable("CONSUL_BINARY"),
             Version = Variable("CONSULPETS_CONSUL_VERSION")?.TrimStart('v'),
-            Folders = (Variable("PATH") ?? string.Empty).Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries),
+            Folders = (Variable("PATH") ?? string.Empty).Split(
+                Path.PathSeparator,
+                StringSplitOptions.RemoveEmptyEntries
+            ),
             Cache = Path.Combine(cache, "consul"),
         };
     }
 
-    private static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+    private static string? Variable(string name) =>
+        Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 }

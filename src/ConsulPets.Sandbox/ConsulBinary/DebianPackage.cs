@@ -25,7 +25,11 @@ internal static class DebianPackage
         string sources = Path.Combine(folder, "sources.list");
         Directory.CreateDirectory(Path.Combine(folder, "lists", "partial"));
         string mirror = await FindMirrorAsync(cancellationToken);
-        await File.WriteAllTextAsync(sources, $"deb [signed-by={Keyring}] {mirror} {LastReleaseWithConsul} main\n", cancellationToken);
+        await File.WriteAllTextAsync(
+            sources,
+            $"deb [signed-by={Keyring}] {mirror} {LastReleaseWithConsul} main\n",
+            cancellationToken
+        );
 
         // An old release is no longer refreshed, so its lists are past their date. Their signature still counts.
         await File.WriteAllTextAsync(
@@ -46,8 +50,17 @@ internal static class DebianPackage
             cancellationToken
         );
         await ExternalProgram.RunAsync("apt-get", ["update", "-c", configuration], cancellationToken, folder);
-        await ExternalProgram.RunAsync("apt-get", ["download", "consul", "-c", configuration], cancellationToken, folder);
-        await ExternalProgram.RunAsync("dpkg-deb", ["-x", Directory.GetFiles(folder, "consul_*.deb").Single(), folder], cancellationToken);
+        await ExternalProgram.RunAsync(
+            "apt-get",
+            ["download", "consul", "-c", configuration],
+            cancellationToken,
+            folder
+        );
+        await ExternalProgram.RunAsync(
+            "dpkg-deb",
+            ["-x", Directory.GetFiles(folder, "consul_*.deb").Single(), folder],
+            cancellationToken
+        );
         return Path.Combine(folder, "usr", "bin", "consul");
     }
 
@@ -59,7 +72,9 @@ internal static class DebianPackage
             ["indextargets", "--no-release-info", "--format", "$(REPO_URI)", "Created-By: Packages"],
             cancellationToken
         );
-        return mirrors.Split('\n').FirstOrDefault(static mirror => mirror.TrimEnd('/').EndsWith("/debian", StringComparison.Ordinal))
+        return mirrors
+            .Split('\n')
+            .FirstOrDefault(static mirror => mirror.TrimEnd('/').EndsWith("/debian", StringComparison.Ordinal))
             ?? throw new IOException("apt is not configured with a Debian mirror.");
     }
 }

@@ -19,7 +19,10 @@ internal static class Bootstrap
                 name,
                 new JsonObject
                 {
-                    ["metadata"] = new JsonObject { ["labels"] = new JsonObject { ["kubernetes.io/metadata.name"] = name } },
+                    ["metadata"] = new JsonObject
+                    {
+                        ["labels"] = new JsonObject { ["kubernetes.io/metadata.name"] = name },
+                    },
                     ["spec"] = new JsonObject { ["finalizers"] = new JsonArray("kubernetes") },
                     ["status"] = new JsonObject { ["phase"] = "Active" },
                 }
@@ -59,7 +62,10 @@ internal static class Bootstrap
         var resources = new JsonObject
         {
             ["cpu"] = Environment.ProcessorCount.ToString(CultureInfo.InvariantCulture),
-            ["memory"] = string.Create(CultureInfo.InvariantCulture, $"{GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 1024}Ki"),
+            ["memory"] = string.Create(
+                CultureInfo.InvariantCulture,
+                $"{GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 1024}Ki"
+            ),
             ["pods"] = "110",
         };
         return new JsonObject
@@ -93,7 +99,13 @@ internal static class Bootstrap
                     ["containerRuntimeVersion"] = "process://1.0.0",
                     ["kubeletVersion"] = "v1.31.0",
                 },
-                ["images"] = new JsonArray([.. images.Select(static image => new JsonObject { ["names"] = new JsonArray(image), ["sizeBytes"] = 1 })]),
+                ["images"] = new JsonArray([
+                    .. images.Select(static image => new JsonObject
+                    {
+                        ["names"] = new JsonArray(image),
+                        ["sizeBytes"] = 1,
+                    }),
+                ]),
             },
         };
     }

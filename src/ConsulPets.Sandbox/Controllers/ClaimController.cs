@@ -3,9 +3,18 @@ using ConsulPets.Sandbox.Store;
 
 namespace ConsulPets.Sandbox.Controllers;
 
-/// <summary>Creates a volume, a folder on this machine, for each claim, and keeps a deleted claim until no Pod uses it.</summary>
+/// <summary>
+/// Creates a volume, a folder on this machine, for each claim, and keeps a deleted claim until no Pod uses it.
+/// </summary>
 internal sealed class ClaimController(ControllerContext context)
-    : Controller(context, "persistentvolume-controller", ResourceKinds.Claims, ResourceKinds.Volumes, ResourceKinds.StorageClasses, ResourceKinds.Pods)
+    : Controller(
+        context,
+        "persistentvolume-controller",
+        ResourceKinds.Claims,
+        ResourceKinds.Volumes,
+        ResourceKinds.StorageClasses,
+        ResourceKinds.Pods
+    )
 {
     public const string Provisioner = "consulpets.local/folder";
 
@@ -25,7 +34,10 @@ internal sealed class ClaimController(ControllerContext context)
         [
             .. Registry
                 .List(ResourceKinds.Pods, claim.Namespace)
-                .Where(pod => pod.Json.Items("spec", "volumes").Any(volume => volume.Text("persistentVolumeClaim", "claimName") == claim.Name)),
+                .Where(pod =>
+                    pod.Json.Items("spec", "volumes")
+                        .Any(volume => volume.Text("persistentVolumeClaim", "claimName") == claim.Name)
+                ),
         ];
         if (claim.IsBeingDeleted)
         {
@@ -50,7 +62,11 @@ internal sealed class ClaimController(ControllerContext context)
 
     private static void SetFinalizers(JsonObject json, string[] own)
     {
-        string[] finalizers = [.. json.Texts("metadata", "finalizers").Where(static name => name != Protection), .. own];
+        string[] finalizers =
+        [
+            .. json.Texts("metadata", "finalizers").Where(static name => name != Protection),
+            .. own,
+        ];
         json.Make("metadata")["finalizers"] = new JsonArray([.. finalizers.Select(static name => (JsonNode)name)]);
     }
 
@@ -58,14 +74,21 @@ internal sealed class ClaimController(ControllerContext context)
     private string? Provision(StoredObject claim, bool hasUser)
     {
         string? className = claim.Json.Text("spec", "storageClassName");
-        JsonObject? storageClass = Registry.Find(ResourceKinds.StorageClasses, string.Empty, className ?? string.Empty)?.Json;
+        JsonObject? storageClass = Registry
+            .Find(ResourceKinds.StorageClasses, string.Empty, className ?? string.Empty)
+            ?.Json;
         (string Reason, string Message)? problem =
-            string.IsNullOrEmpty(className) ? ("FailedBinding", "no persistent volumes available for this claim and no storage class is set")
+            string.IsNullOrEmpty(className)
+                ? ("FailedBinding", "no persistent volumes available for this claim and no storage class is set")
             : storageClass is null ? ("ProvisioningFailed", $"storageclass.storage.k8s.io \"{className}\" not found")
             : storageClass.Text("volumeBindingMode") == "WaitForFirstConsumer" && !hasUser
                 ? ("WaitForFirstConsumer", "waiting for first consumer to be created before binding")
             : storageClass.Text("provisioner") != Provisioner
-                ? ("ExternalProvisioning", $"waiting for a volume to be created by the external provisioner '{storageClass.Text("provisioner")}'")
+                ? (
+                    "ExternalProvisioning",
+                    "waiting for a volume to be created by the external provisioner "
+                        + $"'{storageClass.Text("provisioner")}'"
+                )
             : null;
         if (problem is { } known)
         {
@@ -78,7 +101,12 @@ internal sealed class ClaimController(ControllerContext context)
         if (Registry.Find(ResourceKinds.Volumes, string.Empty, name) is null)
         {
             string folder = Directory.CreateDirectory(Path.Combine(Context.VolumeFolder, name)).FullName;
-            Registry.Create(ResourceKinds.Volumes, string.Empty, Volume(claim, storageClass!, name, folder), WriteRequest.Controller);
+            Registry.Create(
+                ResourceKinds.Volumes,
+                string.Empty,
+                Volume(claim, storageClass!, name, folder),
+                WriteRequest.Controller
+            );
             Event(claim, "Normal", "ProvisioningSucceeded", $"Successfully provisioned volume {name}");
         }
 
@@ -95,7 +123,10 @@ internal sealed class ClaimController(ControllerContext context)
             },
             ["spec"] = new JsonObject
             {
-                ["capacity"] = new JsonObject { ["storage"] = claim.Json.Text("spec", "resources", "requests", "storage") ?? "1Gi" },
+                ["capacity"] = new JsonObject
+                {
+                    ["storage"] = claim.Json.Text("spec", "resources", "requests", "storage") ?? "1Gi",
+                },
                 ["hostPath"] = new JsonObject { ["path"] = folder, ["type"] = "DirectoryOrCreate" },
                 ["accessModes"] = claim.Json.At("spec", "accessModes")?.DeepClone(),
                 ["claimRef"] = new JsonObject

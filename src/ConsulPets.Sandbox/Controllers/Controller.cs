@@ -12,10 +12,15 @@ internal interface IController
 }
 
 /// <summary>
-/// Compares all objects of one kind with their desired state whenever a watched object changes. Changes that arrive during a round are
-/// combined, so a burst of changes costs few rounds.
+/// Compares all objects of one kind with their desired state whenever a watched object changes. Changes that arrive
+/// during a round are combined, so a burst of changes costs few rounds.
 /// </summary>
-internal abstract class Controller(ControllerContext context, string name, ResourceKind kind, params ResourceKind[] related) : IController
+internal abstract class Controller(
+    ControllerContext context,
+    string name,
+    ResourceKind kind,
+    params ResourceKind[] related
+) : IController
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(10);
@@ -35,7 +40,9 @@ internal abstract class Controller(ControllerContext context, string name, Resou
         while (!cancellationToken.IsCancellationRequested)
         {
             // A watch ends if it falls too far behind, or if a fault ends all watches.
-            using StoreWatch watch = Registry.Store.Watch(key => key.Resource == kind.Plural || related.Any(other => other.Plural == key.Resource));
+            using StoreWatch watch = Registry.Store.Watch(key =>
+                key.Resource == kind.Plural || related.Any(other => other.Plural == key.Resource)
+            );
             while (await WaitAsync(watch, SyncAll(), cancellationToken))
             {
                 while (watch.Changes.TryRead(out _))
@@ -51,7 +58,9 @@ internal abstract class Controller(ControllerContext context, string name, Resou
 
     protected virtual IEnumerable<StoredObject> Items() => Registry.List(kind);
 
-    /// <summary>Brings one object closer to its desired state. Returns when to check it again if nothing changes.</summary>
+    /// <summary>
+    /// Brings one object closer to its desired state. Returns when to check it again if nothing changes.
+    /// </summary>
     protected abstract TimeSpan? Sync(StoredObject item);
 
     /// <summary>Changes an object, unless it was replaced by another one with the same name.</summary>
@@ -73,7 +82,8 @@ internal abstract class Controller(ControllerContext context, string name, Resou
             request
         );
 
-    protected void Event(StoredObject about, string type, string reason, string message) => context.Events.Record(about, type, reason, message, name);
+    protected void Event(StoredObject about, string type, string reason, string message) =>
+        context.Events.Record(about, type, reason, message, name);
 
     // False if the watch has ended, or if the controller is to end.
     private async Task<bool> WaitAsync(StoreWatch watch, TimeSpan longest, CancellationToken cancellationToken)

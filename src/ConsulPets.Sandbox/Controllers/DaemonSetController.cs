@@ -17,7 +17,9 @@ internal sealed class DaemonSetController(ControllerContext context)
         List<StoredObject> pods = OwnedBy(set, ResourceKinds.Pods);
         string hash = Revise(set, pods).Latest.Labels.Text(RevisionLabel)!;
         JsonObject template = set.Json.Part("spec", "template")!;
-        IEnumerable<StoredObject> fitting = Registry.List(ResourceKinds.Nodes).Where(node => Placement.WhyNot(template, node, isDaemon: true) is null);
+        IEnumerable<StoredObject> fitting = Registry
+            .List(ResourceKinds.Nodes)
+            .Where(node => Placement.WhyNot(template, node, isDaemon: true) is null);
         HashSet<string> nodes = [.. fitting.Select(static node => node.Name)];
         try
         {
@@ -32,17 +34,28 @@ internal sealed class DaemonSetController(ControllerContext context)
             WriteStatus(set, Status(set, hash, nodes, pods));
         }
 
-        return pods.Select(pod => PodState.UntilAvailable(pod.Json, set.Json, Now)).Where(static left => left > TimeSpan.Zero).Min();
+        return pods.Select(pod => PodState.UntilAvailable(pod.Json, set.Json, Now))
+            .Where(static left => left > TimeSpan.Zero)
+            .Min();
     }
 
-    protected override string? RevisionName(StoredObject workload, StoredObject pod) => $"{workload.Name}-{pod.Labels.Text(RevisionLabel)}";
+    protected override string? RevisionName(StoredObject workload, StoredObject pod) =>
+        $"{workload.Name}-{pod.Labels.Text(RevisionLabel)}";
 
-    private void Place(StoredObject set, JsonObject template, string hash, HashSet<string> nodes, List<StoredObject> pods)
+    private void Place(
+        StoredObject set,
+        JsonObject template,
+        string hash,
+        HashSet<string> nodes,
+        List<StoredObject> pods
+    )
     {
         foreach (StoredObject pod in pods.Where(static pod => !pod.IsBeingDeleted))
         {
             string node = PodState.Node(pod.Json) ?? string.Empty;
-            bool isDuplicate = pods.Any(other => other.Revision < pod.Revision && !other.IsBeingDeleted && PodState.Node(other.Json) == node);
+            bool isDuplicate = pods.Any(other =>
+                other.Revision < pod.Revision && !other.IsBeingDeleted && PodState.Node(other.Json) == node
+            );
             if (isDuplicate || PodState.HasFinished(pod.Json) || !nodes.Contains(node))
             {
                 Remove(set, pod);
@@ -65,21 +78,26 @@ internal sealed class DaemonSetController(ControllerContext context)
 
     private void Roll(StoredObject set, string hash, int nodes, List<StoredObject> pods)
     {
-        long allowed = IntOrPercent.Of(set.Json.At("spec", "updateStrategy", "rollingUpdate", "maxUnavailable"), nodes) ?? 1;
+        long allowed = IntOrPercent.Of(set.Json.At("spec", "updateStrategy", "rollingUpdate", "maxUnavailable"), nodes)
+            ?? 1;
         StoredObject[] available = [.. pods.Where(pod => IsAvailable(set, pod))];
         StoredObject[] outdated = [.. pods.Where(pod => !pod.IsBeingDeleted && pod.Labels.Text(RevisionLabel) != hash)];
 
         // An outdated Pod that is not available anyway does not count.
-        IEnumerable<StoredObject> next = outdated.Intersect(available).Take((int)Math.Max(0, allowed - (nodes - available.Length)));
+        IEnumerable<StoredObject> next = outdated
+            .Intersect(available)
+            .Take((int)Math.Max(0, allowed - (nodes - available.Length)));
         foreach (StoredObject pod in outdated.Except(available).Concat(next))
         {
             Remove(set, pod);
         }
     }
 
-    private bool IsAvailable(StoredObject set, StoredObject pod) => !pod.IsBeingDeleted && PodState.UntilAvailable(pod.Json, set.Json, Now) == TimeSpan.Zero;
+    private bool IsAvailable(StoredObject set, StoredObject pod) =>
+        !pod.IsBeingDeleted && PodState.UntilAvailable(pod.Json, set.Json, Now) == TimeSpan.Zero;
 
-    private void Remove(StoredObject set, StoredObject pod) => Do(set, "Delete", () => Delete(pod), static name => $"Deleted pod: {name}", "Error deleting");
+    private void Remove(StoredObject set, StoredObject pod) =>
+        Do(set, "Delete", () => Delete(pod), static name => $"Deleted pod: {name}", "Error deleting");
 
     private JsonObject Status(StoredObject set, string hash, HashSet<string> nodes, List<StoredObject> pods)
     {

@@ -5,7 +5,8 @@ using ConsulPets.Sandbox.Store;
 namespace ConsulPets.Sandbox.Controllers;
 
 /// <summary>Writes the Endpoints and the EndpointSlice of each Service that has a selector.</summary>
-internal sealed class EndpointController(ControllerContext context) : Controller(context, "endpoint-controller", ResourceKinds.Services, ResourceKinds.Pods)
+internal sealed class EndpointController(ControllerContext context)
+    : Controller(context, "endpoint-controller", ResourceKinds.Services, ResourceKinds.Pods)
 {
     private const string ManagedBy = "endpointslice.kubernetes.io/managed-by";
     private const string TriggerTime = "endpoints.kubernetes.io/last-change-trigger-time";
@@ -18,7 +19,12 @@ internal sealed class EndpointController(ControllerContext context) : Controller
             bool isOwn = endpoints.Json.Text("metadata", "annotations", TriggerTime) is not null;
             if (isOwn && Registry.Find(ResourceKinds.Services, endpoints.Namespace, endpoints.Name) is null)
             {
-                Registry.Delete(ResourceKinds.Endpoints, endpoints.Namespace, endpoints.Name, new DeleteRequest(Uid: endpoints.Uid));
+                Registry.Delete(
+                    ResourceKinds.Endpoints,
+                    endpoints.Namespace,
+                    endpoints.Name,
+                    new DeleteRequest(Uid: endpoints.Uid)
+                );
             }
         }
     }
@@ -36,7 +42,11 @@ internal sealed class EndpointController(ControllerContext context) : Controller
         [
             .. Registry
                 .List(ResourceKinds.Pods, service.Namespace)
-                .Where(pod => selector.Matches(pod.Json) && pod.Json.Text("status", "podIP") is not null && !PodState.HasFinished(pod.Json)),
+                .Where(pod =>
+                    selector.Matches(pod.Json)
+                    && pod.Json.Text("status", "podIP") is not null
+                    && !PodState.HasFinished(pod.Json)
+                ),
         ];
         bool publishesAll = service.Json.Truth("spec", "publishNotReadyAddresses") == true;
         var labels = (JsonObject)(service.Labels ?? []).DeepClone();
@@ -45,7 +55,9 @@ internal sealed class EndpointController(ControllerContext context) : Controller
             labels["service.kubernetes.io/headless"] = string.Empty;
         }
 
-        var ports = new JsonArray([.. service.Json.Items("spec", "ports").Select(port => Port(port, pods)).OfType<JsonNode>()]);
+        var ports = new JsonArray([
+            .. service.Json.Items("spec", "ports").Select(port => Port(port, pods)).OfType<JsonNode>(),
+        ]);
         Write(ResourceKinds.Endpoints, service, labels, Endpoints(service, pods, ports, publishesAll));
         labels = (JsonObject)labels.DeepClone();
         labels["kubernetes.io/service-name"] = service.Name;
@@ -67,7 +79,10 @@ internal sealed class EndpointController(ControllerContext context) : Controller
     private static JsonObject Endpoints(StoredObject service, StoredObject[] pods, JsonArray ports, bool publishesAll)
     {
         ILookup<bool, JsonNode> addresses = pods.Where(pod => publishesAll || !pod.IsBeingDeleted)
-            .ToLookup(pod => publishesAll || PodState.IsReady(pod.Json), pod => (JsonNode)Address(service, pod, "ip", pod.Json.Text("status", "podIP")));
+            .ToLookup(
+                pod => publishesAll || PodState.IsReady(pod.Json),
+                pod => (JsonNode)Address(service, pod, "ip", pod.Json.Text("status", "podIP"))
+            );
         var subset = new JsonObject();
         if (addresses[true].Any())
         {
@@ -123,7 +138,8 @@ internal sealed class EndpointController(ControllerContext context) : Controller
         return json;
     }
 
-    // The number behind a named target port is read from the first Pod: the Pods of one Service are assumed to agree on it.
+    // The number behind a named target port is read from the first Pod: the Pods of one Service are assumed to agree on
+    // it.
     private static JsonObject? Port(JsonObject port, StoredObject[] pods)
     {
         string protocol = port.Text("protocol") ?? "TCP";
@@ -176,7 +192,13 @@ internal sealed class EndpointController(ControllerContext context) : Controller
         }
         else
         {
-            Registry.Update(kind, service.Namespace, service.Name, _ => (JsonObject)content.DeepClone(), WriteRequest.Controller);
+            Registry.Update(
+                kind,
+                service.Namespace,
+                service.Name,
+                _ => (JsonObject)content.DeepClone(),
+                WriteRequest.Controller
+            );
         }
     }
 }

@@ -8,7 +8,8 @@ using ConsulPets.Sandbox.Store;
 namespace ConsulPets.Sandbox.Controllers;
 
 /// <summary>
-/// Writes events. The name of an event is derived from its content, so a repeated event is counted instead of written again.
+/// Writes events. The name of an event is derived from its content, so a repeated event is counted instead of written
+/// again.
 /// </summary>
 internal sealed class EventRecorder(ObjectRegistry registry)
 {
@@ -19,10 +20,20 @@ internal sealed class EventRecorder(ObjectRegistry registry)
     /// <param name="component">The reporting component, such as <c>kubelet</c>.</param>
     /// <param name="fieldPath">A part of the object, such as <c>spec.containers{consul}</c>.</param>
     /// <param name="isRepeated">False for a state that each round of a controller reports again.</param>
-    public void Record(StoredObject about, string type, string reason, string message, string component, string? fieldPath = null, bool isRepeated = true)
+    public void Record(
+        StoredObject about,
+        string type,
+        string reason,
+        string message,
+        string component,
+        string? fieldPath = null,
+        bool isRepeated = true
+    )
     {
         string place = about.Namespace.Length == 0 ? "default" : about.Namespace;
-        byte[] hash = SHA256.HashData(Encoding.UTF8.GetBytes($"{about.Uid}\n{type}\n{reason}\n{message}\n{component}\n{fieldPath}"));
+        byte[] hash = SHA256.HashData(
+            Encoding.UTF8.GetBytes($"{about.Uid}\n{type}\n{reason}\n{message}\n{component}\n{fieldPath}")
+        );
         string name = $"{about.Name}.{Convert.ToHexStringLower(hash.AsSpan(0, 8))}";
         string now = JsonText.Timestamp(registry.Clock.GetUtcNow());
         var request = new WriteRequest(component);

@@ -3,15 +3,23 @@ using ConsulPets.Sandbox.Store;
 
 namespace ConsulPets.Sandbox.Controllers;
 
-/// <summary>Deletes objects whose owners are gone, and completes deletions that wait for dependents or orphan them.</summary>
-internal sealed class GarbageController(ControllerContext context) : Controller(context, "garbage-collector-controller", Kinds[0], Kinds)
+/// <summary>
+/// Deletes objects whose owners are gone, and completes deletions that wait for dependents or orphan them.
+/// </summary>
+internal sealed class GarbageController(ControllerContext context)
+    : Controller(context, "garbage-collector-controller", Kinds[0], Kinds)
 {
-    private static readonly ResourceKind[] Kinds = [.. ResourceKinds.All.Where(static kind => kind != ResourceKinds.Events)];
+    private static readonly ResourceKind[] Kinds =
+    [
+        .. ResourceKinds.All.Where(static kind => kind != ResourceKinds.Events),
+    ];
 
     private ILookup<string, (StoredObject Item, Owner Owner)>? dependents;
 
     protected override void BeginRound() =>
-        dependents = Items().SelectMany(static item => Owner.Of(item).Select(owner => (Item: item, Owner: owner))).ToLookup(static pair => pair.Owner.Uid);
+        dependents = Items()
+            .SelectMany(static item => Owner.Of(item).Select(owner => (Item: item, Owner: owner)))
+            .ToLookup(static pair => pair.Owner.Uid);
 
     protected override IEnumerable<StoredObject> Items() => Kinds.SelectMany(kind => Registry.List(kind));
 
@@ -26,16 +34,24 @@ internal sealed class GarbageController(ControllerContext context) : Controller(
         Owner[] owners = [.. Owner.Of(item)];
         if (owners.Length > 0 && owners.All(IsGone))
         {
-            Registry.Delete(ResourceKinds.Find(item.Key.Group, item.Key.Resource)!, item.Namespace, item.Name, new DeleteRequest(Uid: item.Uid));
+            Registry.Delete(
+                ResourceKinds.Find(item.Key.Group, item.Key.Resource)!,
+                item.Namespace,
+                item.Name,
+                new DeleteRequest(Uid: item.Uid)
+            );
         }
 
         return null;
     }
 
     private static void RemoveFinalizers(JsonObject json) =>
-        (json.At("metadata", "finalizers") as JsonArray)?.RemoveAll(static name => name.Text() is Deletion.Orphan or Deletion.Foreground);
+        (json.At("metadata", "finalizers") as JsonArray)?.RemoveAll(static name =>
+            name.Text() is Deletion.Orphan or Deletion.Foreground
+        );
 
-    private static bool HasFinalizer(StoredObject item, string finalizer) => item.Json.Texts("metadata", "finalizers").Contains(finalizer);
+    private static bool HasFinalizer(StoredObject item, string finalizer) =>
+        item.Json.Texts("metadata", "finalizers").Contains(finalizer);
 
     // An owner that is deleted in the foreground waits for its dependents, so they count as abandoned too.
     private bool IsGone(Owner owner)
@@ -47,7 +63,8 @@ internal sealed class GarbageController(ControllerContext context) : Controller(
         }
 
         StoredObject? found = Registry.Store.Get(owner.Key);
-        return found?.Uid != owner.Uid || (owner.BlocksDeletion && found.IsBeingDeleted && HasFinalizer(found, Deletion.Foreground));
+        return found?.Uid != owner.Uid
+            || (owner.BlocksDeletion && found.IsBeingDeleted && HasFinalizer(found, Deletion.Foreground));
     }
 
     private void Finish(StoredObject item)
@@ -58,13 +75,20 @@ internal sealed class GarbageController(ControllerContext context) : Controller(
             return;
         }
 
-        StoredObject[] left = [.. dependents![item.Uid].Where(pair => isOrphaning || pair.Owner.BlocksDeletion).Select(static pair => pair.Item)];
+        StoredObject[] left =
+        [
+            .. dependents!
+                [item.Uid]
+                .Where(pair => isOrphaning || pair.Owner.BlocksDeletion)
+                .Select(static pair => pair.Item),
+        ];
         foreach (StoredObject dependent in isOrphaning ? left : [])
         {
             Change(dependent, json => Owner.Remove(json, item.Uid), WriteRequest.Controller);
         }
 
-        // The finalizer is removed in a round that finds no dependents, so no dependent that was created in the meantime is lost.
+        // The finalizer is removed in a round that finds no dependents, so no dependent that was created in the
+        // meantime is lost.
         if (left.Length == 0)
         {
             Change(item, RemoveFinalizers, WriteRequest.Controller);

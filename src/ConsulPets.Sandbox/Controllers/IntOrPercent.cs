@@ -16,7 +16,8 @@ internal static class IntOrPercent
         }
 
         string text = value.Text() ?? string.Empty;
-        return !long.TryParse(text.TrimEnd('%'), NumberStyles.None, CultureInfo.InvariantCulture, out long parsed) ? null
+        return !long.TryParse(text.TrimEnd('%'), NumberStyles.None, CultureInfo.InvariantCulture, out long parsed)
+                ? null
             : text.EndsWith('%') ? ((parsed * total) + 99) / 100
             : parsed;
     }

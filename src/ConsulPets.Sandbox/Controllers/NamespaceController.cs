@@ -4,7 +4,8 @@ using ConsulPets.Sandbox.Store;
 namespace ConsulPets.Sandbox.Controllers;
 
 /// <summary>Deletes the content of a namespace that is being deleted, then the namespace.</summary>
-internal sealed class NamespaceController(ControllerContext context) : Controller(context, "namespace-controller", ResourceKinds.Namespaces, Kinds)
+internal sealed class NamespaceController(ControllerContext context)
+    : Controller(context, "namespace-controller", ResourceKinds.Namespaces, Kinds)
 {
     private static readonly ResourceKind[] Kinds = [.. ResourceKinds.All.Where(static kind => kind.IsNamespaced)];
 

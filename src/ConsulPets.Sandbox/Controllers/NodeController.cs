@@ -4,7 +4,8 @@ using ConsulPets.Sandbox.Store;
 namespace ConsulPets.Sandbox.Controllers;
 
 /// <summary>Marks a node as unknown, and its Pods as not ready, if its heartbeat stops.</summary>
-internal sealed class NodeController(ControllerContext context) : Controller(context, "node-controller", ResourceKinds.Nodes, ResourceKinds.Pods)
+internal sealed class NodeController(ControllerContext context)
+    : Controller(context, "node-controller", ResourceKinds.Nodes, ResourceKinds.Pods)
 {
     // The default of kube-controller-manager --node-monitor-grace-period.
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(40);
@@ -38,13 +39,25 @@ internal sealed class NodeController(ControllerContext context) : Controller(con
         {
             Change(
                 node,
-                json => PodState.SetCondition(json, "Ready", "Unknown", Now, "NodeStatusUnknown", "Kubelet stopped posting node status."),
+                json =>
+                    PodState.SetCondition(
+                        json,
+                        "Ready",
+                        "Unknown",
+                        Now,
+                        "NodeStatusUnknown",
+                        "Kubelet stopped posting node status."
+                    ),
                 WriteRequest.Status
             );
             Event(node, "Normal", "NodeNotReady", $"Node {node.Name} status is now: NodeNotReady");
         }
 
-        foreach (StoredObject pod in Registry.List(ResourceKinds.Pods).Where(pod => PodState.Node(pod.Json) == node.Name && PodState.IsReady(pod.Json)))
+        foreach (
+            StoredObject pod in Registry
+                .List(ResourceKinds.Pods)
+                .Where(pod => PodState.Node(pod.Json) == node.Name && PodState.IsReady(pod.Json))
+        )
         {
             Change(pod, json => PodState.SetCondition(json, "Ready", "False", Now), WriteRequest.Status);
             Event(pod, "Warning", "NodeNotReady", "Node is not ready");

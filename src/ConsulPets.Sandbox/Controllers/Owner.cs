@@ -11,7 +11,9 @@ internal sealed record Owner(string Uid, ObjectKey? Key, bool IsController, bool
             .Json.Items("metadata", "ownerReferences")
             .Select(reference => new Owner(
                 reference.Text("uid") ?? string.Empty,
-                ResourceKinds.OfManifest(reference.Text("apiVersion"), reference.Text("kind"))?.Key(item.Namespace, reference.Text("name") ?? string.Empty),
+                ResourceKinds
+                    .OfManifest(reference.Text("apiVersion"), reference.Text("kind"))
+                    ?.Key(item.Namespace, reference.Text("name") ?? string.Empty),
                 reference.Truth("controller") == true,
                 reference.Truth("blockOwnerDeletion") == true
             ));

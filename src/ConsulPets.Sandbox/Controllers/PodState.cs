@@ -13,11 +13,14 @@ internal static class PodState
 
     public static bool HasFinished(JsonObject pod) => Phase(pod) is "Succeeded" or "Failed";
 
-    public static JsonObject? Condition(JsonObject json, string type) => json.Items("status", "conditions").FirstOrDefault(item => item.Text("type") == type);
+    public static JsonObject? Condition(JsonObject json, string type) =>
+        json.Items("status", "conditions").FirstOrDefault(item => item.Text("type") == type);
 
     public static bool IsReady(JsonObject json) => Condition(json, "Ready").Text("status") == "True";
 
-    /// <summary>Returns how long a ready Pod must stay ready until it counts as available, or null if it is not ready.</summary>
+    /// <summary>
+    /// Returns how long a ready Pod must stay ready until it counts as available, or null if it is not ready.
+    /// </summary>
     public static TimeSpan? UntilAvailable(JsonObject pod, JsonObject workload, DateTimeOffset now)
     {
         if (Phase(pod) != "Running" || !IsReady(pod))
@@ -31,16 +34,33 @@ internal static class PodState
     }
 
     public static DateTimeOffset? Time(string? text) =>
-        DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time) ? time : null;
+        DateTimeOffset.TryParse(
+            text,
+            CultureInfo.InvariantCulture,
+            DateTimeStyles.AssumeUniversal,
+            out DateTimeOffset time
+        )
+            ? time
+            : null;
 
     /// <summary>Sets a condition. The transition time changes only with the status.</summary>
-    public static void SetCondition(JsonObject json, string type, string value, DateTimeOffset now, string? reason = null, string? message = null)
+    public static void SetCondition(
+        JsonObject json,
+        string type,
+        string value,
+        DateTimeOffset now,
+        string? reason = null,
+        string? message = null
+    )
     {
         if (Condition(json, type) is not { } condition)
         {
             condition = new JsonObject { ["type"] = type };
             JsonObject status = json.Make("status");
-            status["conditions"] = new JsonArray([.. status.Items("conditions").Select(static other => other.DeepClone()), condition]);
+            status["conditions"] = new JsonArray([
+                .. status.Items("conditions").Select(static other => other.DeepClone()),
+                condition,
+            ]);
         }
 
         if (condition.Text("status") != value)

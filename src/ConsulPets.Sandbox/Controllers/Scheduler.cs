@@ -6,13 +6,16 @@ namespace ConsulPets.Sandbox.Controllers;
 internal sealed class Scheduler(ControllerContext context)
     : Controller(context, "default-scheduler", ResourceKinds.Pods, ResourceKinds.Nodes, ResourceKinds.Claims)
 {
-    protected override IEnumerable<StoredObject> Items() => base.Items().Where(static pod => PodState.Node(pod.Json) is null && !pod.IsBeingDeleted);
+    protected override IEnumerable<StoredObject> Items() =>
+        base.Items().Where(static pod => PodState.Node(pod.Json) is null && !pod.IsBeingDeleted);
 
     protected override TimeSpan? Sync(StoredObject pod)
     {
         StoredObject[] others =
         [
-            .. Registry.List(ResourceKinds.Pods).Where(static other => PodState.Node(other.Json) is not null && !PodState.HasFinished(other.Json)),
+            .. Registry
+                .List(ResourceKinds.Pods)
+                .Where(static other => PodState.Node(other.Json) is not null && !PodState.HasFinished(other.Json)),
         ];
         IReadOnlyList<StoredObject> nodes = Registry.List(ResourceKinds.Nodes);
         (StoredObject? node, string reason) = Placement.Choose(pod, nodes, others);
@@ -34,7 +37,12 @@ internal sealed class Scheduler(ControllerContext context)
 
     private string? ClaimProblem(StoredObject pod)
     {
-        foreach (string name in pod.Json.Items("spec", "volumes").Select(static volume => volume.Text("persistentVolumeClaim", "claimName")).OfType<string>())
+        foreach (
+            string name in pod
+                .Json.Items("spec", "volumes")
+                .Select(static volume => volume.Text("persistentVolumeClaim", "claimName"))
+                .OfType<string>()
+        )
         {
             StoredObject? claim = Registry.Find(ResourceKinds.Claims, pod.Namespace, name);
             string? problem =
@@ -58,7 +66,11 @@ internal sealed class Scheduler(ControllerContext context)
             return;
         }
 
-        Change(pod, json => PodState.SetCondition(json, "PodScheduled", "False", Now, "Unschedulable", reason), WriteRequest.Status);
+        Change(
+            pod,
+            json => PodState.SetCondition(json, "PodScheduled", "False", Now, "Unschedulable", reason),
+            WriteRequest.Status
+        );
         Event(pod, "Warning", "FailedScheduling", reason);
     }
 

@@ -7,14 +7,25 @@ namespace ConsulPets.Sandbox.Controllers;
 
 /// <summary>Creates the default ServiceAccount and the CA certificate in each namespace.</summary>
 internal sealed class ServiceAccountController(ControllerContext context)
-    : Controller(context, "serviceaccount-controller", ResourceKinds.Namespaces, ResourceKinds.ServiceAccounts, ResourceKinds.ConfigMaps)
+    : Controller(
+        context,
+        "serviceaccount-controller",
+        ResourceKinds.Namespaces,
+        ResourceKinds.ServiceAccounts,
+        ResourceKinds.ConfigMaps
+    )
 {
     protected override TimeSpan? Sync(StoredObject item)
     {
         if (!item.IsBeingDeleted)
         {
             Ensure(ResourceKinds.ServiceAccounts, item.Name, "default", []);
-            Ensure(ResourceKinds.ConfigMaps, item.Name, "kube-root-ca.crt", new JsonObject { ["data"] = new JsonObject { ["ca.crt"] = Context.CaPem } });
+            Ensure(
+                ResourceKinds.ConfigMaps,
+                item.Name,
+                "kube-root-ca.crt",
+                new JsonObject { ["data"] = new JsonObject { ["ca.crt"] = Context.CaPem } }
+            );
         }
 
         return null;
@@ -30,7 +41,9 @@ internal sealed class ServiceAccountController(ControllerContext context)
     }
 }
 
-/// <summary>Writes a token into each Secret that asks for one, and deletes the Secret with its ServiceAccount.</summary>
+/// <summary>
+/// Writes a token into each Secret that asks for one, and deletes the Secret with its ServiceAccount.
+/// </summary>
 internal sealed class TokenController(ControllerContext context)
     : Controller(context, "tokens-controller", ResourceKinds.Secrets, ResourceKinds.ServiceAccounts)
 {

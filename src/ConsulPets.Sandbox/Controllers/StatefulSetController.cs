@@ -5,11 +5,18 @@ using ConsulPets.Sandbox.Store;
 namespace ConsulPets.Sandbox.Controllers;
 
 /// <summary>
-/// Runs StatefulSets with the steps of the real controller (Kubernetes source, pkg/controller/statefulset/stateful_set_control.go). As in a
-/// real cluster, a Pod that does not become ready also blocks a rollback until somebody deletes it (kubernetes issue 67250).
+/// Runs StatefulSets with the steps of the real controller (Kubernetes source,
+/// pkg/controller/statefulset/stateful_set_control.go). As in a real cluster, a Pod that does not become ready also
+/// blocks a rollback until somebody deletes it (kubernetes issue 67250).
 /// </summary>
 internal sealed class StatefulSetController(ControllerContext context)
-    : WorkloadController(context, "statefulset-controller", ResourceKinds.StatefulSets, "controller.kubernetes.io/hash", ResourceKinds.Claims)
+    : WorkloadController(
+        context,
+        "statefulset-controller",
+        ResourceKinds.StatefulSets,
+        "controller.kubernetes.io/hash",
+        ResourceKinds.Claims
+    )
 {
     protected override TimeSpan? Sync(StoredObject set)
     {
@@ -20,7 +27,9 @@ internal sealed class StatefulSetController(ControllerContext context)
 
         List<StoredObject> pods = OwnedBy(set, ResourceKinds.Pods, name => Ordinal(set, name) is not null);
         (StoredObject update, IReadOnlyList<StoredObject> revisions) = Revise(set, pods);
-        StoredObject current = revisions.FirstOrDefault(revision => revision.Name == set.Json.Text("status", "currentRevision")) ?? update;
+        StoredObject current = revisions.FirstOrDefault(revision =>
+            revision.Name == set.Json.Text("status", "currentRevision")
+        ) ?? update;
         try
         {
             Act(new Round(set, current, update, pods.ToDictionary(pod => Ordinal(set, pod.Name)!.Value)));
@@ -30,14 +39,21 @@ internal sealed class StatefulSetController(ControllerContext context)
             WriteStatus(set, Status(set, pods, current.Name, update.Name));
         }
 
-        return pods.Select(pod => PodState.UntilAvailable(pod.Json, set.Json, Now)).Where(static left => left > TimeSpan.Zero).Min();
+        return pods.Select(pod => PodState.UntilAvailable(pod.Json, set.Json, Now))
+            .Where(static left => left > TimeSpan.Zero)
+            .Min();
     }
 
     protected override string? RevisionName(StoredObject workload, StoredObject pod) => pod.Labels.Text(RevisionLabel);
 
     private static int? Ordinal(StoredObject set, string podName) =>
         podName.StartsWith($"{set.Name}-", StringComparison.Ordinal)
-        && int.TryParse(podName.AsSpan(set.Name.Length + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int ordinal)
+        && int.TryParse(
+            podName.AsSpan(set.Name.Length + 1),
+            NumberStyles.None,
+            CultureInfo.InvariantCulture,
+            out int ordinal
+        )
             ? ordinal
             : null;
 
@@ -53,7 +69,10 @@ internal sealed class StatefulSetController(ControllerContext context)
         }
 
         IEnumerable<KeyValuePair<int, StoredObject>> condemned = round.Pods.Where(pod => pod.Key >= round.Replicas);
-        StoredObject[] surplus = [.. condemned.OrderByDescending(static pod => pod.Key).Select(static pod => pod.Value)];
+        StoredObject[] surplus =
+        [
+            .. condemned.OrderByDescending(static pod => pod.Key).Select(static pod => pod.Value),
+        ];
         StoredObject? firstUnavailable = surplus.LastOrDefault(pod => !IsAvailable(round, pod));
         foreach (StoredObject pod in surplus)
         {
@@ -75,7 +94,8 @@ internal sealed class StatefulSetController(ControllerContext context)
         }
     }
 
-    // The set owns the claims that Kubernetes deletes with it, and a surplus Pod those that go with the Pod. Claims without a Pod keep their owner.
+    // The set owns the claims that Kubernetes deletes with it, and a surplus Pod those that go with the Pod. Claims
+    // without a Pod keep their owner.
     private void ChangeClaimOwners(Round round)
     {
         JsonObject? policy = round.Set.Json.Part("spec", "persistentVolumeClaimRetentionPolicy");
@@ -87,8 +107,15 @@ internal sealed class StatefulSetController(ControllerContext context)
                 : null;
             foreach (JsonObject template in round.Set.Json.Items("spec", "volumeClaimTemplates"))
             {
-                StoredObject? claim = Registry.Find(ResourceKinds.Claims, round.Set.Namespace, ClaimName(round, template, ordinal));
-                if (claim is null || Owner.Of(claim).Select(static one => one.Uid).SequenceEqual(owner is null ? [] : [owner.Uid]))
+                StoredObject? claim = Registry.Find(
+                    ResourceKinds.Claims,
+                    round.Set.Namespace,
+                    ClaimName(round, template, ordinal)
+                );
+                if (
+                    claim is null
+                    || Owner.Of(claim).Select(static one => one.Uid).SequenceEqual(owner is null ? [] : [owner.Uid])
+                )
                 {
                     continue;
                 }
@@ -157,7 +184,8 @@ internal sealed class StatefulSetController(ControllerContext context)
         }
     }
 
-    private bool IsAvailable(Round round, StoredObject pod) => !pod.IsBeingDeleted && PodState.UntilAvailable(pod.Json, round.Set.Json, Now) == TimeSpan.Zero;
+    private bool IsAvailable(Round round, StoredObject pod) =>
+        !pod.IsBeingDeleted && PodState.UntilAvailable(pod.Json, round.Set.Json, Now) == TimeSpan.Zero;
 
     private void Remove(Round round, StoredObject pod)
     {
@@ -230,14 +258,20 @@ internal sealed class StatefulSetController(ControllerContext context)
         );
     }
 
-    private static string ClaimName(Round round, JsonObject template, int ordinal) => $"{template.Text("metadata", "name")}-{round.PodName(ordinal)}";
+    private static string ClaimName(Round round, JsonObject template, int ordinal) =>
+        $"{template.Text("metadata", "name")}-{round.PodName(ordinal)}";
 
     private JsonObject Status(StoredObject set, List<StoredObject> pods, string current, string update)
     {
-        int Count(string revision) => pods.Count(pod => !pod.IsBeingDeleted && pod.Labels.Text(RevisionLabel) == revision);
+        int Count(string revision) =>
+            pods.Count(pod => !pod.IsBeingDeleted && pod.Labels.Text(RevisionLabel) == revision);
 
         long replicas = set.Json.Number("spec", "replicas") ?? 1;
-        TimeSpan?[] ready = [.. pods.Select(pod => PodState.UntilAvailable(pod.Json, set.Json, Now)).Where(static left => left is not null)];
+        TimeSpan?[] ready =
+        [
+            .. pods.Select(pod => PodState.UntilAvailable(pod.Json, set.Json, Now))
+                .Where(static left => left is not null),
+        ];
         bool isRolled = Count(update) == replicas && ready.Length == replicas && pods.Count == replicas;
         if (isRolled && set.Json.Text("spec", "updateStrategy", "type") != "OnDelete")
         {
@@ -258,7 +292,12 @@ internal sealed class StatefulSetController(ControllerContext context)
         };
     }
 
-    private sealed record Round(StoredObject Set, StoredObject Current, StoredObject Update, IReadOnlyDictionary<int, StoredObject> Pods)
+    private sealed record Round(
+        StoredObject Set,
+        StoredObject Current,
+        StoredObject Update,
+        IReadOnlyDictionary<int, StoredObject> Pods
+    )
     {
         public int Replicas { get; } = (int)(Set.Json.Number("spec", "replicas") ?? 1);
 
@@ -267,7 +306,8 @@ internal sealed class StatefulSetController(ControllerContext context)
         public bool IsOnDelete { get; } = Set.Json.Text("spec", "updateStrategy", "type") == "OnDelete";
 
         // Pods below this ordinal keep the current template.
-        public int Partition { get; } = (int)(Set.Json.Number("spec", "updateStrategy", "rollingUpdate", "partition") ?? 0);
+        public int Partition { get; } =
+            (int)(Set.Json.Number("spec", "updateStrategy", "rollingUpdate", "partition") ?? 0);
 
         public string PodName(int ordinal) => string.Create(CultureInfo.InvariantCulture, $"{Set.Name}-{ordinal}");
     }

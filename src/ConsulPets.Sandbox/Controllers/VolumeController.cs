@@ -10,7 +10,11 @@ internal sealed class VolumeController(ControllerContext context)
     protected override TimeSpan? Sync(StoredObject volume)
     {
         JsonObject? claim = volume.Json.Part("spec", "claimRef");
-        StoredObject? found = Registry.Find(ResourceKinds.Claims, claim.Text("namespace") ?? string.Empty, claim.Text("name") ?? string.Empty);
+        StoredObject? found = Registry.Find(
+            ResourceKinds.Claims,
+            claim.Text("namespace") ?? string.Empty,
+            claim.Text("name") ?? string.Empty
+        );
         string phase =
             claim.Text("uid") is null ? "Available"
             : found?.Uid == claim.Text("uid") ? "Bound"

@@ -7,16 +7,26 @@ using ConsulPets.Sandbox.Store;
 namespace ConsulPets.Sandbox.Controllers;
 
 /// <summary>What StatefulSets and DaemonSets share: owned objects, revisions of the template, and the status.</summary>
-internal abstract class WorkloadController(ControllerContext context, string name, ResourceKind kind, string hashLabel, ResourceKind related)
-    : Controller(context, name, kind, ResourceKinds.Pods, ResourceKinds.ControllerRevisions, related)
+internal abstract class WorkloadController(
+    ControllerContext context,
+    string name,
+    ResourceKind kind,
+    string hashLabel,
+    ResourceKind related
+) : Controller(context, name, kind, ResourceKinds.Pods, ResourceKinds.ControllerRevisions, related)
 {
     /// <summary>The label with the revision that a Pod was created from.</summary>
     protected const string RevisionLabel = "controller-revision-hash";
 
     /// <summary>
-    /// Returns the objects that a workload owns. Adopts orphans that its selector matches, and releases objects that it no longer matches.
+    /// Returns the objects that a workload owns. Adopts orphans that its selector matches, and releases objects that it
+    /// no longer matches.
     /// </summary>
-    protected List<StoredObject> OwnedBy(StoredObject workload, ResourceKind ownedKind, Func<string, bool>? isOwnName = null)
+    protected List<StoredObject> OwnedBy(
+        StoredObject workload,
+        ResourceKind ownedKind,
+        Func<string, bool>? isOwnName = null
+    )
     {
         ObjectSelector selector = ObjectSelector.OfManifest(workload.Json.Part("spec", "selector"));
         var owned = new List<StoredObject>();
@@ -43,8 +53,13 @@ internal abstract class WorkloadController(ControllerContext context, string nam
         return owned;
     }
 
-    /// <summary>Returns the revision of the current template, and all revisions. Deletes old revisions that no Pod uses.</summary>
-    protected (StoredObject Latest, IReadOnlyList<StoredObject> All) Revise(StoredObject workload, IReadOnlyList<StoredObject> pods)
+    /// <summary>
+    /// Returns the revision of the current template, and all revisions. Deletes old revisions that no Pod uses.
+    /// </summary>
+    protected (StoredObject Latest, IReadOnlyList<StoredObject> All) Revise(
+        StoredObject workload,
+        IReadOnlyList<StoredObject> pods
+    )
     {
         List<StoredObject> all = [.. OwnedBy(workload, ResourceKinds.ControllerRevisions).OrderBy(Number)];
         var template = (JsonObject)workload.Json.Part("spec", "template")!.DeepClone();
@@ -63,7 +78,12 @@ internal abstract class WorkloadController(ControllerContext context, string nam
             Change(latest, json => json["revision"] = next, WriteRequest.Controller);
         }
 
-        HashSet<string?> used = [latest.Name, workload.Json.Text("status", "currentRevision"), .. pods.Select(pod => RevisionName(workload, pod))];
+        HashSet<string?> used =
+        [
+            latest.Name,
+            workload.Json.Text("status", "currentRevision"),
+            .. pods.Select(pod => RevisionName(workload, pod)),
+        ];
         StoredObject[] unused = [.. all.Where(revision => !used.Contains(revision.Name))];
         foreach (StoredObject old in unused.SkipLast((int)(workload.Json.Number("spec", "revisionHistoryLimit") ?? 10)))
         {
@@ -89,7 +109,13 @@ internal abstract class WorkloadController(ControllerContext context, string nam
     }
 
     /// <summary>Creates or deletes an object for a workload, and records the result as an event.</summary>
-    protected void Do(StoredObject workload, string verb, Func<StoredObject> write, Func<string, string> describe, string failure)
+    protected void Do(
+        StoredObject workload,
+        string verb,
+        Func<StoredObject> write,
+        Func<string, string> describe,
+        string failure
+    )
     {
         try
         {
@@ -103,9 +129,11 @@ internal abstract class WorkloadController(ControllerContext context, string nam
         }
     }
 
-    protected StoredObject Delete(StoredObject pod) => Registry.Delete(ResourceKinds.Pods, pod.Namespace, pod.Name, new DeleteRequest(Uid: pod.Uid)).Object;
+    protected StoredObject Delete(StoredObject pod) =>
+        Registry.Delete(ResourceKinds.Pods, pod.Namespace, pod.Name, new DeleteRequest(Uid: pod.Uid)).Object;
 
-    protected void WriteStatus(StoredObject workload, JsonObject status) => Change(workload, json => json["status"] = status.DeepClone(), WriteRequest.Status);
+    protected void WriteStatus(StoredObject workload, JsonObject status) =>
+        Change(workload, json => json["status"] = status.DeepClone(), WriteRequest.Status);
 
     private static long Number(StoredObject revision) => revision.Json.Number("revision") ?? 0;
 
@@ -116,14 +144,17 @@ internal abstract class WorkloadController(ControllerContext context, string nam
         // A workload that was deleted with --cascade=orphan must not adopt its Pods again.
         if (isAdopted && Registry.Store.Get(workload.Key) is { IsBeingDeleted: false } live && live.Uid == workload.Uid)
         {
-            IEnumerable<JsonNode> others = json.Items("metadata", "ownerReferences").Select(static one => one.DeepClone());
+            IEnumerable<JsonNode> others = json.Items("metadata", "ownerReferences")
+                .Select(static one => one.DeepClone());
             json.Make("metadata")["ownerReferences"] = new JsonArray([.. others, Owner.Reference(workload)]);
         }
     }
 
     private StoredObject CreateRevision(StoredObject workload, JsonObject data, long number)
     {
-        string hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(data.ToJsonString())).AsSpan(0, 5));
+        string hash = Convert.ToHexStringLower(
+            SHA256.HashData(Encoding.UTF8.GetBytes(data.ToJsonString())).AsSpan(0, 5)
+        );
         var labels = (JsonObject)(data.Part("spec", "template", "metadata", "labels") ?? []).DeepClone();
         labels[hashLabel] = hash;
         var metadata = new JsonObject
@@ -143,6 +174,11 @@ internal abstract class WorkloadController(ControllerContext context, string nam
             ["data"] = data,
             ["revision"] = number,
         };
-        return Registry.Create(ResourceKinds.ControllerRevisions, workload.Namespace, revision, WriteRequest.Controller);
+        return Registry.Create(
+            ResourceKinds.ControllerRevisions,
+            workload.Namespace,
+            revision,
+            WriteRequest.Controller
+        );
     }
 }

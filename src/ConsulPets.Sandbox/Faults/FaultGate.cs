@@ -21,7 +21,8 @@ internal sealed class FaultGate(FaultRules rules, ObjectStore store)
                     context.Abort();
                     return Task.CompletedTask;
                 case FaultEffect.Hang:
-                    return Task.Delay(Timeout.Infinite, context.RequestAborted).ContinueWith(static _ => { }, TaskScheduler.Default);
+                    return Task.Delay(Timeout.Infinite, context.RequestAborted)
+                        .ContinueWith(static _ => { }, TaskScheduler.Default);
                 case FaultEffect.EndWatches:
                     EndWatches(fault.Kind);
                     break;
@@ -38,7 +39,9 @@ internal sealed class FaultGate(FaultRules rules, ObjectStore store)
     {
         if (fault.Code == 409 && request.Kind is { } kind)
         {
-            return request.Verb == "create" ? ApiException.AlreadyExists(kind, request.Name) : ApiException.Conflict(kind, request.Name);
+            return request.Verb == "create"
+                ? ApiException.AlreadyExists(kind, request.Name)
+                : ApiException.Conflict(kind, request.Name);
         }
 
         string reason = fault.Code switch
@@ -52,7 +55,12 @@ internal sealed class FaultGate(FaultRules rules, ObjectStore store)
             504 => "Timeout",
             _ => "InternalError",
         };
-        return new ApiException(fault.Code, reason, "simulated fault", new JsonObject { ["retryAfterSeconds"] = fault.RetryAfterSeconds });
+        return new ApiException(
+            fault.Code,
+            reason,
+            "simulated fault",
+            new JsonObject { ["retryAfterSeconds"] = fault.RetryAfterSeconds }
+        );
     }
 
     private void EndWatches(ResourceKind? kind)
@@ -64,7 +72,9 @@ internal sealed class FaultGate(FaultRules rules, ObjectStore store)
         }
 
         // A watch covers one namespace, or all of them.
-        foreach (StoredObject place in store.List(ResourceKinds.Namespaces.Group, ResourceKinds.Namespaces.Plural).Items)
+        foreach (
+            StoredObject place in store.List(ResourceKinds.Namespaces.Group, ResourceKinds.Namespaces.Plural).Items
+        )
         {
             store.EndWatches(kind.Key(place.Name, string.Empty));
         }
@@ -103,7 +113,9 @@ internal sealed class FaultRules
         }
     }
 
-    /// <summary>Returns the faults that this call suffers, and counts it. Faults after one that ends the call do not see it.</summary>
+    /// <summary>
+    /// Returns the faults that this call suffers, and counts it. Faults after one that ends the call do not see it.
+    /// </summary>
     public IReadOnlyList<FaultRule> Take(RequestInfo request)
     {
         List<FaultRule> due = [];

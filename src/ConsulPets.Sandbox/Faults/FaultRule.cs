@@ -51,14 +51,19 @@ internal sealed record FaultRule
     public int Hits => Math.Clamp(Seen - Skip, 0, Times);
 
     [JsonIgnore]
-    public ResourceKind? Kind => Resource is null ? null : ResourceKinds.All.FirstOrDefault(kind => Resource == kind.Plural || Resource == kind.QualifiedName);
+    public ResourceKind? Kind =>
+        Resource is null
+            ? null
+            : ResourceKinds.All.FirstOrDefault(kind => Resource == kind.Plural || Resource == kind.QualifiedName);
 
     public static FaultRule Parse(string json)
     {
         try
         {
             FaultRule rule = JsonSerializer.Deserialize<FaultRule>(json, Options)!;
-            return rule.Resource is null || rule.Kind is not null ? rule : throw ApiException.BadRequest($"resource \"{rule.Resource}\" is not served");
+            return rule.Resource is null || rule.Kind is not null
+                ? rule
+                : throw ApiException.BadRequest($"resource \"{rule.Resource}\" is not served");
         }
         catch (JsonException exception)
         {

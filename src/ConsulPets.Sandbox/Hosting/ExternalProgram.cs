@@ -7,7 +7,12 @@ internal static class ExternalProgram
 {
     /// <summary>Runs a program and returns its standard output.</summary>
     /// <exception cref="IOException">The program failed. The message has its output.</exception>
-    public static async Task<string> RunAsync(string program, string[] arguments, CancellationToken cancellationToken, string folder = "")
+    public static async Task<string> RunAsync(
+        string program,
+        string[] arguments,
+        CancellationToken cancellationToken,
+        string folder = ""
+    )
     {
         var start = new ProcessStartInfo(program, arguments)
         {
@@ -25,7 +30,9 @@ internal static class ExternalProgram
             await process.WaitForExitAsync(cancellationToken);
             return process.ExitCode == 0
                 ? await output
-                : throw new IOException($"'{Path.GetFileName(program)} {arguments[0]}' failed. {await error}{await output}".Trim());
+                : throw new IOException(
+                    $"'{Path.GetFileName(program)} {arguments[0]}' failed. {await error}{await output}".Trim()
+                );
         }
         catch (OperationCanceledException)
         {

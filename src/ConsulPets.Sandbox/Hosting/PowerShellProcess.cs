@@ -47,7 +47,11 @@ internal static class PowerShellProcess
         var start = new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = Clone };
 
         // These variables lead to the user's own Consul, which is not in the sandbox.
-        foreach (string name in start.Environment.Keys.Where(static name => name.StartsWith("CONSUL_", StringComparison.OrdinalIgnoreCase)).ToArray())
+        foreach (
+            string name in start
+                .Environment.Keys.Where(static name => name.StartsWith("CONSUL_", StringComparison.OrdinalIgnoreCase))
+                .ToArray()
+        )
         {
             start.Environment.Remove(name);
         }
@@ -95,6 +99,9 @@ internal static class PowerShellProcess
             folder = Path.GetDirectoryName(folder);
         }
 
-        return folder ?? throw new InvalidOperationException("Cannot find the ConsulPets module. Run the sandbox from a clone of the repository.");
+        return folder
+            ?? throw new InvalidOperationException(
+                "Cannot find the ConsulPets module. Run the sandbox from a clone of the repository."
+            );
     }
 }

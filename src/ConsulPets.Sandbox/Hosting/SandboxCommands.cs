@@ -2,10 +2,13 @@ using ConsulPets.Sandbox.ConsulBinaries;
 
 namespace ConsulPets.Sandbox.Hosting;
 
-/// <summary>The commands of the program. Each ends everything that it started, and then returns the exit code.</summary>
+/// <summary>
+/// The commands of the program. Each ends everything that it started, and then returns the exit code.
+/// </summary>
 internal static class SandboxCommands
 {
-    private const string Limits = "Scheduled backups do not work in the sandbox. To save data, use Save-ConsulSnapshot.";
+    private const string Limits =
+        "Scheduled backups do not work in the sandbox. To save data, use Save-ConsulSnapshot.";
 
     public static async Task<int> DemoAsync(SandboxOptions options, Signals signals)
     {
@@ -20,9 +23,18 @@ internal static class SandboxCommands
         return await RunScriptAsync("session.ps1", ["-NoExit"], options, signals);
     }
 
-    public static async Task<int> StartAsync(SandboxOptions options, bool isQuiet, bool untilInputEnds, CancellationToken cancellationToken)
+    public static async Task<int> StartAsync(
+        SandboxOptions options,
+        bool isQuiet,
+        bool untilInputEnds,
+        CancellationToken cancellationToken
+    )
     {
-        await using SandboxHost sandbox = await SandboxHost.StartAsync(options, isQuiet ? static _ => { } : Console.Error.WriteLine, cancellationToken);
+        await using SandboxHost sandbox = await SandboxHost.StartAsync(
+            options,
+            isQuiet ? static _ => { } : Console.Error.WriteLine,
+            cancellationToken
+        );
         Console.WriteLine(
             isQuiet
                 ? sandbox.KubeConfig
@@ -36,7 +48,9 @@ internal static class SandboxCommands
                 {Limits}
                 """
         );
-        Task inputEnds = untilInputEnds ? Task.Run(Console.In.ReadToEnd, CancellationToken.None) : Task.Delay(Timeout.Infinite, cancellationToken);
+        Task inputEnds = untilInputEnds
+            ? Task.Run(Console.In.ReadToEnd, CancellationToken.None)
+            : Task.Delay(Timeout.Infinite, cancellationToken);
         await sandbox.WaitAsync(inputEnds, cancellationToken);
         return 0;
     }
@@ -50,14 +64,24 @@ internal static class SandboxCommands
         return 0;
     }
 
-    private static async Task<int> RunScriptAsync(string script, string[] powerShellOptions, SandboxOptions options, Signals signals)
+    private static async Task<int> RunScriptAsync(
+        string script,
+        string[] powerShellOptions,
+        SandboxOptions options,
+        Signals signals
+    )
     {
         Task installing = PowerShellProcess.InstallAsync(signals.Ending);
         TextWriter messages = Console.Error;
-        await using SandboxHost sandbox = await SandboxHost.StartAsync(options, text => messages.WriteLine(text), signals.Ending);
+        await using SandboxHost sandbox = await SandboxHost.StartAsync(
+            options,
+            text => messages.WriteLine(text),
+            signals.Ending
+        );
         await installing;
 
-        // PowerShell has the terminal now, and a line would break its prompt or progress bar. A Pod reports a failed download in its status.
+        // PowerShell has the terminal now, and a line would break its prompt or progress bar. A Pod reports a failed
+        // download in its status.
         messages = TextWriter.Null;
         return await PowerShellProcess.RunAsync(sandbox, script, powerShellOptions, signals);
     }

@@ -3,7 +3,9 @@ using Microsoft.Extensions.Hosting;
 
 namespace ConsulPets.Sandbox.Hosting;
 
-/// <summary>Turns Ctrl-C, SIGTERM, and a closed terminal into a cancellation, so that the sandbox can end its processes first.</summary>
+/// <summary>
+/// Turns Ctrl-C, SIGTERM, and a closed terminal into a cancellation, so that the sandbox can end its processes first.
+/// </summary>
 internal sealed class Signals : IDisposable
 {
     private readonly CancellationTokenSource source = new();
@@ -11,7 +13,9 @@ internal sealed class Signals : IDisposable
 
     public Signals() =>
         registrations = [
-            .. new[] { PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP }.Select(signal => PosixSignalRegistration.Create(signal, Receive)),
+            .. new[] { PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP }.Select(signal =>
+                PosixSignalRegistration.Create(signal, Receive)
+            ),
         ];
 
     public CancellationToken Ending => source.Token;

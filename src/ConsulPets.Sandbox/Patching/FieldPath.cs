@@ -4,8 +4,9 @@ using ConsulPets.Sandbox.Store;
 namespace ConsulPets.Sandbox.Patching;
 
 /// <summary>
-/// Names the fields of objects. A path is a series of steps in the format of <c>fieldsV1</c>, separated by line breaks: <c>f:spec</c> is a field,
-/// <c>k:{"name":"consul"}</c> is an item of a list that has keys, and <c>v:"x"</c> is an item of a set.
+/// Names the fields of objects. A path is a series of steps in the format of <c>fieldsV1</c>, separated by line breaks:
+/// <c>f:spec</c> is a field, <c>k:{"name":"consul"}</c> is an item of a list that has keys, and <c>v:"x"</c> is an item
+/// of a set.
 /// </summary>
 internal static class FieldPath
 {
@@ -15,8 +16,8 @@ internal static class FieldPath
     private const string Set = "finalizers";
     private const string Ports = "ports";
 
-    // From the types of Kubernetes (+listMapKey). Field names are sufficient here, because a name means the same list in all kinds that the sandbox serves.
-    // All other lists are one value.
+    // From the types of Kubernetes (+listMapKey). Field names are sufficient here, because a name means the same list
+    // in all kinds that the sandbox serves. All other lists are one value.
     private static readonly Dictionary<string, string[]> Keys = new(StringComparer.Ordinal)
     {
         ["conditions"] = ["type"],
@@ -48,15 +49,20 @@ internal static class FieldPath
             return "v:" + (item?.ToJsonString(JsonText.Options) ?? "null");
         }
 
-        IEnumerable<string> keys = list == Ports && fields.ContainsKey("containerPort") ? ["containerPort", "protocol"] : Keys[list];
-        JsonObject values = new(keys.Select(key => KeyValuePair.Create(key, fields[key]?.DeepClone() ?? (key == "protocol" ? "TCP" : null))));
+        IEnumerable<string> keys =
+            list == Ports && fields.ContainsKey("containerPort") ? ["containerPort", "protocol"] : Keys[list];
+        JsonObject values = new(
+            keys.Select(key => KeyValuePair.Create(key, fields[key]?.DeepClone() ?? (key == "protocol" ? "TCP" : null)))
+        );
         return "k:" + values.ToJsonString(JsonText.Options);
     }
 
     /// <summary>Appends a step to a path.</summary>
     public static string Join(string path, string step) => path.Length == 0 ? step : path + Separator + step;
 
-    /// <summary>Returns the steps below a value. A scalar, an empty object, and a list that is one value have none.</summary>
+    /// <summary>
+    /// Returns the steps below a value. A scalar, an empty object, and a list that is one value have none.
+    /// </summary>
     /// <param name="step">The step to the value.</param>
     /// <param name="value">The value.</param>
     public static IEnumerable<(string Step, JsonNode? Value)> Below(string step, JsonNode? value) =>
@@ -98,7 +104,8 @@ internal static class FieldPath
             // An empty object requires only that the object exists.
             bool isSame = before.TryGetValue(path, out JsonNode? earlier)
                 ? JsonNode.DeepEquals(earlier, value)
-                : value is JsonObject && before.Keys.Any(other => other.StartsWith(path + Separator, StringComparison.Ordinal));
+                : value is JsonObject
+                    && before.Keys.Any(other => other.StartsWith(path + Separator, StringComparison.Ordinal));
             if (!isSame)
             {
                 yield return path;
@@ -155,7 +162,8 @@ internal static class FieldPath
                 )
         );
 
-    private static string Show(KeyValuePair<string, JsonNode?> key) => $"{key.Key}={key.Value?.ToJsonString(JsonText.Options)}";
+    private static string Show(KeyValuePair<string, JsonNode?> key) =>
+        $"{key.Key}={key.Value?.ToJsonString(JsonText.Options)}";
 
     private static void Collect(string path, string step, JsonNode? value, Dictionary<string, JsonNode?> fields)
     {

@@ -9,13 +9,27 @@ namespace ConsulPets.Sandbox.Patching;
 internal sealed record FieldWrite(string Manager, string ApiVersion, string? Subresource, DateTimeOffset Time);
 
 /// <summary>An entry of <c>metadata.managedFields</c>.</summary>
-internal sealed record FieldOwner(string Manager, string Operation, string ApiVersion, string? Subresource, string? Time, HashSet<string> Fields)
+internal sealed record FieldOwner(
+    string Manager,
+    string Operation,
+    string ApiVersion,
+    string? Subresource,
+    string? Time,
+    HashSet<string> Fields
+)
 {
     public const string Apply = "Apply";
     public const string Update = "Update";
 
     public FieldOwner(FieldWrite write, string operation, IEnumerable<string> fields)
-        : this(write.Manager, operation, write.ApiVersion, write.Subresource, JsonText.Timestamp(write.Time), [.. fields]) { }
+        : this(
+            write.Manager,
+            operation,
+            write.ApiVersion,
+            write.Subresource,
+            JsonText.Timestamp(write.Time),
+            [.. fields]
+        ) { }
 
     /// <summary>The name in messages: <c>"kubectl" with subresource "scale" using apps/v1</c>.</summary>
     public string Title =>
@@ -23,9 +37,13 @@ internal sealed record FieldOwner(string Manager, string Operation, string ApiVe
         + (Subresource is null ? string.Empty : $" with subresource \"{Subresource}\"")
         + (Operation == Apply ? string.Empty : $" using {ApiVersion}");
 
-    /// <summary>Returns whether an entry belongs to the same manager, which writes in the same way. A manager that applies can change the version.</summary>
+    /// <summary>
+    /// Returns whether an entry belongs to the same manager, which writes in the same way. A manager that applies can
+    /// change the version.
+    /// </summary>
     public bool IsSame(FieldOwner other) =>
-        (Manager, Operation, Subresource) == (other.Manager, other.Operation, other.Subresource) && (Operation == Apply || ApiVersion == other.ApiVersion);
+        (Manager, Operation, Subresource) == (other.Manager, other.Operation, other.Subresource)
+        && (Operation == Apply || ApiVersion == other.ApiVersion);
 
     public static FieldOwner Read(JsonObject entry) =>
         new(
@@ -65,13 +83,18 @@ internal static class ManagedFields
 
     public static void Write(JsonObject json, IEnumerable<FieldOwner> owners)
     {
-        JsonNode[] entries = [.. owners.Where(static owner => owner.Fields.Count > 0).Select(static owner => owner.Write())];
+        JsonNode[] entries =
+        [
+            .. owners.Where(static owner => owner.Fields.Count > 0).Select(static owner => owner.Write()),
+        ];
         json.Make("metadata").Put("managedFields", entries.Length == 0 ? null : new JsonArray(entries));
     }
 
     /// <summary>Makes the writer the only owner of the fields that it changed.</summary>
     /// <param name="before">The object before the write. Null for a new object.</param>
-    /// <param name="after">The object after the write. Its record is updated. A client can also edit the record itself.</param>
+    /// <param name="after">
+    /// The object after the write. Its record is updated. A client can also edit the record itself.
+    /// </param>
     public static void RecordUpdate(JsonObject? before, JsonObject after, FieldWrite write)
     {
         Dictionary<string, JsonNode?> earlier = FieldPath.Of(before, write.Subresource);

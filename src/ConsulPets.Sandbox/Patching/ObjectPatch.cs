@@ -4,8 +4,9 @@ using ConsulPets.Sandbox.Store;
 namespace ConsulPets.Sandbox.Patching;
 
 /// <summary>
-/// Merges a patch into an object: null removes a field, objects are merged, and other values are replaced (RFC 7386). A strategic merge patch also merges
-/// the lists in <see cref="FieldPath"/> by key, and understands the directives that kubectl sends.
+/// Merges a patch into an object: null removes a field, objects are merged, and other values are replaced (RFC 7386). A
+/// strategic merge patch also merges the lists in <see cref="FieldPath"/> by key, and understands the directives that
+/// kubectl sends.
 /// </summary>
 internal static class ObjectPatch
 {
@@ -91,14 +92,21 @@ internal static class ObjectPatch
                 target.Remove(name);
             }
         }
-        else if (directive.StartsWith(Deleted, StringComparison.Ordinal) && target[directive[Deleted.Length..]] is JsonArray shortened)
+        else if (
+            directive.StartsWith(Deleted, StringComparison.Ordinal)
+            && target[directive[Deleted.Length..]] is JsonArray shortened
+        )
         {
             shortened.RemoveAll(item => values.Any(value => JsonNode.DeepEquals(value, item)));
         }
-        else if (directive.StartsWith(Order, StringComparison.Ordinal) && target[directive[Order.Length..]] is JsonArray list)
+        else if (
+            directive.StartsWith(Order, StringComparison.Ordinal) && target[directive[Order.Length..]] is JsonArray list
+        )
         {
             string name = directive[Order.Length..];
-            target[name] = new JsonArray([.. list.OrderBy(item => (uint)IndexOf(name, values, item)).Select(static item => item?.DeepClone())]);
+            target[name] = new JsonArray([
+                .. list.OrderBy(item => (uint)IndexOf(name, values, item)).Select(static item => item?.DeepClone()),
+            ]);
         }
     }
 

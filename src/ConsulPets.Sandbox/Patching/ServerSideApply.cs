@@ -10,7 +10,9 @@ internal static class ServerSideApply
     // kubectl takes over what it applied before on the client side.
     private static readonly (string Manager, string Earlier) Successor = ("kubectl", "kubectl-client-side-apply");
 
-    /// <summary>Applies the fields of a manager and returns the object to write, including its <c>managedFields</c>.</summary>
+    /// <summary>
+    /// Applies the fields of a manager and returns the object to write, including its <c>managedFields</c>.
+    /// </summary>
     /// <param name="live">The existing object. Null if there is none.</param>
     /// <param name="wanted">The fields that the manager wants to own.</param>
     /// <param name="isForced">Whether to take over fields of other managers.</param>
@@ -38,7 +40,9 @@ internal static class ServerSideApply
         JsonObject result = ObjectPatch.Apply(live ?? [], wanted, isStrategic: true);
         if (last is not null)
         {
-            HashSet<string> owned = FieldPath.WithParents(others.SelectMany(static other => other.Fields).Concat(fields.Keys));
+            HashSet<string> owned = FieldPath.WithParents(
+                others.SelectMany(static other => other.Fields).Concat(fields.Keys)
+            );
             Prune(string.Empty, string.Empty, result, FieldPath.WithParents(last.Fields), owned);
         }
 
@@ -54,7 +58,12 @@ internal static class ServerSideApply
         [
             .. others
                 .Where(other => (manager, other.Manager) != Successor)
-                .SelectMany(other => other.Fields.Intersect(changed).Order(StringComparer.Ordinal).Select(field => (other, FieldPath.Show(field)))),
+                .SelectMany(other =>
+                    other
+                        .Fields.Intersect(changed)
+                        .Order(StringComparer.Ordinal)
+                        .Select(field => (other, FieldPath.Show(field)))
+                ),
         ];
         if (conflicts.Length == 0)
         {
@@ -77,13 +86,17 @@ internal static class ServerSideApply
                     + string.Join(
                         '\n',
                         conflicts
-                            .GroupBy(static conflict => conflict.Owner.Title, static conflict => $"\n- {conflict.Field}")
+                            .GroupBy(
+                                static conflict => conflict.Owner.Title,
+                                static conflict => $"\n- {conflict.Field}"
+                            )
                             .Select(static owner => $"conflicts with {owner.Key}:{string.Concat(owner)}")
                     );
         throw new ApiException(409, "Conflict", message, new JsonObject { ["causes"] = new JsonArray(causes) });
     }
 
-    // Removes what the manager applied before and what nobody owns now. An object or an item goes with everything in it, including defaults.
+    // Removes what the manager applied before and what nobody owns now. An object or an item goes with everything in
+    // it, including defaults.
     private static void Prune(string path, string step, JsonNode value, HashSet<string> applied, HashSet<string> owned)
     {
         foreach ((string next, JsonNode? part) in FieldPath.Below(step, value).ToArray())

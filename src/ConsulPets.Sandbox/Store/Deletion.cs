@@ -40,7 +40,10 @@ internal static class Deletion
                     _ => Array.Empty<string>(),
                 },
             ];
-            metadata.Put("finalizers", finalizers.Length == 0 ? null : new JsonArray([.. finalizers.Select(static name => (JsonNode)name)]));
+            metadata.Put(
+                "finalizers",
+                finalizers.Length == 0 ? null : new JsonArray([.. finalizers.Select(static name => (JsonNode)name)])
+            );
         }
 
         if (kind == ResourceKinds.Namespaces)
@@ -60,7 +63,9 @@ internal static class Deletion
     private static long Grace(ResourceKind kind, JsonObject json, DeleteRequest request)
     {
         bool isRunning =
-            kind == ResourceKinds.Pods && json.Text("spec", "nodeName") is { Length: > 0 } && json.Text("status", "phase") is not ("Succeeded" or "Failed");
+            kind == ResourceKinds.Pods
+            && json.Text("spec", "nodeName") is { Length: > 0 }
+            && json.Text("status", "phase") is not ("Succeeded" or "Failed");
         return isRunning ? request.GracePeriodSeconds ?? json.Number("spec", "terminationGracePeriodSeconds") ?? 30 : 0;
     }
 }

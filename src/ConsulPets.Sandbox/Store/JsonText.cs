@@ -5,11 +5,14 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Sandbox.Store;
 
-/// <summary>Reads and writes fields of JSON objects by path. A field that is missing or has another type reads as null.</summary>
+/// <summary>
+/// Reads and writes fields of JSON objects by path. A field that is missing or has another type reads as null.
+/// </summary>
 internal static class JsonText
 {
     /// <summary>Writes compact JSON and escapes only what JSON requires, as the API server does.</summary>
-    public static JsonSerializerOptions Options { get; } = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    public static JsonSerializerOptions Options { get; } =
+        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static JsonNode? At(this JsonNode? json, params ReadOnlySpan<string> path)
     {
@@ -21,7 +24,8 @@ internal static class JsonText
         return json;
     }
 
-    public static JsonObject? Part(this JsonNode? json, params ReadOnlySpan<string> path) => json.At(path) as JsonObject;
+    public static JsonObject? Part(this JsonNode? json, params ReadOnlySpan<string> path) =>
+        json.At(path) as JsonObject;
 
     /// <summary>Returns the objects in the list at a path.</summary>
     public static IEnumerable<JsonObject> Items(this JsonNode? json, params ReadOnlySpan<string> path) =>
@@ -101,5 +105,6 @@ internal static class JsonText
     }
 
     /// <summary>Formats a time as most fields have it: <c>2026-01-31T12:00:00Z</c>.</summary>
-    public static string Timestamp(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+    public static string Timestamp(DateTimeOffset time) =>
+        time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 }

@@ -7,8 +7,8 @@ using ConsulPets.Sandbox.Patching;
 namespace ConsulPets.Sandbox.Store;
 
 /// <summary>
-/// Applies the rules for writes of all kinds: defaults, validation, unique IDs, generations, conflicts, finalizers, and grace periods.
-/// The API and the controllers write through it.
+/// Applies the rules for writes of all kinds: defaults, validation, unique IDs, generations, conflicts, finalizers, and
+/// grace periods. The API and the controllers write through it.
 /// </summary>
 /// <param name="addresses">The addresses for Services. By default, they start at 127.0.200.1.</param>
 internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, ServiceAddresses? addresses = null)
@@ -29,16 +29,25 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
 
     public TimeProvider Clock => clock;
 
-    /// <summary>Returns an object, or null if it does not exist. The namespace is ignored for cluster-wide kinds.</summary>
-    public StoredObject? Find(ResourceKind kind, string namespaceName, string name) => store.Get(kind.Key(namespaceName, name));
+    /// <summary>
+    /// Returns an object, or null if it does not exist. The namespace is ignored for cluster-wide kinds.
+    /// </summary>
+    public StoredObject? Find(ResourceKind kind, string namespaceName, string name) =>
+        store.Get(kind.Key(namespaceName, name));
 
-    /// <summary>Returns the objects of a kind by namespace and name. Without a namespace, it returns the objects of all namespaces.</summary>
-    public IReadOnlyList<StoredObject> List(ResourceKind kind, string? namespaceName = null) => store.List(kind.Group, kind.Plural, namespaceName).Items;
+    /// <summary>
+    /// Returns the objects of a kind by namespace and name. Without a namespace, it returns the objects of all
+    /// namespaces.
+    /// </summary>
+    public IReadOnlyList<StoredObject> List(ResourceKind kind, string? namespaceName = null) =>
+        store.List(kind.Group, kind.Plural, namespaceName).Items;
 
     /// <param name="namespaceName">The namespace. It is ignored for cluster-wide kinds.</param>
     /// <param name="json">The object. The caller must not change it afterwards.</param>
     /// <returns>The object as it was written, or would be in a dry run.</returns>
-    /// <exception cref="ApiException">The object exists, its namespace does not exist, or a value is invalid.</exception>
+    /// <exception cref="ApiException">
+    /// The object exists, its namespace does not exist, or a value is invalid.
+    /// </exception>
     public StoredObject Create(ResourceKind kind, string namespaceName, JsonObject json, WriteRequest request)
     {
         JsonObject metadata = json.Make("metadata");
@@ -78,17 +87,28 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
         }
 
         Admit(kind, json, null, request);
-        return request.DryRun ? new StoredObject(key, json, 0) : store.Write(key, null, json) ?? throw ApiException.AlreadyExists(kind, name);
+        return request.DryRun
+            ? new StoredObject(key, json, 0)
+            : store.Write(key, null, json) ?? throw ApiException.AlreadyExists(kind, name);
     }
 
     /// <summary>Changes an object. If another writer was faster, the change runs again on the latest version.</summary>
     /// <param name="namespaceName">The namespace. It is ignored for cluster-wide kinds.</param>
     /// <param name="change">
-    /// Receives a copy of the object and returns the object to write, or null to write nothing. An outdated <c>resourceVersion</c> is a conflict.
+    /// Receives a copy of the object and returns the object to write, or null to write nothing. An outdated
+    /// <c>resourceVersion</c> is a conflict.
     /// </param>
     /// <returns>The object after the write.</returns>
-    /// <exception cref="ApiException">The object does not exist, the write conflicts, or a value is invalid.</exception>
-    public StoredObject Update(ResourceKind kind, string namespaceName, string name, Func<JsonObject, JsonObject?> change, WriteRequest request)
+    /// <exception cref="ApiException">
+    /// The object does not exist, the write conflicts, or a value is invalid.
+    /// </exception>
+    public StoredObject Update(
+        ResourceKind kind,
+        string namespaceName,
+        string name,
+        Func<JsonObject, JsonObject?> change,
+        WriteRequest request
+    )
     {
         while (true)
         {
@@ -109,17 +129,27 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
                 return new StoredObject(live.Key, json, live.Revision);
             }
 
-            if ((Deletion.IsFinished(kind, json) ? store.Remove(live) : store.Write(live.Key, live, json)) is { } written)
+            if (
+                (Deletion.IsFinished(kind, json) ? store.Remove(live) : store.Write(live.Key, live, json)) is
+                { } written
+            )
             {
                 return written;
             }
         }
     }
 
-    /// <summary>Deletes an object. If a grace period or a finalizer keeps the object, it only marks the object.</summary>
+    /// <summary>
+    /// Deletes an object. If a grace period or a finalizer keeps the object, it only marks the object.
+    /// </summary>
     /// <returns>The object, and whether it is gone.</returns>
     /// <exception cref="ApiException">The object does not exist, or is not the requested one.</exception>
-    public (StoredObject Object, bool IsGone) Delete(ResourceKind kind, string namespaceName, string name, DeleteRequest request)
+    public (StoredObject Object, bool IsGone) Delete(
+        ResourceKind kind,
+        string namespaceName,
+        string name,
+        DeleteRequest request
+    )
     {
         while (true)
         {
@@ -149,7 +179,11 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
 
         if (metadata.Text("generateName") is not { Length: > 0 } prefix)
         {
-            var problem = new FieldProblem("FieldValueRequired", "metadata.name", "Required value: name or generateName is required");
+            var problem = new FieldProblem(
+                "FieldValueRequired",
+                "metadata.name",
+                "Required value: name or generateName is required"
+            );
             throw ApiException.Invalid(kind, string.Empty, [problem]);
         }
 
@@ -158,7 +192,9 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
         return generated;
     }
 
-    /// <summary>Returns five characters for a generated name. Like Kubernetes, it omits vowels and look-alikes.</summary>
+    /// <summary>
+    /// Returns five characters for a generated name. Like Kubernetes, it omits vowels and look-alikes.
+    /// </summary>
     internal static string RandomSuffix() => new(Random.Shared.GetItems<char>("bcdfghjklmnpqrstvwxz2456789", 5));
 
     private static void RequireMeant(ResourceKind kind, StoredObject live, DeleteRequest request)
@@ -171,7 +207,14 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
         string version = live.Revision.ToString(CultureInfo.InvariantCulture);
         if (request.ResourceVersion is not null && request.ResourceVersion != version)
         {
-            throw ApiException.NotMeant(kind, live.Name, "ResourceVersion", request.ResourceVersion, version, "modified");
+            throw ApiException.NotMeant(
+                kind,
+                live.Name,
+                "ResourceVersion",
+                request.ResourceVersion,
+                version,
+                "modified"
+            );
         }
     }
 
@@ -182,7 +225,11 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
 
         if (place.IsBeingDeleted)
         {
-            throw ApiException.Forbidden(kind, name, $"unable to create new content in namespace {namespaceName} because it is being terminated");
+            throw ApiException.Forbidden(
+                kind,
+                name,
+                $"unable to create new content in namespace {namespaceName} because it is being terminated"
+            );
         }
     }
 
@@ -190,14 +237,21 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
     private JsonObject Merge(ResourceKind kind, StoredObject live, JsonObject wanted, WriteRequest request)
     {
         JsonObject metadata = wanted.Make("metadata");
-        if (metadata.Text("resourceVersion") is { Length: > 0 } version && version != live.Revision.ToString(CultureInfo.InvariantCulture))
+        if (
+            metadata.Text("resourceVersion") is { Length: > 0 } version
+            && version != live.Revision.ToString(CultureInfo.InvariantCulture)
+        )
         {
             throw ApiException.Conflict(kind, live.Name);
         }
 
         if (metadata.Text("uid") is { Length: > 0 } uid && uid != live.Uid)
         {
-            throw ApiException.Conflict(kind, live.Name, $"Precondition failed: UID in precondition: {uid}, UID in object meta: {live.Uid}");
+            throw ApiException.Conflict(
+                kind,
+                live.Name,
+                $"Precondition failed: UID in precondition: {uid}, UID in object meta: {live.Uid}"
+            );
         }
 
         if (request.Subresource == "status")
@@ -253,7 +307,8 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
 
         Record(kind, live, json, request);
 
-        // The API server allocates addresses after it has recorded the owners of the fields, so allocated addresses have no owner.
+        // The API server allocates addresses after it has recorded the owners of the fields, so allocated addresses
+        // have no owner.
         if (kind == ResourceKinds.Services)
         {
             addresses.Allocate(json, List(kind));
@@ -264,7 +319,12 @@ internal sealed class ObjectRegistry(ObjectStore store, TimeProvider clock, Serv
     {
         if (!request.OwnsFieldRecord && request.Manager is not null)
         {
-            var write = new FieldWrite(request.Manager, kind.ApiVersion(request.Version), request.Subresource, clock.GetUtcNow());
+            var write = new FieldWrite(
+                request.Manager,
+                kind.ApiVersion(request.Version),
+                request.Subresource,
+                clock.GetUtcNow()
+            );
             ManagedFields.RecordUpdate(before, after, write);
         }
     }

@@ -3,7 +3,9 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Sandbox.Store;
 
-/// <summary>A label selector from a request (<c>app=consul,tier!=test,env in (a,b),!gone</c>) or from a manifest.</summary>
+/// <summary>
+/// A label selector from a request (<c>app=consul,tier!=test,env in (a,b),!gone</c>) or from a manifest.
+/// </summary>
 internal sealed partial class ObjectSelector
 {
     private readonly IReadOnlyList<Requirement>? requirements;
@@ -15,9 +17,13 @@ internal sealed partial class ObjectSelector
     /// <summary>Reads the selector of a request. An empty selector selects everything.</summary>
     /// <exception cref="FormatException">The text is not a selector.</exception>
     public static ObjectSelector Parse(string? text) =>
-        string.IsNullOrWhiteSpace(text) ? Everything : new ObjectSelector([.. CommaOutsideParentheses().Split(text).Select(Read)]);
+        string.IsNullOrWhiteSpace(text)
+            ? Everything
+            : new ObjectSelector([.. CommaOutsideParentheses().Split(text).Select(Read)]);
 
-    /// <summary>Reads the <c>selector</c> of a workload or a disruption budget. A missing selector selects nothing.</summary>
+    /// <summary>
+    /// Reads the <c>selector</c> of a workload or a disruption budget. A missing selector selects nothing.
+    /// </summary>
     public static ObjectSelector OfManifest(JsonObject? selector) =>
         new(
             selector is null
@@ -27,7 +33,11 @@ internal sealed partial class ObjectSelector
                     .. Labels(selector.Map("matchLabels")),
                     .. selector
                         .Items("matchExpressions")
-                        .Select(static item => new Requirement(item.Text("key") ?? string.Empty, item.Text("operator"), [.. item.Texts("values")])),
+                        .Select(static item => new Requirement(
+                            item.Text("key") ?? string.Empty,
+                            item.Text("operator"),
+                            [.. item.Texts("values")]
+                        )),
                 ]
         );
 
@@ -37,7 +47,8 @@ internal sealed partial class ObjectSelector
     public bool Matches(JsonObject json) => requirements is { Count: 0 } || Matches(json.Map("metadata", "labels"));
 
     /// <summary>Returns whether an object with these labels is selected.</summary>
-    public bool Matches(IReadOnlyDictionary<string, string> labels) => requirements?.All(requirement => requirement.IsMet(labels)) == true;
+    public bool Matches(IReadOnlyDictionary<string, string> labels) =>
+        requirements?.All(requirement => requirement.IsMet(labels)) == true;
 
     private static IEnumerable<Requirement> Labels(IReadOnlyDictionary<string, string> labels) =>
         labels.Select(static label => new Requirement(label.Key, "In", [label.Value]));

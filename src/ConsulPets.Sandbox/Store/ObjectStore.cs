@@ -6,12 +6,15 @@ using NamespacedName = (string Namespace, string Name);
 namespace ConsulPets.Sandbox.Store;
 
 /// <summary>
-/// Keeps the objects in memory. Each write has its own revision. The store remembers the latest changes, so that a watch can start at a revision that was
-/// listed before. All members are thread-safe.
+/// Keeps the objects in memory. Each write has its own revision. The store remembers the latest changes, so that a
+/// watch can start at a revision that was listed before. All members are thread-safe.
 /// </summary>
 internal sealed class ObjectStore
 {
-    /// <summary>The number of remembered changes. Watches that start at an older revision are refused, as after a compaction of etcd.</summary>
+    /// <summary>
+    /// The number of remembered changes. Watches that start at an older revision are refused, as after a compaction of
+    /// etcd.
+    /// </summary>
     public const int RememberedChanges = 4096;
 
     /// <summary>The number of changes that can wait for a slow watcher before its watch ends.</summary>
@@ -19,11 +22,16 @@ internal sealed class ObjectStore
 
     private static readonly Comparer<NamespacedName> ByNamespaceAndName = Comparer<NamespacedName>.Create(
         static (left, right) =>
-            string.CompareOrdinal(left.Namespace, right.Namespace) is var order and not 0 ? order : string.CompareOrdinal(left.Name, right.Name)
+            string.CompareOrdinal(left.Namespace, right.Namespace) is var order and not 0
+                ? order
+                : string.CompareOrdinal(left.Name, right.Name)
     );
 
     private readonly Lock gate = new();
-    private readonly Dictionary<(string Group, string Resource), SortedDictionary<NamespacedName, StoredObject>> kinds = [];
+    private readonly Dictionary<
+        (string Group, string Resource),
+        SortedDictionary<NamespacedName, StoredObject>
+    > kinds = [];
     private readonly Queue<Change> history = new();
     private readonly List<Watcher> watchers = [];
     private long forgotten;
@@ -50,18 +58,33 @@ internal sealed class ObjectStore
         }
     }
 
-    /// <summary>Returns the objects of a kind by namespace and name, and the revision of the list. A missing namespace means all namespaces.</summary>
-    public (IReadOnlyList<StoredObject> Items, long Revision) List(string group, string resource, string? namespaceName = null)
+    /// <summary>
+    /// Returns the objects of a kind by namespace and name, and the revision of the list. A missing namespace means all
+    /// namespaces.
+    /// </summary>
+    public (IReadOnlyList<StoredObject> Items, long Revision) List(
+        string group,
+        string resource,
+        string? namespaceName = null
+    )
     {
         lock (gate)
         {
-            return ([.. Kind(group, resource).Values.Where(item => string.IsNullOrEmpty(namespaceName) || item.Namespace == namespaceName)], Revision);
+            return (
+                [
+                    .. Kind(group, resource)
+                        .Values.Where(item => string.IsNullOrEmpty(namespaceName) || item.Namespace == namespaceName),
+                ],
+                Revision
+            );
         }
     }
 
     /// <summary>Writes an object unless it changed since the caller read it.</summary>
     /// <param name="expected">The object that the caller read. Null for a new object.</param>
-    /// <param name="json">The object to write. The store sets its <c>resourceVersion</c>. The caller must not change it afterwards.</param>
+    /// <param name="json">
+    /// The object to write. The store sets its <c>resourceVersion</c>. The caller must not change it afterwards.
+    /// </param>
     /// <returns>The written object, or null if the object changed.</returns>
     public StoredObject? Write(ObjectKey key, StoredObject? expected, JsonObject json)
     {
@@ -97,7 +120,9 @@ internal sealed class ObjectStore
         }
     }
 
-    /// <summary>Watches changes. The watch fails with <see cref="RevisionExpiredException"/> if the reader is too slow.</summary>
+    /// <summary>
+    /// Watches changes. The watch fails with <see cref="RevisionExpiredException"/> if the reader is too slow.
+    /// </summary>
     /// <param name="wanted">Selects keys. It runs under the lock of the store.</param>
     /// <param name="after">The revision after which the watch starts. Null for now.</param>
     /// <exception cref="RevisionExpiredException">The store no longer remembers the changes since then.</exception>
@@ -110,8 +135,15 @@ internal sealed class ObjectStore
                 throw new RevisionExpiredException(after.Value, forgotten);
             }
 
-            var watcher = new Watcher(wanted, Channel.CreateBounded<Change>(new BoundedChannelOptions(WaitingChanges) { SingleReader = true }));
-            foreach (Change change in history.Where(change => change.After.Revision > (after ?? Revision) && wanted(change.After.Key)))
+            var watcher = new Watcher(
+                wanted,
+                Channel.CreateBounded<Change>(new BoundedChannelOptions(WaitingChanges) { SingleReader = true })
+            );
+            foreach (
+                Change change in history.Where(change =>
+                    change.After.Revision > (after ?? Revision) && wanted(change.After.Key)
+                )
+            )
             {
                 watcher.Channel.Writer.TryWrite(change);
             }
@@ -167,7 +199,10 @@ internal sealed class ObjectStore
             forgotten = history.Dequeue().After.Revision;
         }
 
-        Watcher[] slow = [.. watchers.Where(watcher => watcher.Wanted(change.After.Key) && !watcher.Channel.Writer.TryWrite(change))];
+        Watcher[] slow =
+        [
+            .. watchers.Where(watcher => watcher.Wanted(change.After.Key) && !watcher.Channel.Writer.TryWrite(change)),
+        ];
         End(slow, new RevisionExpiredException(change.After.Revision, change.After.Revision));
     }
 

@@ -14,12 +14,17 @@ internal enum ChangeKind
 
 /// <summary>A write to the store.</summary>
 /// <param name="Kind">The type of the change.</param>
-/// <param name="After">The object after the write. A deleted object has its last state and the revision of its deletion.</param>
+/// <param name="After">
+/// The object after the write. A deleted object has its last state and the revision of its deletion.
+/// </param>
 /// <param name="Before">The object before the write. Null for a new object.</param>
 internal sealed record Change(ChangeKind Kind, StoredObject After, StoredObject? Before);
 
-/// <summary>The store no longer remembers the changes that a watch needs. The watcher must list again (HTTP 410).</summary>
-internal sealed class RevisionExpiredException(long asked, long oldest) : Exception($"too old resource version: {asked} ({oldest})");
+/// <summary>
+/// The store no longer remembers the changes that a watch needs. The watcher must list again (HTTP 410).
+/// </summary>
+internal sealed class RevisionExpiredException(long asked, long oldest)
+    : Exception($"too old resource version: {asked} ({oldest})");
 
 /// <summary>An open watch.</summary>
 internal sealed class StoreWatch : IDisposable

@@ -4,7 +4,9 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Sandbox.Store;
 
 /// <summary>One version of an object. It is immutable: to change it, write a changed <see cref="Copy"/>.</summary>
-/// <param name="json">The object, including its <c>resourceVersion</c>. The caller must not change it afterwards.</param>
+/// <param name="json">
+/// The object, including its <c>resourceVersion</c>. The caller must not change it afterwards.
+/// </param>
 /// <param name="revision">The revision of the store that wrote it.</param>
 internal sealed class StoredObject(ObjectKey key, JsonObject json, long revision)
 {

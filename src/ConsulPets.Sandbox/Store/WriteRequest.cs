@@ -5,7 +5,9 @@ namespace ConsulPets.Sandbox.Store;
 /// <param name="Version">The version of the kind that the writer uses. Null for the preferred one.</param>
 /// <param name="Subresource"><c>status</c>, <c>scale</c>, or null for the object itself.</param>
 /// <param name="DryRun">Whether to do everything except the write.</param>
-/// <param name="OwnsFieldRecord">Whether the caller has already updated <c>managedFields</c>, as server-side apply does.</param>
+/// <param name="OwnsFieldRecord">
+/// Whether the caller has already updated <c>managedFields</c>, as server-side apply does.
+/// </param>
 internal sealed record WriteRequest(
     string? Manager = null,
     string? Version = null,
@@ -22,7 +24,9 @@ internal sealed record WriteRequest(
 }
 
 /// <summary>The options of a deletion.</summary>
-/// <param name="GracePeriodSeconds">The time for the processes of a Pod to end. Null for the Pod's own grace period.</param>
+/// <param name="GracePeriodSeconds">
+/// The time for the processes of a Pod to end. Null for the Pod's own grace period.
+/// </param>
 /// <param name="Propagation"><c>Foreground</c>, <c>Background</c>, or <c>Orphan</c>. Null for Background.</param>
 /// <param name="Uid">The required unique ID. Null for any.</param>
 /// <param name="ResourceVersion">The required version. Null for any.</param>

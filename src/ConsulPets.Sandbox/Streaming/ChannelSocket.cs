@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Http;
 namespace ConsulPets.Sandbox.Streaming;
 
 /// <summary>
-/// Several byte streams over one WebSocket, as exec and port-forward use them: the first byte of each message is the number of its channel.
-/// Version 5 of the protocol also lets the client end a single channel.
+/// Several byte streams over one WebSocket, as exec and port-forward use them: the first byte of each message is the
+/// number of its channel. Version 5 of the protocol also lets the client end a single channel.
 /// </summary>
 internal sealed class ChannelSocket : IAsyncDisposable
 {
@@ -15,7 +15,10 @@ internal sealed class ChannelSocket : IAsyncDisposable
     private static readonly string[] Protocols = ["v5.channel.k8s.io", "v4.channel.k8s.io"];
 
     // A client that sends faster than the Pod reads has to wait.
-    private static readonly PipeOptions Buffering = new(pauseWriterThreshold: 512 * 1024, resumeWriterThreshold: 256 * 1024);
+    private static readonly PipeOptions Buffering = new(
+        pauseWriterThreshold: 512 * 1024,
+        resumeWriterThreshold: 256 * 1024
+    );
 
     private readonly WebSocket socket;
     private readonly Pipe[] inputs;
@@ -34,13 +37,21 @@ internal sealed class ChannelSocket : IAsyncDisposable
     /// <summary>Canceled when the client ends the connection.</summary>
     public CancellationToken Gone => gone.Token;
 
-    /// <summary>Accepts the client's upgrade to a WebSocket with a number of channels that the client can send on.</summary>
+    /// <summary>
+    /// Accepts the client's upgrade to a WebSocket with a number of channels that the client can send on.
+    /// </summary>
     public static async Task<ChannelSocket> AcceptAsync(HttpContext context, int channels)
     {
         string? protocol = context.WebSockets.WebSocketRequestedProtocols.FirstOrDefault(Protocols.Contains);
         return context.WebSockets.IsWebSocketRequest && protocol is not null
-            ? new ChannelSocket(await context.WebSockets.AcceptWebSocketAsync(protocol), channels, context.RequestAborted)
-            : throw ApiException.BadRequest($"a WebSocket with one of these protocols is required: {string.Join(", ", Protocols)}");
+            ? new ChannelSocket(
+                await context.WebSockets.AcceptWebSocketAsync(protocol),
+                channels,
+                context.RequestAborted
+            )
+            : throw ApiException.BadRequest(
+                $"a WebSocket with one of these protocols is required: {string.Join(", ", Protocols)}"
+            );
     }
 
     /// <summary>Copies what the client sends on a channel until it ends.</summary>
@@ -93,7 +104,10 @@ internal sealed class ChannelSocket : IAsyncDisposable
         int channel = -1;
         try
         {
-            while (await socket.ReceiveAsync(buffer.AsMemory(), Gone) is { MessageType: not WebSocketMessageType.Close } part)
+            while (
+                await socket.ReceiveAsync(buffer.AsMemory(), Gone)
+                    is { MessageType: not WebSocketMessageType.Close } part
+            )
             {
                 ReadOnlyMemory<byte> data = buffer.AsMemory(0, part.Count);
                 if (channel < 0 && part.Count > 0)

@@ -61,7 +61,8 @@ internal static class Exec
 
             await command.Input.DisposeAsync();
         }
-        catch (Exception exception) when (exception is IOException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception exception)
+            when (exception is IOException or OperationCanceledException or ObjectDisposedException)
         {
             // The command ended before it read everything, or the client is gone.
         }
@@ -79,7 +80,10 @@ internal static class Exec
                 ["status"] = "Failure",
                 ["message"] = $"command terminated with exit code {code}",
                 ["reason"] = "NonZeroExitCode",
-                ["details"] = new JsonObject { ["causes"] = new JsonArray(new JsonObject { ["reason"] = "ExitCode", ["message"] = code }) },
+                ["details"] = new JsonObject
+                {
+                    ["causes"] = new JsonArray(new JsonObject { ["reason"] = "ExitCode", ["message"] = code }),
+                },
             };
     }
 }

@@ -31,15 +31,29 @@ internal sealed class PodProxy(IPodRuntime runtime, IHttpForwarder forwarder) : 
     {
         // Connections are pooled by host name. With the UID, a Pod never gets those of its predecessor.
         string destination = string.Create(CultureInfo.InvariantCulture, $"{target.Scheme}://{pod.Uid}:{target.Port}");
-        ForwarderError error = await forwarder.SendAsync(call.Http, destination, client, Patient, new ToPod(pod, call.Request.Rest));
+        ForwarderError error = await forwarder.SendAsync(
+            call.Http,
+            destination,
+            client,
+            Patient,
+            new ToPod(pod, call.Request.Rest)
+        );
         if (error != ForwarderError.None && !call.Http.Response.HasStarted)
         {
             Exception? exception = call.Http.GetForwarderErrorFeature()?.Exception;
-            throw new ApiException(503, "ServiceUnavailable", $"error trying to reach service: {exception?.Message ?? error.ToString()}");
+            throw new ApiException(
+                503,
+                "ServiceUnavailable",
+                $"error trying to reach service: {exception?.Message ?? error.ToString()}"
+            );
         }
     }
 
-    [SuppressMessage("Security", "CA5359", Justification = "A real API server does not check the certificates of Pods either.")]
+    [SuppressMessage(
+        "Security",
+        "CA5359",
+        Justification = "A real API server does not check the certificates of Pods either."
+    )]
     private static HttpMessageInvoker CreateClient(IPodRuntime runtime)
     {
         var handler = new SocketsHttpHandler
@@ -62,7 +76,10 @@ internal sealed class PodProxy(IPodRuntime runtime, IHttpForwarder forwarder) : 
     private sealed class ToPod(StoredObject pod, string path) : HttpTransformer
     {
         // Dots and escapes in the path are for the Pod to interpret.
-        private static readonly UriCreationOptions AsSent = new() { DangerousDisablePathAndQueryCanonicalization = true };
+        private static readonly UriCreationOptions AsSent = new()
+        {
+            DangerousDisablePathAndQueryCanonicalization = true,
+        };
 
         public override async ValueTask TransformRequestAsync(
             HttpContext httpContext,
@@ -94,7 +111,9 @@ internal sealed record ProxyTarget(string Scheme, string Name, int Port)
             [var name, _] when hasPort => new ProxyTarget("http", name, port),
             ["" or "http", var name, _] when hasPort => new ProxyTarget("http", name, port),
             ["https", var name, _] when hasPort => new ProxyTarget("https", name, port),
-            _ => throw ApiException.BadRequest($"\"{text}\" does not name a port of a pod: use NAME:PORT or https:NAME:PORT"),
+            _ => throw ApiException.BadRequest(
+                $"\"{text}\" does not name a port of a pod: use NAME:PORT or https:NAME:PORT"
+            ),
         };
     }
 }

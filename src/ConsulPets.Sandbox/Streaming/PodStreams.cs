@@ -22,7 +22,8 @@ internal sealed class PodStreams(ObjectRegistry registry, IPodRuntime runtime, I
         bool isProxy = call.Request.Subresource == "proxy";
         ProxyTarget? target = isProxy ? ProxyTarget.Parse(call.Request.Name) : null;
         string name = target?.Name ?? call.Request.Name;
-        StoredObject pod = registry.Find(call.Kind, call.Request.Namespace, name) ?? throw ApiException.NotFound(call.Kind, name);
+        StoredObject pod = registry.Find(call.Kind, call.Request.Namespace, name)
+            ?? throw ApiException.NotFound(call.Kind, name);
         return call.Request.Subresource switch
         {
             "log" => SendLogAsync(call.Http, pod),
@@ -37,7 +38,8 @@ internal sealed class PodStreams(ObjectRegistry registry, IPodRuntime runtime, I
         IQueryCollection query = context.Request.Query;
         DateTimeOffset? since =
             query.Number("sinceSeconds") is { } seconds ? DateTimeOffset.UtcNow.AddSeconds(-seconds)
-            : query.Text("sinceTime") is { } time ? DateTimeOffset.Parse(time, System.Globalization.CultureInfo.InvariantCulture)
+            : query.Text("sinceTime") is { } time
+                ? DateTimeOffset.Parse(time, System.Globalization.CultureInfo.InvariantCulture)
             : null;
         var request = new LogRequest(
             query.Text("container"),

@@ -8,12 +8,17 @@ using Microsoft.AspNetCore.Http;
 
 namespace ConsulPets.Sandbox.Streaming;
 
-/// <summary>Connects a client to ports of a Pod over a WebSocket. Each port has two channels, one for data and one for an error.</summary>
+/// <summary>
+/// Connects a client to ports of a Pod over a WebSocket. Each port has two channels, one for data and one for an error.
+/// </summary>
 internal static class PortForward
 {
     public static async Task RunAsync(HttpContext context, StoredObject pod, IPodRuntime runtime)
     {
-        ushort[] ports = [.. context.Request.Query["ports"].OfType<string>().SelectMany(static text => text.Split(',')).Select(Port)];
+        ushort[] ports =
+        [
+            .. context.Request.Query["ports"].OfType<string>().SelectMany(static text => text.Split(',')).Select(Port),
+        ];
         if (ports.Length == 0)
         {
             throw ApiException.BadRequest("query parameter \"ports\" is required");
@@ -29,7 +34,13 @@ internal static class PortForward
             ? port
             : throw ApiException.BadRequest($"unable to parse \"{text}\" as a port");
 
-    private static async Task ForwardAsync(ChannelSocket socket, int channel, StoredObject pod, ushort port, IPodRuntime runtime)
+    private static async Task ForwardAsync(
+        ChannelSocket socket,
+        int channel,
+        StoredObject pod,
+        ushort port,
+        IPodRuntime runtime
+    )
     {
         // The first message on each channel is the port.
         byte[] number = [(byte)port, (byte)(port >> 8)];
@@ -56,7 +67,8 @@ internal static class PortForward
         {
             await socket.CopyToAsync(channel, connection);
         }
-        catch (Exception exception) when (exception is IOException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception exception)
+            when (exception is IOException or OperationCanceledException or ObjectDisposedException)
         {
             // The Pod or the client ended the connection.
         }

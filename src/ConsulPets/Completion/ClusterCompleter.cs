@@ -8,18 +8,24 @@ using ConsulPets.Engine.Sessions;
 
 namespace ConsulPets.Completion;
 
-/// <summary>The parameters on the command line that locate the names to complete. A missing parameter is null.</summary>
+/// <summary>
+/// The parameters on the command line that locate the names to complete. A missing parameter is null.
+/// </summary>
 public sealed record CompletionScope(string? KubeConfig, string? Context, string? Namespace, string? PetSet);
 
 /// <summary>
-/// Completes names from the cluster. The prompt waits less than half a second. Answers are cached for some seconds, and a late answer serves the next attempt.
+/// Completes names from the cluster. The prompt waits less than half a second. Answers are cached for some seconds, and
+/// a late answer serves the next attempt.
 /// </summary>
 public abstract class ClusterCompleter : IArgumentCompleter
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(450);
     private static readonly TimeSpan CacheTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
-    private static readonly ConcurrentDictionary<(Type, CompletionScope, string Folder), (long Requested, Task<IReadOnlyList<string>> Names)> Cache = new();
+    private static readonly ConcurrentDictionary<
+        (Type, CompletionScope, string Folder),
+        (long Requested, Task<IReadOnlyList<string>> Names)
+    > Cache = new();
 
     public IEnumerable<CompletionResult> CompleteArgument(
         string commandName,
@@ -43,7 +49,10 @@ public abstract class ClusterCompleter : IArgumentCompleter
     }
 
     /// <summary>Requests the names.</summary>
-    protected abstract Task<IReadOnlyList<string>> RequestAsync(CompletionScope scope, CancellationToken cancellationToken);
+    protected abstract Task<IReadOnlyList<string>> RequestAsync(
+        CompletionScope scope,
+        CancellationToken cancellationToken
+    );
 
     // As in the command itself, the latest session is the default only if no location is specified.
     private static CompletionScope WithSession(CompletionScope scope) =>
@@ -60,7 +69,9 @@ public abstract class ClusterCompleter : IArgumentCompleter
 
     private static string Quote(string name)
     {
-        bool isPlain = name.All(static character => char.IsAsciiLetterOrDigit(character) || character is '-' or '_' or '.' or '/' or ':');
+        bool isPlain = name.All(static character =>
+            char.IsAsciiLetterOrDigit(character) || character is '-' or '_' or '.' or '/' or ':'
+        );
         return isPlain ? name : $"'{CodeGeneration.EscapeSingleQuotedStringContent(name)}'";
     }
 
@@ -89,7 +100,8 @@ public abstract class ClusterCompleter : IArgumentCompleter
         {
             return await RequestAsync(scope, timeout.Token);
         }
-        catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException or HttpRequestException or IOException)
+        catch (Exception exception)
+            when (exception is ConsulPetsException or OperationCanceledException or HttpRequestException or IOException)
         {
             return [];
         }
@@ -99,6 +111,8 @@ public abstract class ClusterCompleter : IArgumentCompleter
 /// <summary>Completes contexts from the kubeconfig files.</summary>
 public sealed class ContextCompleter : ClusterCompleter
 {
-    protected override Task<IReadOnlyList<string>> RequestAsync(CompletionScope scope, CancellationToken cancellationToken) =>
-        Task.FromResult(KubeConfigLoader.ContextNames(new ClusterChoice(scope?.KubeConfig, null)));
+    protected override Task<IReadOnlyList<string>> RequestAsync(
+        CompletionScope scope,
+        CancellationToken cancellationToken
+    ) => Task.FromResult(KubeConfigLoader.ContextNames(new ClusterChoice(scope?.KubeConfig, null)));
 }

@@ -20,7 +20,10 @@ public abstract class ListCompleter(IEnumerable<string> values) : IArgumentCompl
         select new CompletionResult(value, value, CompletionResultType.ParameterValue, value);
 }
 
-/// <summary>Offers nothing, so that PowerShell does not offer file names. Parameters for Secrets use it, because Tab must not download Secrets.</summary>
+/// <summary>
+/// Offers nothing, so that PowerShell does not offer file names. Parameters for Secrets use it, because Tab must not
+/// download Secrets.
+/// </summary>
 public sealed class NoCompleter() : ListCompleter([]);
 
 /// <summary>Completes the names of checks.</summary>

@@ -6,88 +6,147 @@ namespace ConsulPets.Completion;
 /// <summary>Completes names of Kubernetes and Consul objects.</summary>
 public abstract class ObjectCompleter : ClusterCompleter
 {
-    protected sealed override async Task<IReadOnlyList<string>> RequestAsync(CompletionScope scope, CancellationToken cancellationToken)
+    protected sealed override async Task<IReadOnlyList<string>> RequestAsync(
+        CompletionScope scope,
+        CancellationToken cancellationToken
+    )
     {
         ArgumentNullException.ThrowIfNull(scope);
         PluginCredentials.RunUnattended();
-        KubernetesConnection connection = await KubernetesConnection.OpenAsync(new ClusterChoice(scope.KubeConfig, scope.Context), cancellationToken);
+        KubernetesConnection connection = await KubernetesConnection.OpenAsync(
+            new ClusterChoice(scope.KubeConfig, scope.Context),
+            cancellationToken
+        );
         var cluster = new ClusterConnection(new KubernetesApi(connection));
-        return [.. await RequestAsync(new Place(cluster, scope.Namespace ?? connection.Namespace, scope.PetSet), cancellationToken)];
+        return
+        [
+            .. await RequestAsync(
+                new Place(cluster, scope.Namespace ?? connection.Namespace, scope.PetSet),
+                cancellationToken
+            ),
+        ];
     }
 
     private protected abstract Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken);
 
     private protected sealed record Place(ClusterConnection Cluster, string Namespace, string? PetSet)
     {
-        public async Task<IEnumerable<string>> NamesAsync(KubernetesResource resource, CancellationToken cancellationToken) =>
-            (await Cluster.Api.ListAsync(resource, resource.IsNamespaced ? Namespace : null, null, null, cancellationToken)).Select(static item => item.Name());
+        public async Task<IEnumerable<string>> NamesAsync(
+            KubernetesResource resource,
+            CancellationToken cancellationToken
+        ) =>
+            (
+                await Cluster.Api.ListAsync(
+                    resource,
+                    resource.IsNamespaced ? Namespace : null,
+                    null,
+                    null,
+                    cancellationToken
+                )
+            ).Select(static item => item.Name());
     }
 }
 
 /// <summary>Completes namespaces.</summary>
 public sealed class NamespaceCompleter : ObjectCompleter
 {
-    private protected override Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken) =>
-        place.NamesAsync(KubernetesResource.Namespaces, cancellationToken);
+    private protected override Task<IEnumerable<string>> RequestAsync(
+        Place place,
+        CancellationToken cancellationToken
+    ) => place.NamesAsync(KubernetesResource.Namespaces, cancellationToken);
 }
 
 /// <summary>Completes storage classes.</summary>
 public sealed class StorageClassCompleter : ObjectCompleter
 {
-    private protected override Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken) =>
-        place.NamesAsync(KubernetesResource.StorageClasses, cancellationToken);
+    private protected override Task<IEnumerable<string>> RequestAsync(
+        Place place,
+        CancellationToken cancellationToken
+    ) => place.NamesAsync(KubernetesResource.StorageClasses, cancellationToken);
 }
 
 /// <summary>Completes pet sets.</summary>
 public sealed class PetSetCompleter : ObjectCompleter
 {
-    private protected override async Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken) =>
-        (await place.Cluster.Observer.FindWorkloadsAsync(place.Namespace, null, cancellationToken)).Select(static set => set.Name);
+    private protected override async Task<IEnumerable<string>> RequestAsync(
+        Place place,
+        CancellationToken cancellationToken
+    ) =>
+        (await place.Cluster.Observer.FindWorkloadsAsync(place.Namespace, null, cancellationToken)).Select(static set =>
+            set.Name
+        );
 }
 
 /// <summary>Completes Consul servers.</summary>
 public sealed class PetCompleter : ObjectCompleter
 {
-    private protected override async Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken) =>
-        await place.Cluster.Observer.PetNamesAsync(place.Namespace, place.PetSet, cancellationToken);
+    private protected override async Task<IEnumerable<string>> RequestAsync(
+        Place place,
+        CancellationToken cancellationToken
+    ) => await place.Cluster.Observer.PetNamesAsync(place.Namespace, place.PetSet, cancellationToken);
 }
 
 /// <summary>Completes the Raft IDs of peers that are not alive in gossip. Others cannot be removed.</summary>
 public sealed class LostPeerCompleter : ObjectCompleter
 {
-    private protected override async Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken)
+    private protected override async Task<IEnumerable<string>> RequestAsync(
+        Place place,
+        CancellationToken cancellationToken
+    )
     {
-        IReadOnlyList<ObservedWorkload> sets = await place.Cluster.Observer.FindWorkloadsAsync(place.Namespace, place.PetSet, cancellationToken);
-        PetSetObservation[] observations = await Task.WhenAll(sets.Select(set => place.Cluster.Observer.ObserveAsync(set, default, cancellationToken)));
-        return observations.Select(static observation => observation.Consul).OfType<ObservedConsul>().SelectMany(LostPeers);
+        IReadOnlyList<ObservedWorkload> sets = await place.Cluster.Observer.FindWorkloadsAsync(
+            place.Namespace,
+            place.PetSet,
+            cancellationToken
+        );
+        PetSetObservation[] observations = await Task.WhenAll(
+            sets.Select(set => place.Cluster.Observer.ObserveAsync(set, default, cancellationToken))
+        );
+        return observations
+            .Select(static observation => observation.Consul)
+            .OfType<ObservedConsul>()
+            .SelectMany(LostPeers);
     }
 
     private static IEnumerable<string> LostPeers(ObservedConsul consul) =>
         (consul.Peers ?? [])
             .Select(static peer => peer.Id)
-            .Where(id => !consul.Members.Any(member => member.NodeId == id && member.Status == ConsulMemberStatus.Alive));
+            .Where(id =>
+                !consul.Members.Any(member => member.NodeId == id && member.Status == ConsulMemberStatus.Alive)
+            );
 }
 
 /// <summary>Completes ServiceAccounts.</summary>
 public sealed class ServiceAccountCompleter : ObjectCompleter
 {
-    private protected override Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken) =>
-        place.NamesAsync(KubernetesResource.ServiceAccounts, cancellationToken);
+    private protected override Task<IEnumerable<string>> RequestAsync(
+        Place place,
+        CancellationToken cancellationToken
+    ) => place.NamesAsync(KubernetesResource.ServiceAccounts, cancellationToken);
 }
 
 /// <summary>Completes Kubernetes nodes.</summary>
 public sealed class NodeCompleter : ObjectCompleter
 {
-    private protected override Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken) =>
-        place.NamesAsync(KubernetesResource.Nodes, cancellationToken);
+    private protected override Task<IEnumerable<string>> RequestAsync(
+        Place place,
+        CancellationToken cancellationToken
+    ) => place.NamesAsync(KubernetesResource.Nodes, cancellationToken);
 }
 
 /// <summary>Completes the images that servers in the namespace run, and the default image.</summary>
 public sealed class ImageCompleter : ObjectCompleter
 {
-    private protected override async Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken)
+    private protected override async Task<IEnumerable<string>> RequestAsync(
+        Place place,
+        CancellationToken cancellationToken
+    )
     {
-        IReadOnlyList<ObservedWorkload> sets = await place.Cluster.Observer.FindWorkloadsAsync(place.Namespace, null, cancellationToken);
+        IReadOnlyList<ObservedWorkload> sets = await place.Cluster.Observer.FindWorkloadsAsync(
+            place.Namespace,
+            null,
+            cancellationToken
+        );
         return sets.Select(static set => set.Image).Append(ConsulRelease.Image).Distinct();
     }
 }
@@ -95,14 +154,26 @@ public sealed class ImageCompleter : ObjectCompleter
 /// <summary>Completes the revisions of a pet set, the newest first.</summary>
 public sealed class RevisionCompleter : ObjectCompleter
 {
-    private protected override async Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken)
+    private protected override async Task<IEnumerable<string>> RequestAsync(
+        Place place,
+        CancellationToken cancellationToken
+    )
     {
-        if (await place.Cluster.Observer.FindWorkloadsAsync(place.Namespace, place.PetSet, cancellationToken) is not [var set])
+        if (
+            await place.Cluster.Observer.FindWorkloadsAsync(place.Namespace, place.PetSet, cancellationToken)
+            is not [var set]
+        )
         {
             return [];
         }
 
-        IReadOnlyList<ConsulRevision> revisions = await new RevisionReader(place.Cluster, set).ListAsync([], cancellationToken);
-        return revisions.Select(static one => one.Revision).OrderDescending().Select(static number => number.ToString(CultureInfo.InvariantCulture));
+        IReadOnlyList<ConsulRevision> revisions = await new RevisionReader(place.Cluster, set).ListAsync(
+            [],
+            cancellationToken
+        );
+        return revisions
+            .Select(static one => one.Revision)
+            .OrderDescending()
+            .Select(static number => number.ToString(CultureInfo.InvariantCulture));
     }
 }

@@ -11,7 +11,10 @@ public static class LogText
     private const int Yellow = 33;
     private static readonly int[] ServerColors = [36, 32, 35, 94, 96, 92, 95];
 
-    /// <summary>Returns a line with one color for each server, and with warnings and errors highlighted. Today's lines have no date.</summary>
+    /// <summary>
+    /// Returns a line with one color for each server, and with warnings and errors highlighted. Today's lines have no
+    /// date.
+    /// </summary>
     public static string Line(ConsulPetLogEntry entry)
     {
         ArgumentNullException.ThrowIfNull(entry);
@@ -21,10 +24,15 @@ public static class LogText
             ConsulLogLevel.Warning => Paint(Yellow, "WARN "),
             _ => entry.Level.ToUpperInvariant().PadRight(5),
         };
-        string time = entry.Time.ToString(entry.Time.Date == DateTime.Today ? "HH:mm:ss.fff" : "yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture);
+        string time = entry.Time.ToString(
+            entry.Time.Date == DateTime.Today ? "HH:mm:ss.fff" : "yyyy-MM-dd HH:mm:ss.fff",
+            CultureInfo.InvariantCulture
+        );
         string pet = Paint(ServerColors[entry.Pet.Sum(static letter => letter) % ServerColors.Length], entry.Pet);
-        return $"{time} {pet} {level} {TableCell.Text(entry.Component.Length > 0 ? $"{entry.Component}: {entry.Message}" : entry.Message)}";
+        return $"{time} {pet} {level} "
+            + $"{TableCell.Text(entry.Component.Length > 0 ? $"{entry.Component}: {entry.Message}" : entry.Message)}";
     }
 
-    private static string Paint(int color, string text) => FormattableString.Invariant($"\u001b[{color}m{text}\u001b[0m");
+    private static string Paint(int color, string text) =>
+        FormattableString.Invariant($"\u001b[{color}m{text}\u001b[0m");
 }

@@ -14,17 +14,26 @@ public static class TableCell
     private const string Yellow = "\u001b[33;1m";
     private const string Reset = "\u001b[0m";
 
-    /// <summary>Returns text from outside so that it cannot act. Very long text is cut, because PowerShell needs quadratic time to show it.</summary>
+    /// <summary>
+    /// Returns text from outside so that it cannot act. Very long text is cut, because PowerShell needs quadratic time
+    /// to show it.
+    /// </summary>
     public static string Text(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
-        return PlainText.Of(text.Length > MaxLength ? FormattableString.Invariant($"{text[..MaxLength]}... ({text.Length:N0} characters)") : text);
+        return PlainText.Of(
+            text.Length > MaxLength
+                ? FormattableString.Invariant($"{text[..MaxLength]}... ({text.Length:N0} characters)")
+                : text
+        );
     }
 
     /// <summary>Returns the content of a response of Consul so that it cannot act.</summary>
     public static string Content(object? content) => Text(Describe(content));
 
-    /// <summary>Returns a state, in color if it is a problem. PowerShell removes the color for files and strings.</summary>
+    /// <summary>
+    /// Returns a state, in color if it is a problem. PowerShell removes the color for files and strings.
+    /// </summary>
     public static string State(PSHost host, string state)
     {
         ArgumentNullException.ThrowIfNull(host);
@@ -34,18 +43,25 @@ public static class TableCell
             CheckResult.Warning or CheckResult.Unknown or "Degraded" or "Leaving" or "Left" => Yellow,
             _ => null,
         };
-        bool showsColor = host.UI.SupportsVirtualTerminal && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"));
+        bool showsColor =
+            host.UI.SupportsVirtualTerminal && string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR"));
         return color is not null && showsColor ? color + state + Reset : Text(state);
     }
 
-    /// <summary>Returns text for the last column, which starts after <paramref name="indent"/> characters and ends at the edge of the terminal.</summary>
+    /// <summary>
+    /// Returns text for the last column, which starts after <paramref name="indent"/> characters and ends at the edge
+    /// of the terminal.
+    /// </summary>
     public static string Rest(PSHost host, string text, int indent)
     {
         ArgumentNullException.ThrowIfNull(host);
         return Wrap(text, Columns(host) - indent - 1);
     }
 
-    /// <summary>Returns text with line breaks between words. PowerShell does this only for six languages, and not with <c>LANG=C.UTF-8</c>.</summary>
+    /// <summary>
+    /// Returns text with line breaks between words. PowerShell does this only for six languages, and not with
+    /// <c>LANG=C.UTF-8</c>.
+    /// </summary>
     public static string Wrap(string text, int width) =>
         width < 1 ? Text(text) : string.Join('\n', Text(text).Split('\n').SelectMany(line => Lines(line, width)));
 
@@ -65,8 +81,10 @@ public static class TableCell
     private static string Describe(object? value) =>
         (value is PSObject { BaseObject: not PSCustomObject } wrapped ? wrapped.BaseObject : value) switch
         {
-            PSObject item => $"@{{{string.Join("; ", item.Properties.Select(static property => $"{property.Name}={Describe(property.Value)}"))}}}",
-            IDictionary table => $"@{{{string.Join("; ", table.Keys.Cast<object>().Select(key => $"{key}={Describe(table[key])}"))}}}",
+            PSObject item =>
+                $"@{{{string.Join("; ", item.Properties.Select(static property => $"{property.Name}={Describe(property.Value)}"))}}}",
+            IDictionary table =>
+                $"@{{{string.Join("; ", table.Keys.Cast<object>().Select(key => $"{key}={Describe(table[key])}"))}}}",
             Array items => $"{{{string.Join(", ", items.Cast<object>().Take(MaxLength).Select(Describe))}}}",
             var other => FormattableString.Invariant($"{other}"),
         };
@@ -75,7 +93,8 @@ public static class TableCell
     {
         while (text.Length > width)
         {
-            // A word that is longer than the column breaks between its parts: a path, a DNS name, or CreateContainerConfigError.
+            // A word that is longer than the column breaks between its parts: a path, a DNS name, or
+            // CreateContainerConfigError.
             int end = last(index => text[index] == ' ' && text[index - 1] != ' ')
                 ?? last(index => text[index - 1] is '/' or '.' or ':' or ',')
                 ?? last(index => text[index - 1] == '-' || char.IsUpper(text[index]))
@@ -86,6 +105,7 @@ public static class TableCell
 
         yield return text;
 
-        int? last(Func<int, bool> isBreak) => Enumerable.Range(1, width).LastOrDefault(isBreak) is > 0 and var index ? index : null;
+        int? last(Func<int, bool> isBreak) =>
+            Enumerable.Range(1, width).LastOrDefault(isBreak) is > 0 and var index ? index : null;
     }
 }

@@ -32,7 +32,12 @@ public abstract class AgentCmdlet : PetSetCmdlet
         }
 
         Validate();
-        bool hasPetSet = PetSet is not null || Namespace is not null || Context is not null || KubeConfig is not null || CurrentSession() is not null;
+        bool hasPetSet =
+            PetSet is not null
+            || Namespace is not null
+            || Context is not null
+            || KubeConfig is not null
+            || CurrentSession() is not null;
         string? address = Address ?? (hasPetSet ? null : ConsulAddress.FromEnvironment());
         if (address is null)
         {
@@ -54,13 +59,18 @@ public abstract class AgentCmdlet : PetSetCmdlet
     private protected virtual void Validate() { }
 
     /// <summary>Finds and processes the pet sets.</summary>
-    private protected virtual Task ProcessSetsAsync(ClusterConnection cluster) => ReadEachPetSetAsync(cluster, PetSet, set => ProcessAsync(cluster, set));
+    private protected virtual Task ProcessSetsAsync(ClusterConnection cluster) =>
+        ReadEachPetSetAsync(cluster, PetSet, set => ProcessAsync(cluster, set));
 
     /// <summary>Returns what to ask Consul for.</summary>
     private protected virtual ConsulQuestions Questions() => default;
 
     /// <summary>Processes the answer of one agent. The observation is null for an address.</summary>
-    private protected abstract Task ProcessAsync(ConsulClient agent, ObservedConsul consul, PetSetObservation? observation);
+    private protected abstract Task ProcessAsync(
+        ConsulClient agent,
+        ObservedConsul consul,
+        PetSetObservation? observation
+    );
 
     /// <summary>Observes a pet set, and processes the answer of its agent.</summary>
     private protected async Task ProcessAsync(ClusterConnection cluster, ObservedWorkload set)

@@ -11,8 +11,9 @@ using ConsulPets.Reports;
 namespace ConsulPets.Hosting;
 
 /// <summary>
-/// Runs asynchronous code in a cmdlet. PowerShell allows a cmdlet to write and prompt only on the pipeline thread, so this class queues such calls and
-/// processes them there until the code ends. Ctrl-C cancels <see cref="StopToken"/> and waits for the code, so that nothing continues behind the prompt.
+/// Runs asynchronous code in a cmdlet. PowerShell allows a cmdlet to write and prompt only on the pipeline thread, so
+/// this class queues such calls and processes them there until the code ends. Ctrl-C cancels <see cref="StopToken"/>
+/// and waits for the code, so that nothing continues behind the prompt.
 /// </summary>
 public abstract class AsyncCmdlet : PSCmdlet, IDisposable
 {
@@ -26,12 +27,16 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     private ConsulPetsException? unwritten;
 
     /// <summary>Creates the cmdlet.</summary>
-    protected AsyncCmdlet() => progress = new ProgressReporter(WriteProgress, text => ProgressLog.Write(this, text), Advise);
+    protected AsyncCmdlet() =>
+        progress = new ProgressReporter(WriteProgress, text => ProgressLog.Write(this, text), Advise);
 
     /// <summary>The token that Ctrl-C cancels.</summary>
     protected internal CancellationToken StopToken => stopping.Token;
 
-    /// <summary>Returns the line to print after Ctrl-C, which says what has happened so far. The progress of an operation replaces it.</summary>
+    /// <summary>
+    /// Returns the line to print after Ctrl-C, which says what has happened so far. The progress of an operation
+    /// replaces it.
+    /// </summary>
     internal Func<string?>? DescribeStop { get; set; }
 
     /// <summary>The target of errors that concern no other object.</summary>
@@ -44,8 +49,11 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     private protected virtual CommandScope Location => new();
 
     /// <summary>Whether the lines for the user go to a standard output that is not a terminal.</summary>
-    /// <remarks>Parallel loops have the default host, and jobs have the remote host. Both pass their lines on to the console.</remarks>
-    private protected bool IsCaptured => Host.Name is "ConsoleHost" or "Default Host" or "ServerRemoteHost" && Console.IsOutputRedirected;
+    /// <remarks>
+    /// Parallel loops have the default host, and jobs have the remote host. Both pass their lines on to the console.
+    /// </remarks>
+    private protected bool IsCaptured =>
+        Host.Name is "ConsoleHost" or "Default Host" or "ServerRemoteHost" && Console.IsOutputRedirected;
 
     public void Dispose()
     {
@@ -67,7 +75,13 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         }
         else if (!MyInvocation.ExpectingInput)
         {
-            Run(static () => throw ErrorRecords.InvalidArgument("The column 'Name' is empty.", "Specify the name of a pet set, or remove the row.", "Name"));
+            Run(static () =>
+                throw ErrorRecords.InvalidArgument(
+                    "The column 'Name' is empty.",
+                    "Specify the name of a pet set, or remove the row.",
+                    "Name"
+                )
+            );
         }
     }
 
@@ -113,20 +127,29 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     protected Task WriteAsync(object value) => OnPipelineThreadAsync(() => WriteObject(value));
 
     /// <summary>Writes objects.</summary>
-    protected Task WriteAllAsync<T>(IEnumerable<T> values) => OnPipelineThreadAsync(() => WriteObject(values, enumerateCollection: true));
+    protected Task WriteAllAsync<T>(IEnumerable<T> values) =>
+        OnPipelineThreadAsync(() => WriteObject(values, enumerateCollection: true));
 
     /// <summary>Writes a non-terminating error.</summary>
-    protected Task WriteErrorAsync(ConsulPetsException exception) => OnPipelineThreadAsync(() => WriteError(ErrorRecords.Of(exception, Location)));
+    protected Task WriteErrorAsync(ConsulPetsException exception) =>
+        OnPipelineThreadAsync(() => WriteError(ErrorRecords.Of(exception, Location)));
 
     /// <summary>Writes a warning.</summary>
     protected internal Task WarnAsync(string text) => OnPipelineThreadAsync(() => WriteWarning(PlainText.Of(text)));
 
-    /// <summary>Writes a line for the user, as Write-Host does: it appears by default and is not part of the output.</summary>
+    /// <summary>
+    /// Writes a line for the user, as Write-Host does: it appears by default and is not part of the output.
+    /// </summary>
     protected Task NotifyAsync(string text) => TellRunnerAsync(PlainText.Of(text));
 
-    /// <summary>Writes a line about the results. If another program can capture them, the line is only verbose, unless the call asks for information.</summary>
+    /// <summary>
+    /// Writes a line about the results. If another program can capture them, the line is only verbose, unless the call
+    /// asks for information.
+    /// </summary>
     /// <param name="text">The line.</param>
-    /// <param name="isLogged">Whether a log gets the line with the progress, because a reader would misunderstand the results without it.</param>
+    /// <param name="isLogged">
+    /// Whether a log gets the line with the progress, because a reader would misunderstand the results without it.
+    /// </param>
     protected Task InformAsync(string text, bool isLogged = false) =>
         IsCaptured ? OnPipelineThreadAsync(() => InformScript(PlainText.Of(text), isLogged)) : NotifyAsync(text);
 
@@ -136,7 +159,11 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     /// <summary>Asks for confirmation. With -WhatIf, shows the description instead.</summary>
     protected Task<bool> ConfirmAsync(string description, string question) =>
         PromptAsync(() =>
-            ShouldProcess(TableText.Fit(PlainText.Of(description), Math.Max(80, TableCell.Columns(Host))), PlainText.Of(question), MyInvocation.MyCommand.Name)
+            ShouldProcess(
+                TableText.Fit(PlainText.Of(description), Math.Max(80, TableCell.Columns(Host))),
+                PlainText.Of(question),
+                MyInvocation.MyCommand.Name
+            )
         );
 
     /// <summary>Runs a function that can ask for confirmation.</summary>
@@ -152,12 +179,20 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         }
     }
 
-    /// <summary>Asks a question even if PowerShell would not ask for this command, unless the user has turned confirmations off. Enter means No.</summary>
+    /// <summary>
+    /// Asks a question even if PowerShell would not ask for this command, unless the user has turned confirmations off.
+    /// Enter means No.
+    /// </summary>
     protected Task<bool> ConfirmAlwaysAsync(string question) =>
         PromptAsync(() =>
             IsBound("Confirm")
             || $"{GetVariableValue("ConfirmPreference")}" == nameof(ConfirmImpact.None)
-            || Host.UI.PromptForChoice(MyInvocation.MyCommand.Name, PlainText.Of(question), [new("&Yes"), new("&No")], defaultChoice: 1) == 0
+            || Host.UI.PromptForChoice(
+                MyInvocation.MyCommand.Name,
+                PlainText.Of(question),
+                [new("&Yes"), new("&No")],
+                defaultChoice: 1
+            ) == 0
         );
 
     /// <summary>Runs code for one of several objects. An error is written and does not stop the others.</summary>
@@ -176,9 +211,12 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     }
 
     /// <summary>Returns the full path of a file, relative to the current location of PowerShell.</summary>
-    protected internal Task<string> ResolvePathAsync(string path) => OnPipelineThreadAsync(() => FilePaths.Resolve(SessionState, path));
+    protected internal Task<string> ResolvePathAsync(string path) =>
+        OnPipelineThreadAsync(() => FilePaths.Resolve(SessionState, path));
 
-    /// <summary>Returns the full paths of the files that match a wildcard. A path without wildcards does not have to exist.</summary>
+    /// <summary>
+    /// Returns the full paths of the files that match a wildcard. A path without wildcards does not have to exist.
+    /// </summary>
     protected internal Task<string[]> ResolvePathsAsync(string path, bool isLiteral) =>
         OnPipelineThreadAsync(() => FilePaths.Match(SessionState, path, isLiteral));
 
@@ -203,12 +241,15 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         });
 
     /// <summary>Returns an error with its cause, if that can be found.</summary>
-    private protected virtual Task<ConsulPetsException> ExplainAsync(ConsulPetsException error) => Task.FromResult(error);
+    private protected virtual Task<ConsulPetsException> ExplainAsync(ConsulPetsException error) =>
+        Task.FromResult(error);
 
     private protected bool IsBound(string parameter) => MyInvocation.BoundParameters.ContainsKey(parameter);
 
     private protected bool IsWhatIf() =>
-        LanguagePrimitives.IsTrue(MyInvocation.BoundParameters.GetValueOrDefault("WhatIf") ?? GetVariableValue("WhatIfPreference"));
+        LanguagePrimitives.IsTrue(
+            MyInvocation.BoundParameters.GetValueOrDefault("WhatIf") ?? GetVariableValue("WhatIfPreference")
+        );
 
     // This method loads the engine. If that fails, the caller must be able to end the command.
     [MethodImpl(MethodImplOptions.NoInlining)]
@@ -309,7 +350,13 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
             work.GetAwaiter().GetResult();
             failure?.Throw();
         }
-        catch (Exception exception) when (Stopping || (stopping.IsCancellationRequested && exception is OperationCanceledException or PipelineStoppedException))
+        catch (Exception exception)
+            when (Stopping
+                || (
+                    stopping.IsCancellationRequested
+                    && exception is OperationCanceledException or PipelineStoppedException
+                )
+            )
         {
             failure?.Throw();
 
@@ -380,5 +427,6 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         }
     }
 
-    private void WriteHostLine(string text) => WriteInformation(new HostInformationMessage { Message = text }, ["PSHOST"]);
+    private void WriteHostLine(string text) =>
+        WriteInformation(new HostInformationMessage { Message = text }, ["PSHOST"]);
 }

@@ -8,8 +8,8 @@ namespace ConsulPets.Hosting;
 internal static class CallingStatement
 {
     /// <summary>
-    /// Returns whether the script is certain to see an error of the command: through <c>-ErrorVariable</c>, <c>||</c>, or <c>$?</c> in the next statement.
-    /// Call it on the pipeline thread.
+    /// Returns whether the script is certain to see an error of the command: through <c>-ErrorVariable</c>, <c>||</c>,
+    /// or <c>$?</c> in the next statement. Call it on the pipeline thread.
     /// </summary>
     public static bool HandlesErrors(InvocationInfo invocation)
     {
@@ -20,21 +20,33 @@ internal static class CallingStatement
         }
 
         // $PSDefaultParameterValues can bind a variable that the script never reads.
-        return (hasVariable && command.CommandElements.Any(CanBeErrorVariable)) || IsBeforeOr(pipeline) || ReadsSuccessFirst(Next(Statement(pipeline)));
+        return (hasVariable && command.CommandElements.Any(CanBeErrorVariable))
+            || IsBeforeOr(pipeline)
+            || ReadsSuccessFirst(Next(Statement(pipeline)));
     }
 
     private static CommandAst? Find(InvocationInfo invocation)
     {
-        string? script = Runspace.DefaultRunspace?.Debugger?.GetCallStack().FirstOrDefault()?.Position?.StartScriptPosition.GetFullScript();
-        return Parser.ParseInput(script ?? string.Empty, out _, out _).Find(IsAtInvocation, searchNestedScriptBlocks: true) as CommandAst;
+        string? script = Runspace
+            .DefaultRunspace?.Debugger?.GetCallStack()
+            .FirstOrDefault()
+            ?.Position?.StartScriptPosition.GetFullScript();
+        return Parser
+                .ParseInput(script ?? string.Empty, out _, out _)
+                .Find(IsAtInvocation, searchNestedScriptBlocks: true) as CommandAst;
 
         bool IsAtInvocation(Ast node) =>
-            node is CommandAst && (node.Extent.StartLineNumber, node.Extent.StartColumnNumber) == (invocation.ScriptLineNumber, invocation.OffsetInLine);
+            node is CommandAst
+            && (node.Extent.StartLineNumber, node.Extent.StartColumnNumber)
+                == (invocation.ScriptLineNumber, invocation.OffsetInLine);
     }
 
     private static bool CanBeErrorVariable(CommandElementAst element) =>
         element is VariableExpressionAst { Splatted: true }
-        || (element is CommandParameterAst { ParameterName: var name } && name.ToUpperInvariant() is "EV" or ['E', 'R', 'R', 'O', 'R', 'V', ..]);
+        || (
+            element is CommandParameterAst { ParameterName: var name }
+            && name.ToUpperInvariant() is "EV" or ['E', 'R', 'R', 'O', 'R', 'V', ..]
+        );
 
     // The reference assembly lacks PipelineChainAst, which PowerShell 7 added.
     private static bool IsBeforeOr(PipelineAst pipeline) =>
@@ -42,13 +54,19 @@ internal static class CallingStatement
         && $"{chain["Operator"]?.Value}" == "OrOr"
         && pipeline.Equals(chain["LhsPipelineChain"]?.Value);
 
-    // Returns the statement that passes on the success of a pipeline. Other expressions around the pipeline can reset $?.
+    // Returns the statement that passes on the success of a pipeline. Other expressions around the pipeline can reset
+    // $?.
     private static Ast Statement(Ast node) =>
         node switch
         {
             { Parent: AssignmentStatementAst assignment } => assignment,
-            { Parent: StatementBlockAst { Statements.Count: 1, Parent: ArrayExpressionAst { Parent.Parent: AssignmentStatementAst assignment } } } =>
-                assignment,
+            {
+                Parent: StatementBlockAst
+                {
+                    Statements.Count: 1,
+                    Parent: ArrayExpressionAst { Parent.Parent: AssignmentStatementAst assignment }
+                }
+            } => assignment,
             _ => node,
         };
 
@@ -63,7 +81,15 @@ internal static class CallingStatement
     private static bool ReadsSuccessFirst(StatementAst? statement)
     {
         Ast? first = statement is IfStatementAst choice ? choice.Clauses[0].Item1 : statement as PipelineBaseAst;
-        return first?.Find(static node => node is VariableExpressionAst { VariablePath.UserPath: "?" }, searchNestedScriptBlocks: false) is { } success
-            && first.Find(node => node is CommandBaseAst && node.Extent.EndOffset <= success.Extent.StartOffset, searchNestedScriptBlocks: false) is null;
+        return first?.Find(
+                static node => node is VariableExpressionAst { VariablePath.UserPath: "?" },
+                searchNestedScriptBlocks: false
+            )
+                is { } success
+            && first.Find(
+                node => node is CommandBaseAst && node.Extent.EndOffset <= success.Extent.StartOffset,
+                searchNestedScriptBlocks: false
+            )
+                is null;
     }
 }

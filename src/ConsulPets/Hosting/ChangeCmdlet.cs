@@ -18,8 +18,11 @@ public abstract class ChangeCmdlet(int timeoutSeconds = 300) : OnePetSetCmdlet
 
     /// <summary>Writes the changed pet set for <c>-PassThru</c>, else only the result.</summary>
     private protected Task FinishAsync(ClusterConnection cluster, ObservedWorkload workload, string result) =>
-        FinishAsync(result, async () => await WriteAsync((await cluster.Observer.ObserveAgainAsync(workload, default, StopToken)).ToPetSet()));
+        FinishAsync(result, async () =>
+            await WriteAsync((await cluster.Observer.ObserveAgainAsync(workload, default, StopToken)).ToPetSet())
+        );
 
     /// <summary>Writes other objects for <c>-PassThru</c>, else only the result.</summary>
-    private protected Task FinishAsync(string result, Func<Task> passThru) => PassThru ? passThru() : NotifyAsync(result);
+    private protected Task FinishAsync(string result, Func<Task> passThru) =>
+        PassThru ? passThru() : NotifyAsync(result);
 }

@@ -13,7 +13,8 @@ namespace ConsulPets.Hosting;
 /// <summary>A command that connects to a Kubernetes cluster, and through it to Consul.</summary>
 public abstract class ClusterCmdlet : AsyncCmdlet
 {
-    // Select-Object, binding by property name, and the commands in between pass on only the name of a namespace. So the process remembers its origin.
+    // Select-Object, binding by property name, and the commands in between pass on only the name of a namespace. So the
+    // process remembers its origin.
     private static readonly ConcurrentDictionary<(Uri Server, string Namespace), bool> OnlyFound = new();
 
     private readonly HashSet<string> seenColumns = [];
@@ -59,15 +60,26 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     [Parameter]
     public SwitchParameter SkipCertificateCheck { get; set; }
 
-    /// <summary>Refuses an empty location, for example from an undefined variable. Objects from the pipeline can have none, and are bound later.</summary>
+    /// <summary>
+    /// Refuses an empty location, for example from an undefined variable. Objects from the pipeline can have none, and
+    /// are bound later.
+    /// </summary>
     protected sealed override void BeginProcessing()
     {
         base.BeginProcessing();
         NumberLiteral.Restore(MyInvocation);
         specified = (Namespace, Context, KubeConfig);
         typed = [.. MyInvocation.BoundParameters.Keys];
-        (string Name, string? Value)[] location = [(nameof(Namespace), Namespace), (nameof(Context), Context), (nameof(KubeConfig), KubeConfig)];
-        if (Array.Find(location, parameter => IsBound(parameter.Name) && string.IsNullOrEmpty(parameter.Value)).Name is { } empty)
+        (string Name, string? Value)[] location =
+        [
+            (nameof(Namespace), Namespace),
+            (nameof(Context), Context),
+            (nameof(KubeConfig), KubeConfig),
+        ];
+        if (
+            Array.Find(location, parameter => IsBound(parameter.Name) && string.IsNullOrEmpty(parameter.Value)).Name is
+            { } empty
+        )
         {
             ConsulPetsException exception = ErrorRecords.InvalidArgument(
                 $"The value of -{empty} is empty.",
@@ -84,7 +96,8 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     private protected bool WasSpecified(string parameter) => typed.Contains(parameter);
 
     /// <summary>Returns the Consul token to use without a session, or null.</summary>
-    private protected string? TokenText() => SpecifiedToken() ?? (UsesTokenFromEnvironment ? ConsulAddress.TokenFromEnvironment() : null);
+    private protected string? TokenText() =>
+        SpecifiedToken() ?? (UsesTokenFromEnvironment ? ConsulAddress.TokenFromEnvironment() : null);
 
     /// <summary>Whether the command sends the token in $env:CONSUL_HTTP_TOKEN.</summary>
     private protected virtual bool UsesTokenFromEnvironment => !SearchesAllNamespaces;
@@ -92,16 +105,33 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     /// <summary>Whether -AllNamespaces is specified.</summary>
     private protected virtual bool SearchesAllNamespaces => false;
 
-    /// <summary>Returns and remembers whether only -AllNamespaces found a namespace, which then receives no credentials from the environment.</summary>
+    /// <summary>
+    /// Returns and remembers whether only -AllNamespaces found a namespace, which then receives no credentials from the
+    /// environment.
+    /// </summary>
     private protected bool IsOnlyFound(KubernetesConnection connection, string namespaceName)
     {
-        object?[] arguments = [located, .. MyInvocation.BoundParameters.Values.SelectMany(static value => value as object[] ?? [value])];
-        return NamespaceRules.IsOnlyFound(namespaceName, [connection.Namespace, specified.Namespace], SearchesAllNamespaces, arguments) is { } isOnlyFound
+        object?[] arguments =
+        [
+            located,
+            .. MyInvocation.BoundParameters.Values.SelectMany(static value => value as object[] ?? [value]),
+        ];
+        return
+            NamespaceRules.IsOnlyFound(
+                namespaceName,
+                [connection.Namespace, specified.Namespace],
+                SearchesAllNamespaces,
+                arguments
+            )
+                is { } isOnlyFound
             ? OnlyFound[(connection.Server, namespaceName)] = isOnlyFound
             : OnlyFound.GetValueOrDefault((connection.Server, namespaceName));
     }
 
-    /// <summary>Returns the specified session, else the latest one. Returns null if there is none, or if another cluster or namespace is specified.</summary>
+    /// <summary>
+    /// Returns the specified session, else the latest one. Returns null if there is none, or if another cluster or
+    /// namespace is specified.
+    /// </summary>
     private protected ConsulSession? CurrentSession()
     {
         if (Session is not null)
@@ -109,7 +139,8 @@ public abstract class ClusterCmdlet : AsyncCmdlet
             return PetSetSessions.Get(Session).ToSession();
         }
 
-        bool hasLocation = !string.IsNullOrEmpty(Namespace) || !string.IsNullOrEmpty(Context) || !string.IsNullOrEmpty(KubeConfig);
+        bool hasLocation =
+            !string.IsNullOrEmpty(Namespace) || !string.IsNullOrEmpty(Context) || !string.IsNullOrEmpty(KubeConfig);
         return hasLocation ? null : PetSetSessions.Latest(RunspaceId)?.ToSession();
     }
 
@@ -138,7 +169,14 @@ public abstract class ClusterCmdlet : AsyncCmdlet
             OnNotice = Notify,
             OnRemark = Remark,
             OnRepeat = reason => ShowProgress(MyInvocation.MyCommand.Name, reason),
-            Route = new SessionRoute(api, RunspaceId, Session is null ? null : session, SpecifiedToken(), TokenText(), SkipCertificateCheck)
+            Route = new SessionRoute(
+                api,
+                RunspaceId,
+                Session is null ? null : session,
+                SpecifiedToken(),
+                TokenText(),
+                SkipCertificateCheck
+            )
             {
                 IsOnlyFound = name => IsOnlyFound(connection, name),
             },
@@ -147,20 +185,30 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         return cluster with
         {
             FindCause = causes.FindCauseAsync,
-            FindRisks = (set, operation, cancellationToken) => new CapacityReader(cluster, set).WarningsAsync(operation, cancellationToken),
+            FindRisks = (set, operation, cancellationToken) =>
+                new CapacityReader(cluster, set).WarningsAsync(operation, cancellationToken),
             OnUsed = set => explain = error => ExplainForAsync(set, error),
         };
 
         Task<ConsulPetsException> ExplainForAsync(ObservedWorkload set, ConsulPetsException error)
         {
             error = cluster.Route.WithholdsToken(set) ? WithheldToken.Explain(error, set) : error;
-            return causes.ExplainAsync(error, set, MyInvocation.MyCommand.Name, MyInvocation.BoundParameters.Keys, StopToken);
+            return causes.ExplainAsync(
+                error,
+                set,
+                MyInvocation.MyCommand.Name,
+                MyInvocation.BoundParameters.Keys,
+                StopToken
+            );
         }
     }
 
-    private protected override Task<ConsulPetsException> ExplainAsync(ConsulPetsException error) => explain?.Invoke(error) ?? Task.FromResult(error);
+    private protected override Task<ConsulPetsException> ExplainAsync(ConsulPetsException error) =>
+        explain?.Invoke(error) ?? Task.FromResult(error);
 
-    /// <summary>Shows the progress of a connection under a name, for example "Rotating the CA of default/consul".</summary>
+    /// <summary>
+    /// Shows the progress of a connection under a name, for example "Rotating the CA of default/consul".
+    /// </summary>
     private protected ClusterConnection Show(ClusterConnection cluster, string activity) =>
         cluster with
         {
@@ -168,7 +216,10 @@ public abstract class ClusterCmdlet : AsyncCmdlet
             OnWritten = step => Detail($"{activity}: written: {step}"),
         };
 
-    /// <summary>Reports what is worth knowing but not wrong, such as a check that was not possible: as a verbose message, and below the plan.</summary>
+    /// <summary>
+    /// Reports what is worth knowing but not wrong, such as a check that was not possible: as a verbose message, and
+    /// below the plan.
+    /// </summary>
     private protected void Remark(string text)
     {
         if (!remarks.Contains(text))
@@ -178,8 +229,16 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         }
     }
 
-    /// <summary>Asks for confirmation, with notes below the plan and the question. A script sees neither, so the warnings are written too.</summary>
-    private protected async Task<bool> ConfirmAsync(string plan, string question, IEnumerable<string> notes, IReadOnlyList<string> warnings)
+    /// <summary>
+    /// Asks for confirmation, with notes below the plan and the question. A script sees neither, so the warnings are
+    /// written too.
+    /// </summary>
+    private protected async Task<bool> ConfirmAsync(
+        string plan,
+        string question,
+        IEnumerable<string> notes,
+        IReadOnlyList<string> warnings
+    )
     {
         string below = string.Concat(notes.Concat(remarks).Concat(warnings).Select(static line => $"\n  {line}"));
         if (!await ConfirmAsync(plan + below, question + below))
@@ -195,11 +254,18 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         return true;
     }
 
-    /// <summary>Selects the location of an object. Only the cluster can be overridden, as PowerShell does for objects from the pipeline.</summary>
+    /// <summary>
+    /// Selects the location of an object. Only the cluster can be overridden, as PowerShell does for objects from the
+    /// pipeline.
+    /// </summary>
     private protected void UseLocationOf(ClusterObject item)
     {
         located = item;
-        (Namespace, Context, KubeConfig) = (item.Namespace ?? specified.Namespace, specified.Context ?? item.Context, specified.KubeConfig ?? item.KubeConfig);
+        (Namespace, Context, KubeConfig) = (
+            item.Namespace ?? specified.Namespace,
+            specified.Context ?? item.Context,
+            specified.KubeConfig ?? item.KubeConfig
+        );
     }
 
     /// <summary>Selects the cluster in the columns of a row, unless parameters override them.</summary>
@@ -216,17 +282,22 @@ public abstract class ClusterCmdlet : AsyncCmdlet
 
     private async Task WarnAboutColumnsAsync()
     {
-        IEnumerable<object> arguments = MyInvocation.BoundParameters.Values.SelectMany(static value => value as object[] ?? [value]);
+        IEnumerable<object> arguments = MyInvocation.BoundParameters.Values.SelectMany(static value =>
+            value as object[] ?? [value]
+        );
         foreach (string column in arguments.OfType<PetSetReference>().SelectMany(static row => row.Columns?.Keys ?? []))
         {
             if (seenColumns.Add(column) && !IsBound(column) && await OnPipelineThreadAsync(() => WarnsAbout(column)))
             {
-                await WarnAsync($"The column '{column}' is not used. To pass it as a parameter, run the command in ForEach-Object.");
+                await WarnAsync(
+                    $"The column '{column}' is not used. To pass it as a parameter, run the command in ForEach-Object."
+                );
             }
         }
     }
 
-    // PowerShell binds -Context and -KubeConfig from objects in the pipeline. An object that is passed as an argument must reach its own cluster too.
+    // PowerShell binds -Context and -KubeConfig from objects in the pipeline. An object that is passed as an argument
+    // must reach its own cluster too.
     private void UseClusterOfArgument()
     {
         UseClusterOfRow(MyInvocation.BoundParameters.Values.OfType<PetSetReference>().FirstOrDefault());
@@ -251,7 +322,9 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         }
     }
 
-    /// <summary>Returns the namespace of the reference, else -Namespace, else that of the session, else that of the context.</summary>
+    /// <summary>
+    /// Returns the namespace of the reference, else -Namespace, else that of the session, else that of the context.
+    /// </summary>
     private protected string NamespaceOf(ClusterConnection cluster, PetSetReference? reference)
     {
         if (reference is { IsPath: true })
@@ -259,8 +332,14 @@ public abstract class ClusterCmdlet : AsyncCmdlet
             string? parameter = GetType().GetProperty("Path")?.Name ?? GetType().GetProperty("Manifest")?.Name;
             string action = parameter is not null
                 ? $"Specify the path with -{parameter}, and the name of the pet set with -PetSet."
-                : "Specify the name of a pet set. For a snapshot, use Test-ConsulSnapshot. For a manifest, use ConvertFrom-PetSetManifest.";
-            throw new ConsulPetsException(ErrorId.PetSetNotFound, $"'{reference}' is a path, not a pet set.", action, reference.Name);
+                : "Specify the name of a pet set. For a snapshot, use Test-ConsulSnapshot. "
+                    + "For a manifest, use ConvertFrom-PetSetManifest.";
+            throw new ConsulPetsException(
+                ErrorId.PetSetNotFound,
+                $"'{reference}' is a path, not a pet set.",
+                action,
+                reference.Name
+            );
         }
 
         // A row is not an object in a cluster, so parameters override its columns.
@@ -278,44 +357,59 @@ public abstract class ClusterCmdlet : AsyncCmdlet
 
     /// <summary>Returns the namespace and the context as part of a sentence.</summary>
     private protected static string LocationOf(ClusterConnection cluster, string namespaceName) =>
-        $"in namespace '{namespaceName}'{(cluster.Api.Connection.Context is { } context ? $" of context '{context}'" : string.Empty)}";
+        "in namespace "
+        + $"'{namespaceName}'{(cluster.Api.Connection.Context is { } context ? $" of context '{context}'" : string.Empty)}";
 
     /// <summary>Returns a pet set with its namespace and context, as part of a question.</summary>
-    private protected static string Describe(ClusterConnection cluster, ObservedWorkload set) => $"pet set '{set.Name}' {LocationOf(cluster, set.Namespace)}";
+    private protected static string Describe(ClusterConnection cluster, ObservedWorkload set) =>
+        $"pet set '{set.Name}' {LocationOf(cluster, set.Namespace)}";
 
     private protected override CommandScope Location => scope ?? new(Namespace, Context, KubeConfig);
 
     /// <summary>Warns about -SkipCertificateCheck.</summary>
     private protected Task WarnAboutSkippedCheckAsync() =>
         SkipCertificateCheck
-            ? WarnAsync("-SkipCertificateCheck sends the Consul token to a server that is not verified. To verify it, omit the parameter.")
+            ? WarnAsync(
+                "-SkipCertificateCheck sends the Consul token to a server that is not verified. "
+                    + "To verify it, omit the parameter."
+            )
             : Task.CompletedTask;
 
     /// <summary>Returns the value of -Token, or null.</summary>
-    private protected string? SpecifiedToken() => Token is null ? null : new NetworkCredential(string.Empty, Token).Password;
+    private protected string? SpecifiedToken() =>
+        Token is null ? null : new NetworkCredential(string.Empty, Token).Password;
 
     private async Task<KubernetesConnection> ConnectAsync()
     {
         string? file = await KubeConfigPathAsync();
-        return await KubernetesConnection.OpenAsync(new ClusterChoice(file, string.IsNullOrEmpty(Context) ? null : Context), StopToken);
+        return await KubernetesConnection.OpenAsync(
+            new ClusterChoice(file, string.IsNullOrEmpty(Context) ? null : Context),
+            StopToken
+        );
     }
 
     // An object from the pipeline brings its cluster along. The session must be in the same one.
     private async Task CheckSessionClusterAsync(ConsulSession session)
     {
         string? file = await KubeConfigPathAsync();
-        if ((string.IsNullOrEmpty(Context) || Context == session.Context) && (file is null || file == session.KubeConfig))
+        if (
+            (string.IsNullOrEmpty(Context) || Context == session.Context)
+            && (file is null || file == session.KubeConfig)
+        )
         {
             return;
         }
 
         throw new ConsulPetsException(
             ErrorId.SessionMismatch,
-            FormattableString.Invariant($"Session {session.Id} is in context '{session.Context}', but the command specifies another cluster."),
+            FormattableString.Invariant(
+                $"Session {session.Id} is in context '{session.Context}', but the command specifies another cluster."
+            ),
             "Omit -Session, or omit -Context and -KubeConfig.",
             Context ?? KubeConfig
         );
     }
 
-    private async Task<string?> KubeConfigPathAsync() => string.IsNullOrEmpty(KubeConfig) ? null : await ResolvePathAsync(KubeConfig);
+    private async Task<string?> KubeConfigPathAsync() =>
+        string.IsNullOrEmpty(KubeConfig) ? null : await ResolvePathAsync(KubeConfig);
 }

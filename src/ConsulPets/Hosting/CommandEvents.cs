@@ -3,15 +3,31 @@ using ConsulPets.Engine.Backups;
 
 namespace ConsulPets.Hosting;
 
-/// <summary>Records who changes a pet set. Each command runs its writes through this class, after the user has confirmed them.</summary>
+/// <summary>
+/// Records who changes a pet set. Each command runs its writes through this class, after the user has confirmed them.
+/// </summary>
 internal static class CommandEvents
 {
     // Other text can be a secret or a local path.
     private static readonly string[] PublicText = ["Image", "To", "StopAfter", "StorageSize", "StorageClass"];
     private static readonly string[] Reporting = ["Wait", "PassThru", "TimeoutSeconds"];
-    private static readonly string[] Location = ["PetSet", "Name", "NodeId", "InputObject", "Row", "Namespace", "Context", "KubeConfig", "Session", "Token"];
+    private static readonly string[] Location =
+    [
+        "PetSet",
+        "Name",
+        "NodeId",
+        "InputObject",
+        "Row",
+        "Namespace",
+        "Context",
+        "KubeConfig",
+        "Session",
+        "Token",
+    ];
 
-    /// <summary>Runs a change between two Events. The subject is the part of the set that changes, for example a server.</summary>
+    /// <summary>
+    /// Runs a change between two Events. The subject is the part of the set that changes, for example a server.
+    /// </summary>
     public static async Task RecordAsync(
         this AsyncCmdlet cmdlet,
         ClusterConnection cluster,
@@ -22,14 +38,25 @@ internal static class CommandEvents
     )
     {
         var recorder = new ChangeRecorder(cluster, Describe(cmdlet, subject)) { Changes = changes };
-        await recorder.RunAsync(_ => Task.FromResult<ObservedWorkload?>(set), Announced(cmdlet, set.FullName, change), cmdlet.StopToken);
+        await recorder.RunAsync(
+            _ => Task.FromResult<ObservedWorkload?>(set),
+            Announced(cmdlet, set.FullName, change),
+            cmdlet.StopToken
+        );
         await new StoredManifest(cluster, set).RefreshAsync(cmdlet.StopToken);
     }
 
     /// <summary>Runs a change between two Events, for a set that can be missing before or after it.</summary>
-    public static Task RecordAsync(this AsyncCmdlet cmdlet, ClusterConnection cluster, string namespaceName, string set, Func<Task> change) =>
+    public static Task RecordAsync(
+        this AsyncCmdlet cmdlet,
+        ClusterConnection cluster,
+        string namespaceName,
+        string set,
+        Func<Task> change
+    ) =>
         new ChangeRecorder(cluster, Describe(cmdlet, null)).RunAsync(
-            async limit => await cluster.Observer.FindWorkloadsAsync(namespaceName, set, limit) is [var found, ..] ? found : null,
+            async limit =>
+                await cluster.Observer.FindWorkloadsAsync(namespaceName, set, limit) is [var found, ..] ? found : null,
             Announced(cmdlet, $"{namespaceName}/{set}", change),
             cmdlet.StopToken
         );
@@ -39,7 +66,9 @@ internal static class CommandEvents
         async () =>
         {
             Func<string?>? own = cmdlet.DescribeStop;
-            string general = $"{cmdlet.MyInvocation.MyCommand.Name} was stopped while it changed {target}. To continue, run the command again.";
+            string general =
+                $"{cmdlet.MyInvocation.MyCommand.Name} was stopped while it changed {target}. "
+                + "To continue, run the command again.";
             cmdlet.DescribeStop = () => own?.Invoke() ?? general;
             await change();
             cmdlet.DescribeStop = own;
@@ -48,14 +77,17 @@ internal static class CommandEvents
     private static string Describe(AsyncCmdlet cmdlet, string? subject)
     {
         IEnumerable<string> parameters = cmdlet
-            .MyInvocation.BoundParameters.ExceptBy([.. Location, .. Reporting, .. Cmdlet.CommonParameters, .. Cmdlet.OptionalCommonParameters], static bound =>
-                bound.Key
+            .MyInvocation.BoundParameters.ExceptBy(
+                [.. Location, .. Reporting, .. Cmdlet.CommonParameters, .. Cmdlet.OptionalCommonParameters],
+                static bound => bound.Key
             )
             .Select(static bound =>
                 bound.Value switch
                 {
                     SwitchParameter flag => flag ? $"-{bound.Key}" : $"-{bound.Key}:$false",
-                    _ when bound.Value is ValueType || PublicText.Contains(bound.Key) => FormattableString.Invariant($"-{bound.Key} {bound.Value}"),
+                    _ when bound.Value is ValueType || PublicText.Contains(bound.Key) => FormattableString.Invariant(
+                        $"-{bound.Key} {bound.Value}"
+                    ),
                     _ => $"-{bound.Key} ...",
                 }
             );

@@ -42,11 +42,14 @@ internal static class CommandStreams
         // The reference assembly is older than this property.
         string text = $"{Read(cmdlet.MyInvocation, "Statement")}";
         ScriptBlockAst statement = Parser.ParseInput(text, out _, out _);
-        return statement.Find(node => node is CommandAst, searchNestedScriptBlocks: false) is CommandAst command && command.Redirections.Any(IsOfInformation);
+        return statement.Find(node => node is CommandAst, searchNestedScriptBlocks: false) is CommandAst command
+            && command.Redirections.Any(IsOfInformation);
 
-        static bool IsOfInformation(RedirectionAst redirection) => redirection.FromStream is RedirectionStream.Information or RedirectionStream.All;
+        static bool IsOfInformation(RedirectionAst redirection) =>
+            redirection.FromStream is RedirectionStream.Information or RedirectionStream.All;
     }
 
     // No public member shows the pipes. If a later PowerShell lacks a property, the answer is null.
-    private static object? Read(object? owner, string property) => owner?.GetType().GetProperty(property, AnyProperty)?.GetValue(owner);
+    private static object? Read(object? owner, string property) =>
+        owner?.GetType().GetProperty(property, AnyProperty)?.GetValue(owner);
 }

@@ -2,15 +2,27 @@ using System.Management.Automation;
 
 namespace ConsulPets.Hosting;
 
-/// <summary>Creates the error records of all commands, so that they have a uniform ID, category, target, and recommended action.</summary>
+/// <summary>
+/// Creates the error records of all commands, so that they have a uniform ID, category, target, and recommended action.
+/// </summary>
 internal static class ErrorRecords
 {
     /// <param name="exception">The error.</param>
-    /// <param name="scope">Locates the cluster in a suggested command, so that it works when the user pastes it.</param>
+    /// <param name="scope">
+    /// Locates the cluster in a suggested command, so that it works when the user pastes it.
+    /// </param>
     public static ErrorRecord Of(ConsulPetsException exception, CommandScope scope) =>
-        new(exception, exception.ErrorId.ToString(), Enum.Parse<ErrorCategory>(exception.Kind.ToString()), exception.Target)
+        new(
+            exception,
+            exception.ErrorId.ToString(),
+            Enum.Parse<ErrorCategory>(exception.Kind.ToString()),
+            exception.Target
+        )
         {
-            ErrorDetails = new ErrorDetails(exception.Message) { RecommendedAction = PlainText.Of(exception.Advice.In(scope)) },
+            ErrorDetails = new ErrorDetails(exception.Message)
+            {
+                RecommendedAction = PlainText.Of(exception.Advice.In(scope)),
+            },
         };
 
     /// <summary>Returns the record of any exception.</summary>
@@ -23,8 +35,12 @@ internal static class ErrorRecords
             _ => new(exception, exception.GetType().Name, ErrorCategory.NotSpecified, target),
         };
 
-    /// <summary>Returns what ends a script as <c>throw</c> does. ThrowTerminatingError ends only the statement, so the script would exit with 0.</summary>
-    public static RuntimeException Thrown(ErrorRecord error) => new(error.Exception.Message, error.Exception, error) { WasThrownFromThrowStatement = true };
+    /// <summary>
+    /// Returns what ends a script as <c>throw</c> does. ThrowTerminatingError ends only the statement, so the script
+    /// would exit with 0.
+    /// </summary>
+    public static RuntimeException Thrown(ErrorRecord error) =>
+        new(error.Exception.Message, error.Exception, error) { WasThrownFromThrowStatement = true };
 
     public static ConsulPetsException ConnectionLost(Exception exception, object? target) =>
         new(

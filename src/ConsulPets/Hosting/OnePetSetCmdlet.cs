@@ -14,7 +14,9 @@ public abstract class OnePetSetCmdlet : PetSetCmdlet
 
     protected override object? ErrorTarget => PetSet;
 
-    /// <summary>Connects to the cluster and reads the pet set. A command that only reads can omit it if there is only one.</summary>
+    /// <summary>
+    /// Connects to the cluster and reads the pet set. A command that only reads can omit it if there is only one.
+    /// </summary>
     private protected async Task<(ClusterConnection Cluster, ObservedWorkload Workload)> OpenPetSetAsync(bool isReading)
     {
         CheckInput(PetSet);

@@ -7,7 +7,11 @@ namespace ConsulPets.Hosting;
 /// <param name="cmdlet">The command.</param>
 /// <param name="activity">The name of the operation, for example "Restarting default/consul".</param>
 /// <param name="plan">Returns the steps that are left.</param>
-internal sealed class OperationProgress(AsyncCmdlet cmdlet, string activity, Func<OperationObservation, ConsulPetPlan> plan)
+internal sealed class OperationProgress(
+    AsyncCmdlet cmdlet,
+    string activity,
+    Func<OperationObservation, ConsulPetPlan> plan
+)
 {
     private int? total;
     private int done;

@@ -59,26 +59,45 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         var servers = new List<(string Set, string Name)>();
         foreach (string name in Name)
         {
-            await ReportErrorsAsync(async () => servers.Add((PetSet?.Name ?? await FindPetSetOfAsync(cluster, namespaceName, name), name)));
+            await ReportErrorsAsync(async () =>
+                servers.Add((PetSet?.Name ?? await FindPetSetOfAsync(cluster, namespaceName, name), name))
+            );
         }
 
-        foreach (IGrouping<string, string> set in servers.GroupBy(static server => server.Set, static server => server.Name, StringComparer.Ordinal))
+        foreach (
+            IGrouping<string, string> set in servers.GroupBy(
+                static server => server.Set,
+                static server => server.Name,
+                StringComparer.Ordinal
+            )
+        )
         {
             string[] names = [.. set.Distinct(StringComparer.OrdinalIgnoreCase)];
             await ReportErrorsAsync(() => RunAsync(cluster, namespaceName, set.Key, names));
         }
     }
 
-    /// <summary>Runs the operation on the servers from the pipeline. Each server stops after the previous one is healthy.</summary>
+    /// <summary>
+    /// Runs the operation on the servers from the pipeline. Each server stops after the previous one is healthy.
+    /// </summary>
     protected override async Task EndAsync()
     {
-        foreach (IGrouping<string, ConsulPet> set in received.GroupBy(static pet => $"{pet.KubeConfig} {pet.Context} {pet.Namespace}/{pet.PetSet}"))
+        foreach (
+            IGrouping<string, ConsulPet> set in received.GroupBy(static pet =>
+                $"{pet.KubeConfig} {pet.Context} {pet.Namespace}/{pet.PetSet}"
+            )
+        )
         {
             await ReportErrorsAsync(async () =>
             {
                 UseLocationOf(set.First());
                 ClusterConnection cluster = await OpenAsync();
-                await RunAsync(cluster, NamespaceOf(cluster, null), set.First().PetSet, [.. set.Select(static pet => pet.Name)]);
+                await RunAsync(
+                    cluster,
+                    NamespaceOf(cluster, null),
+                    set.First().PetSet,
+                    [.. set.Select(static pet => pet.Name)]
+                );
             });
         }
     }
@@ -93,27 +112,60 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
 
     private async Task<string> FindPetSetOfAsync(ClusterConnection cluster, string namespaceName, string name)
     {
-        IReadOnlyList<ObservedWorkload> sets = await cluster.Observer.FindWorkloadsAsync(namespaceName, null, StopToken);
+        IReadOnlyList<ObservedWorkload> sets = await cluster.Observer.FindWorkloadsAsync(
+            namespaceName,
+            null,
+            StopToken
+        );
         foreach (ObservedWorkload set in sets)
         {
             // The Pod of a StatefulSet can be missing for a moment.
-            bool isExpected = set.Kind == PetSetKind.StatefulSet && PetName.Ordinal(name, set.Name) is { } ordinal && set.Wants(ordinal);
-            if (isExpected || (await cluster.Observer.PetNamesAsync(namespaceName, set.Name, StopToken)).Contains(name, StringComparer.OrdinalIgnoreCase))
+            bool isExpected =
+                set.Kind == PetSetKind.StatefulSet
+                && PetName.Ordinal(name, set.Name) is { } ordinal
+                && set.Wants(ordinal);
+            if (
+                isExpected
+                || (await cluster.Observer.PetNamesAsync(namespaceName, set.Name, StopToken)).Contains(
+                    name,
+                    StringComparer.OrdinalIgnoreCase
+                )
+            )
             {
                 return set.Name;
             }
         }
 
-        throw MissingPet.Error(name, namespaceName, sets.Select(static set => set.Name), await cluster.Observer.PetNamesAsync(namespaceName, null, StopToken));
+        throw MissingPet.Error(
+            name,
+            namespaceName,
+            sets.Select(static set => set.Name),
+            await cluster.Observer.PetNamesAsync(namespaceName, null, StopToken)
+        );
     }
 
     private async Task RunAsync(ClusterConnection cluster, string namespaceName, string set, string[] names)
     {
         ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(namespaceName, set, StopToken);
-        PreparedRollout rollout = await new RolloutPreparer(Show(cluster, Activity(names)), Force).PrepareAsync(workload, Request(names), null, StopToken);
+        PreparedRollout rollout = await new RolloutPreparer(Show(cluster, Activity(names)), Force).PrepareAsync(
+            workload,
+            Request(names),
+            null,
+            StopToken
+        );
         IReadOnlyList<ObservedPod> pods = rollout.Observation.Set.Pods;
-        rollout = rollout with { Operation = rollout.Operation with { ConfirmedPods = [.. pods.Select(static pod => pod.Uid)] } };
-        rollout = Of(rollout, [.. names.Select(name => pods.FirstOrDefault(pod => pod.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.Name ?? name)]);
+        rollout = rollout with
+        {
+            Operation = rollout.Operation with { ConfirmedPods = [.. pods.Select(static pod => pod.Uid)] },
+        };
+        rollout = Of(
+            rollout,
+            [
+                .. names.Select(name =>
+                    pods.FirstOrDefault(pod => pod.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.Name ?? name
+                ),
+            ]
+        );
         if (AgentRules.MustWaitForServer(rollout.Observation.Set))
         {
             rollout = rollout with { Operation = rollout.Operation with { NoWait = false } };
@@ -190,7 +242,11 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
 
     private Task<bool> ConfirmServersAsync(ClusterConnection cluster, PreparedRollout rollout, bool isResumed)
     {
-        (OperationRequest operation, OperationObservation observation, RolloutChange effect) = (rollout.Operation, rollout.Observation, rollout.Effect);
+        (OperationRequest operation, OperationObservation observation, RolloutChange effect) = (
+            rollout.Operation,
+            rollout.Observation,
+            rollout.Effect
+        );
         string servers = string.Join(", ", operation.Pets!);
 
         // If an interrupted run has stopped no server yet, the runner withdraws it.
@@ -201,10 +257,13 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         }
 
         ConsulPetPlan plan = rollout.Plan(observation);
-        string headline = isResumed ? $"{plan.Target} (resuming an interrupted {Terms.Verb.ToLowerInvariant()})" : plan.Target;
+        string headline = isResumed
+            ? $"{plan.Target} (resuming an interrupted {Terms.Verb.ToLowerInvariant()})"
+            : plan.Target;
         string set = Describe(cluster, rollout.Workload);
         string question =
-            $"{(isResumed ? $"Continue {Terms.Active.ToLowerInvariant()}" : Terms.Verb)} {servers} of {set}?{DescribeLeader(observation, operation.Pets!)}";
+            $"{(isResumed ? $"Continue {Terms.Active.ToLowerInvariant()}" : Terms.Verb)} {servers} of "
+            + $"{set}?{DescribeLeader(observation, operation.Pets!)}";
         return ConfirmAsync(
             TableText.Plan(headline, plan.Steps),
             question,
@@ -216,7 +275,14 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
     // The new Pods of a DaemonSet have other names. They are the youngest ones.
     private async Task WriteServersAsync(IReadOnlyList<string> previous, IReadOnlyList<ConsulPet> current)
     {
-        ConsulPet[] same = [.. previous.Select(name => current.FirstOrDefault(pet => pet.Name == name)).OfType<ConsulPet>()];
-        await WriteAllAsync(same.Concat(current.Except(same).OrderByDescending(static pet => pet.Created).Take(previous.Count - same.Length)));
+        ConsulPet[] same =
+        [
+            .. previous.Select(name => current.FirstOrDefault(pet => pet.Name == name)).OfType<ConsulPet>(),
+        ];
+        await WriteAllAsync(
+            same.Concat(
+                current.Except(same).OrderByDescending(static pet => pet.Created).Take(previous.Count - same.Length)
+            )
+        );
     }
 }

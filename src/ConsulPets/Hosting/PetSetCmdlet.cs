@@ -10,10 +10,15 @@ namespace ConsulPets.Hosting;
 /// <summary>A command that finds the pet sets that it is for.</summary>
 public abstract class PetSetCmdlet : ClusterCmdlet
 {
-    /// <summary>Whether to say that there are no pet sets also in a log, because a reader would take no output as a good result.</summary>
+    /// <summary>
+    /// Whether to say that there are no pet sets also in a log, because a reader would take no output as a good result.
+    /// </summary>
     private protected virtual bool IsSilenceMisleading => false;
 
-    /// <summary>Refuses an object from the pipeline that is not a pet set. PowerShell binds its namespace, and the command would use another pet set.</summary>
+    /// <summary>
+    /// Refuses an object from the pipeline that is not a pet set. PowerShell binds its namespace, and the command would
+    /// use another pet set.
+    /// </summary>
     private protected void CheckInput(PetSetReference? petSet)
     {
         if (petSet is null && MyInvocation.ExpectingInput)
@@ -26,7 +31,10 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         }
     }
 
-    /// <summary>Returns the specified pet set, else that of the specified session. A command that changes a set needs one of them.</summary>
+    /// <summary>
+    /// Returns the specified pet set, else that of the specified session. A command that changes a set needs one of
+    /// them.
+    /// </summary>
     private protected PetSetReference RequirePetSet(PetSetReference? reference)
     {
         if (reference is not null)
@@ -45,7 +53,10 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     }
 
     /// <summary>Returns the specified pet set, else that of the session, else the only one in the namespace.</summary>
-    private protected async Task<ObservedWorkload> FindOnePetSetAsync(ClusterConnection cluster, PetSetReference? reference)
+    private protected async Task<ObservedWorkload> FindOnePetSetAsync(
+        ClusterConnection cluster,
+        PetSetReference? reference
+    )
     {
         reference = OrSession(reference);
         string namespaceName = NamespaceOf(cluster, reference);
@@ -66,15 +77,22 @@ public abstract class PetSetCmdlet : ClusterCmdlet
             ),
             _ => throw new ConsulPetsException(
                 ErrorId.PetSetAmbiguous,
-                $"Namespace '{namespaceName}' has {all.Count} pet sets: {string.Join(", ", all.Select(static set => set.Name))}.",
+                $"Namespace '{namespaceName}' has {all.Count} pet sets: "
+                    + $"{string.Join(", ", all.Select(static set => set.Name))}.",
                 $"Specify one of them, for example: -PetSet {all[0].Name}",
                 namespaceName
             ),
         };
     }
 
-    /// <summary>Runs code for each pet set that matches, or for all in the namespace. An error in one does not stop the others.</summary>
-    private protected async Task ForEachPetSetAsync(ClusterConnection cluster, PetSetReference? reference, Func<ObservedWorkload, Task> work)
+    /// <summary>
+    /// Runs code for each pet set that matches, or for all in the namespace. An error in one does not stop the others.
+    /// </summary>
+    private protected async Task ForEachPetSetAsync(
+        ClusterConnection cluster,
+        PetSetReference? reference,
+        Func<ObservedWorkload, Task> work
+    )
     {
         CheckInput(reference);
         reference = OrSession(reference);
@@ -90,17 +108,37 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         }
     }
 
-    /// <summary>Returns the hints from the last run of this command for the same sets, with the same connection and credentials.</summary>
+    /// <summary>
+    /// Returns the hints from the last run of this command for the same sets, with the same connection and credentials.
+    /// </summary>
     private protected CommandMemory MemoryOf(ClusterConnection cluster, PetSetReference? reference)
     {
-        (KubernetesConnection connection, string namespaceName) = (cluster.Api.Connection, NamespaceOf(cluster, OrSession(reference)));
+        (KubernetesConnection connection, string namespaceName) = (
+            cluster.Api.Connection,
+            NamespaceOf(cluster, OrSession(reference))
+        );
         string sessions = string.Join(',', PetSetSessions.Of(RunspaceId).Select(static session => session.Id));
-        object credentials = (SpecifiedToken(), TokenText(), IsOnlyFound(connection, namespaceName), Session?.Id, sessions, (bool)SkipCertificateCheck);
-        return CommandMemory.Of((RunspaceId, GetType(), connection, namespaceName, OrSession(reference)?.Name, credentials));
+        object credentials = (
+            SpecifiedToken(),
+            TokenText(),
+            IsOnlyFound(connection, namespaceName),
+            Session?.Id,
+            sessions,
+            (bool)SkipCertificateCheck
+        );
+        return CommandMemory.Of(
+            (RunspaceId, GetType(), connection, namespaceName, OrSession(reference)?.Name, credentials)
+        );
     }
 
-    /// <summary>Like <see cref="ForEachPetSetAsync"/>, for code that only reads. A repeated command sends its requests at once.</summary>
-    private protected async Task ReadEachPetSetAsync(ClusterConnection cluster, PetSetReference? reference, Func<ObservedWorkload, Task> work)
+    /// <summary>
+    /// Like <see cref="ForEachPetSetAsync"/>, for code that only reads. A repeated command sends its requests at once.
+    /// </summary>
+    private protected async Task ReadEachPetSetAsync(
+        ClusterConnection cluster,
+        PetSetReference? reference,
+        Func<ObservedWorkload, Task> work
+    )
     {
         CheckInput(reference);
         using var ahead = new ReadAhead(MemoryOf(cluster, reference).Reads, StopToken);
@@ -112,17 +150,30 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     {
         if (!IsCaptured || IsSilenceMisleading)
         {
-            await InformAsync(await DescribeEmptyAsync(cluster, namespaceName), isLogged: ProgressLog.UsesStandardError);
+            await InformAsync(
+                await DescribeEmptyAsync(cluster, namespaceName),
+                isLogged: ProgressLog.UsesStandardError
+            );
         }
     }
 
     /// <summary>Returns the last line of a plan that puts data at risk: the age of the newest backup.</summary>
-    private protected async Task<string> DescribeBackupsAsync(ClusterConnection cluster, string namespaceName, string set)
+    private protected async Task<string> DescribeBackupsAsync(
+        ClusterConnection cluster,
+        string namespaceName,
+        string set
+    )
     {
         try
         {
-            IReadOnlyList<ObservedBackups> found = await new BackupReader(cluster.Api).ReadAsync(namespaceName, set, StopToken);
-            return found is [{ } backups] ? $"\n  {backups.DescribeNewest(DateTimeOffset.UtcNow)}" : "\n  Scheduled backups are not enabled.";
+            IReadOnlyList<ObservedBackups> found = await new BackupReader(cluster.Api).ReadAsync(
+                namespaceName,
+                set,
+                StopToken
+            );
+            return found is [{ } backups]
+                ? $"\n  {backups.DescribeNewest(DateTimeOffset.UtcNow)}"
+                : "\n  Scheduled backups are not enabled.";
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
@@ -130,8 +181,17 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         }
     }
 
-    /// <summary>Shows the plan or asks the question, and then runs a change between two Events. Returns false if the change did not run.</summary>
-    private protected async Task<bool> TryChangeAsync(ClusterConnection cluster, ObservedWorkload set, string plan, string question, Func<Task> change)
+    /// <summary>
+    /// Shows the plan or asks the question, and then runs a change between two Events. Returns false if the change did
+    /// not run.
+    /// </summary>
+    private protected async Task<bool> TryChangeAsync(
+        ClusterConnection cluster,
+        ObservedWorkload set,
+        string plan,
+        string question,
+        Func<Task> change
+    )
     {
         bool isConfirmed = await ConfirmAsync(plan, question, [], []);
         await (isConfirmed ? this.RecordAsync(cluster, set, change) : Task.CompletedTask);
@@ -140,7 +200,9 @@ public abstract class PetSetCmdlet : ClusterCmdlet
 
     /// <summary>Returns a sentence for a prompt if the leader is among the servers.</summary>
     private protected static string DescribeLeader(OperationObservation observation, IEnumerable<string> servers) =>
-        observation.Set.LeaderName() is { } leader && servers.Contains(leader, StringComparer.Ordinal) ? $" The leader is {leader}." : string.Empty;
+        observation.Set.LeaderName() is { } leader && servers.Contains(leader, StringComparer.Ordinal)
+            ? $" The leader is {leader}."
+            : string.Empty;
 
     private async Task<string> DescribeEmptyAsync(ClusterConnection cluster, string? namespaceName)
     {
@@ -153,8 +215,13 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         try
         {
             int others = (await cluster.Observer.FindWorkloadsAsync(null, null, StopToken)).Count;
-            string count = others == 1 ? "There is 1 pet set" : FormattableString.Invariant($"There are {others} pet sets");
-            return others == 0 ? message : Advice.Run($"{message} {count} in other namespaces. To list all", $"Get-ConsulPetSet -AllNamespaces").In(Location);
+            string count =
+                others == 1 ? "There is 1 pet set" : FormattableString.Invariant($"There are {others} pet sets");
+            return others == 0
+                ? message
+                : Advice
+                    .Run($"{message} {count} in other namespaces. To list all", $"Get-ConsulPetSet -AllNamespaces")
+                    .In(Location);
         }
         catch (ConsulPetsException exception) when (exception.Kind == ErrorKind.PermissionDenied)
         {
@@ -162,7 +229,10 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         }
     }
 
-    private async Task<IReadOnlyList<ObservedWorkload>> FindPetSetsAsync(ClusterConnection cluster, PetSetReference? reference)
+    private async Task<IReadOnlyList<ObservedWorkload>> FindPetSetsAsync(
+        ClusterConnection cluster,
+        PetSetReference? reference
+    )
     {
         string namespaceName = NamespaceOf(cluster, reference);
         if (reference is not null && !WildcardPattern.ContainsWildcardCharacters(reference.Name))
@@ -179,23 +249,45 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     private protected PetSetReference? OrSession(PetSetReference? reference) =>
         reference ?? (CurrentSession() is { } session ? new PetSetReference(session) : null);
 
-    /// <summary>Refuses a change that a GitOps controller would revert. Returns the warning if it can revert it, or if the user insists.</summary>
-    private protected async Task<string[]> CheckControllerAsync(ClusterConnection cluster, ObservedWorkload set, IReadOnlyList<string> writes, bool force)
+    /// <summary>
+    /// Refuses a change that a GitOps controller would revert. Returns the warning if it can revert it, or if the user
+    /// insists.
+    /// </summary>
+    private protected async Task<string[]> CheckControllerAsync(
+        ClusterConnection cluster,
+        ObservedWorkload set,
+        IReadOnlyList<string> writes,
+        bool force
+    )
     {
-        Fact<GitOpsController> controller = writes.Count == 0 ? new(null, null) : await new GitOpsReader(cluster.Api).FindAsync(set, StopToken);
+        Fact<GitOpsController> controller =
+            writes.Count == 0 ? new(null, null) : await new GitOpsReader(cluster.Api).FindAsync(set, StopToken);
         if (GitOpsRules.Unchecked(set.Name, controller, writes) is { } remark)
         {
             Remark(remark);
         }
 
-        return controller.Value is null ? [] : CheckController(set.Name, set.FullName, set.Scope, controller.Value, writes, force);
+        return controller.Value is null
+            ? []
+            : CheckController(set.Name, set.FullName, set.Scope, controller.Value, writes, force);
     }
 
-    /// <summary>Does the same for the backup CronJob. It is rarely in Git, so the plan does not mention a missing permission.</summary>
+    /// <summary>
+    /// Does the same for the backup CronJob. It is rarely in Git, so the plan does not mention a missing permission.
+    /// </summary>
     /// <param name="cronJob">The CronJob. Null if the command does not change an existing one.</param>
-    private protected async Task<string[]> CheckControllerAsync(ClusterConnection cluster, JsonElement? cronJob, string write, bool force)
+    private protected async Task<string[]> CheckControllerAsync(
+        ClusterConnection cluster,
+        JsonElement? cronJob,
+        string write,
+        bool force
+    )
     {
-        if (cronJob is not { } item || await new GitOpsReader(cluster.Api).FindAsync("CronJob", item, StopToken) is not { Value: { } controller })
+        if (
+            cronJob is not { } item
+            || await new GitOpsReader(cluster.Api).FindAsync("CronJob", item, StopToken)
+                is not { Value: { } controller }
+        )
         {
             return [];
         }
@@ -212,7 +304,8 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         IReadOnlyList<string> writes,
         bool force
     ) =>
-        !force && GitOpsRules.Refusal(name, scope, controller, writes) is { } refusal ? throw refusal.ToException(target)
+        !force && GitOpsRules.Refusal(name, scope, controller, writes) is { } refusal
+            ? throw refusal.ToException(target)
         : GitOpsRules.Warning(scope, controller, writes) is { } warning ? [warning]
         : [];
 }

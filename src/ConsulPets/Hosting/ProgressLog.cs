@@ -12,7 +12,10 @@ internal static class ProgressLog
     {
         // $ProgressPreference does not count, because CI scripts set it to hide the bar.
         InvocationInfo call = cmdlet.MyInvocation;
-        bool isSilent = call.BoundParameters.GetValueOrDefault("ProgressAction") is ActionPreference.SilentlyContinue or ActionPreference.Ignore;
+        bool isSilent =
+            call.BoundParameters.GetValueOrDefault("ProgressAction")
+            is ActionPreference.SilentlyContinue
+                or ActionPreference.Ignore;
         if (isSilent || !Console.IsOutputRedirected || call.PipelinePosition != call.PipelineLength)
         {
             return;
@@ -25,7 +28,8 @@ internal static class ProgressLog
         }
         else if (cmdlet.Host.Name == "ConsoleHost")
         {
-            // Azure Pipelines can fail a step that writes to standard error. Other hosts, such as jobs, need standard output for their protocol.
+            // Azure Pipelines can fail a step that writes to standard error. Other hosts, such as jobs, need standard
+            // output for their protocol.
             Console.Out.WriteLine(ReportText.Line(text));
         }
     }

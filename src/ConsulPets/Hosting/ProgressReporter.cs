@@ -23,7 +23,11 @@ internal sealed partial class ProgressReporter(Action<ProgressRecord> write, Act
 
     /// <summary>The text to print when Ctrl-C stops an operation that can continue later, or null.</summary>
     public string? StopMessage =>
-        total > 0 ? FormattableString.Invariant($"{activity}: stopped at {done} of {total}. To continue, run the command again.") : null;
+        total > 0
+            ? FormattableString.Invariant(
+                $"{activity}: stopped at {done} of {total}. To continue, run the command again."
+            )
+            : null;
 
     /// <summary>Shows a new state. The total is 0 if the command has no steps to count.</summary>
     public void Report(string newActivity, string newStatus, int newDone, int newTotal)
@@ -62,7 +66,9 @@ internal sealed partial class ProgressReporter(Action<ProgressRecord> write, Act
         if (IsDue(ref shown, RefreshInterval))
         {
             string text = prefix + Advice().Replace(status, string.Empty);
-            write(new ProgressRecord(ActivityId, activity, text) { PercentComplete = total > 0 ? 100 * done / total : -1 });
+            write(
+                new ProgressRecord(ActivityId, activity, text) { PercentComplete = total > 0 ? 100 * done / total : -1 }
+            );
         }
 
         if (IsDue(ref logged, LogInterval))
@@ -88,6 +94,9 @@ internal sealed partial class ProgressReporter(Action<ProgressRecord> write, Act
     }
 
     // The rest of a status, from the first sentence or parenthesis that names a command.
-    [GeneratedRegex(@"(^|\. | \()((?!\. | \().)*?(run: |\b[A-Z][a-z]+-(Consul|StalePet)).*", RegexOptions.CultureInvariant | RegexOptions.Singleline)]
+    [GeneratedRegex(
+        @"(^|\. | \()((?!\. | \().)*?(run: |\b[A-Z][a-z]+-(Consul|StalePet)).*",
+        RegexOptions.CultureInvariant | RegexOptions.Singleline
+    )]
     private static partial Regex Advice();
 }

@@ -5,8 +5,9 @@ using System.Runtime.Loader;
 namespace ConsulPets.Loading;
 
 /// <summary>
-/// Loads the engine and its libraries apart from other modules, which can use other versions of the same libraries. Assemblies that are not in the folder
-/// come from PowerShell's context: those of the runtime, and ConsulPets.Model, which both sides use.
+/// Loads the engine and its libraries apart from other modules, which can use other versions of the same libraries.
+/// Assemblies that are not in the folder come from PowerShell's context: those of the runtime, and ConsulPets.Model,
+/// which both sides use.
 /// </summary>
 internal sealed class EngineLoadContext(string folder) : AssemblyLoadContext("ConsulPets")
 {
@@ -15,7 +16,9 @@ internal sealed class EngineLoadContext(string folder) : AssemblyLoadContext("Co
 
     /// <summary>Loads an assembly of the module, or returns null if the module does not contain it.</summary>
     public Assembly? Find(string? name) =>
-        folders.Select(candidate => Path.Combine(candidate, $"{name}.dll")).FirstOrDefault(File.Exists) is { } path ? LoadFromAssemblyPath(path) : null;
+        folders.Select(candidate => Path.Combine(candidate, $"{name}.dll")).FirstOrDefault(File.Exists) is { } path
+            ? LoadFromAssemblyPath(path)
+            : null;
 
     protected override Assembly? Load(AssemblyName assemblyName) => Find(assemblyName.Name);
 

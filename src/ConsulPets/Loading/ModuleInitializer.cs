@@ -5,13 +5,17 @@ using System.Runtime.Loader;
 namespace ConsulPets.Loading;
 
 /// <summary>
-/// Loads the engine when the first cmdlet needs it. PowerShell calls this class for each runspace that imports or removes the module.
+/// Loads the engine when the first cmdlet needs it. PowerShell calls this class for each runspace that imports or
+/// removes the module.
 /// </summary>
 public sealed class ModuleInitializer : IModuleAssemblyInitializer, IModuleAssemblyCleanup
 {
     private const string EngineName = "ConsulPets.Engine";
 
-    private static readonly string Folder = Path.Combine(Path.GetDirectoryName(typeof(ModuleInitializer).Assembly.Location)!, "Dependencies");
+    private static readonly string Folder = Path.Combine(
+        Path.GetDirectoryName(typeof(ModuleInitializer).Assembly.Location)!,
+        "Dependencies"
+    );
     private static readonly Lazy<EngineLoadContext> Context = new(static () => new EngineLoadContext(Folder));
     private static readonly object Gate = new();
     private static int imports;
@@ -40,6 +44,8 @@ public sealed class ModuleInitializer : IModuleAssemblyInitializer, IModuleAssem
         }
     }
 
-    // A context that cannot find a name asks the default context, which asks here again. Loading by path prevents an endless recursion.
-    private static Assembly? Resolve(AssemblyLoadContext context, AssemblyName name) => name.Name == EngineName ? Context.Value.Find(EngineName) : null;
+    // A context that cannot find a name asks the default context, which asks here again. Loading by path prevents an
+    // endless recursion.
+    private static Assembly? Resolve(AssemblyLoadContext context, AssemblyName name) =>
+        name.Name == EngineName ? Context.Value.Find(EngineName) : null;
 }

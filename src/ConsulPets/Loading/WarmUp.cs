@@ -4,7 +4,8 @@ using System.Text.Json;
 namespace ConsulPets.Loading;
 
 /// <summary>
-/// Lets another processor load .NET's code for TLS, HTTP/2, and JSON while the first command loads the engine and reads the kubeconfig. It opens no connection.
+/// Lets another processor load .NET's code for TLS, HTTP/2, and JSON while the first command loads the engine and reads
+/// the kubeconfig. It opens no connection.
 /// </summary>
 internal static class WarmUp
 {
@@ -36,7 +37,9 @@ internal static class WarmUp
             };
 
             // The request fails at the end of the empty stream.
-            await ((Task)client.SendAsync(request, CancellationToken.None)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)client.SendAsync(request, CancellationToken.None)).ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing
+            );
         }
 
         using JsonDocument document = JsonDocument.Parse("""{"a":["b"]}""");

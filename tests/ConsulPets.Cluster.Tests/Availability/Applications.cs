@@ -7,8 +7,9 @@ using System.Text.Json;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// Clients of the set "consul" that record their calls for <see cref="HistoryChecker"/>. Three increment a counter, two compete for a lock, and one holds
-/// another lock all the time. Each request goes to a random one of the first three servers.
+/// Clients of the set "consul" that record their calls for <see cref="HistoryChecker"/>. Three increment a counter, two
+/// compete for a lock, and one holds another lock all the time. Each request goes to a random one of the first three
+/// servers.
 /// </summary>
 public sealed class Applications : IDisposable
 {
@@ -29,7 +30,9 @@ public sealed class Applications : IDisposable
 
     /// <param name="ns">The namespace.</param>
     /// <param name="readMode">The consistency mode for reads of the counter.</param>
-    /// <param name="sessionServer">The server whose node the sessions belong to, as if they were created through it without a node.</param>
+    /// <param name="sessionServer">
+    /// The server whose node the sessions belong to, as if they were created through it without a node.
+    /// </param>
     /// <param name="pause">The milliseconds between the calls of one client.</param>
     public Applications(TestNamespace ns, string readMode = "consistent", string? sessionServer = null, int pause = 300)
     {
@@ -41,22 +44,43 @@ public sealed class Applications : IDisposable
             : $$"""{"TTL":"{{HistoryChecker.SessionTtl}}s","Node":"{{sessionServer}}"}""";
         ns.Api.PutConsul("consul-0", "catalog/register", $$"""{"Node":"{{OwnNode}}","Address":"192.0.2.1"}""");
         ns.Api.PutConsul("consul-0", $"{prefix}/counter", "0");
-        Action[] work = [Increment, Increment, Increment, () => Hold("shared", 5), () => Hold("shared", 5), () => Hold("kept", int.MaxValue)];
-        clients = [.. work.Select(client => Task.Factory.StartNew(() => Repeat(client), default, TaskCreationOptions.LongRunning, TaskScheduler.Default))];
+        Action[] work =
+        [
+            Increment,
+            Increment,
+            Increment,
+            () => Hold("shared", 5),
+            () => Hold("shared", 5),
+            () => Hold("kept", int.MaxValue),
+        ];
+        clients =
+        [
+            .. work.Select(client =>
+                Task.Factory.StartNew(
+                    () => Repeat(client),
+                    default,
+                    TaskCreationOptions.LongRunning,
+                    TaskScheduler.Default
+                )
+            ),
+        ];
         WaitForProgress();
     }
 
     public Violation[] Violations => HistoryChecker.Check(history.ToArray());
 
-    /// <summary>Waits until the clients work again, stops them, asserts that their history is valid, and returns a summary.</summary>
+    /// <summary>
+    /// Waits until the clients work again, stops them, asserts that their history is valid, and returns a summary.
+    /// </summary>
     public string AssertValid()
     {
         WaitForProgress();
         End();
         Wait.Until(() => Read("consistent") is not null, "the counter cannot be read");
         Assert.True(Violations is [], string.Join('\n', Violations.Take(10)));
-        return $"{Count(CallKind.Increment)} increments, {Count(CallKind.Read)} reads, {Count(CallKind.Acquire)} acquired locks, "
-            + $"{Count(CallKind.Renew)} renewals, {history.Count(static call => call.Outcome == CallOutcome.Unknown)} unknown outcomes, no violation";
+        return $"{Count(CallKind.Increment)} increments, {Count(CallKind.Read)} reads, "
+            + $"{Count(CallKind.Acquire)} acquired locks, {Count(CallKind.Renew)} renewals, "
+            + $"{history.Count(static call => call.Outcome == CallOutcome.Unknown)} unknown outcomes, no violation";
 
         int Count(CallKind kind) => history.Count(call => call.Kind == kind && call.Outcome == CallOutcome.Done);
     }
@@ -79,9 +103,16 @@ public sealed class Applications : IDisposable
     private void WaitForProgress()
     {
         double start = Now;
-        (CallKind, string)[] expected = [(CallKind.Increment, string.Empty), (CallKind.Renew, "shared"), (CallKind.Renew, "kept")];
+        (CallKind, string)[] expected =
+        [
+            (CallKind.Increment, string.Empty),
+            (CallKind.Renew, "shared"),
+            (CallKind.Renew, "kept"),
+        ];
         IEnumerable<(CallKind, string)> missing = expected.Except(
-            history.Where(call => call.Start > start && call.Outcome == CallOutcome.Done).Select(static call => (call.Kind, call.Lock))
+            history
+                .Where(call => call.Start > start && call.Outcome == CallOutcome.Done)
+                .Select(static call => (call.Kind, call.Lock))
         );
         Wait.Until(() => !missing.Any(), () => $"no client succeeds with {string.Join(", ", missing)}");
     }
@@ -109,11 +140,16 @@ public sealed class Applications : IDisposable
         double start = Now;
         (int Value, long Index)? found = Ask(HttpMethod.Get, $"{prefix}/counter?{mode}") is { } entries
             ? (
-                int.Parse(Encoding.UTF8.GetString(entries[0].At("Value").GetBytesFromBase64()), CultureInfo.InvariantCulture),
+                int.Parse(
+                    Encoding.UTF8.GetString(entries[0].At("Value").GetBytesFromBase64()),
+                    CultureInfo.InvariantCulture
+                ),
                 entries[0].At("ModifyIndex").GetInt64()
             )
             : null;
-        history.Enqueue(new(CallKind.Read, found is null ? CallOutcome.Unknown : CallOutcome.Done, start, Now, found?.Value ?? 0));
+        history.Enqueue(
+            new(CallKind.Read, found is null ? CallOutcome.Unknown : CallOutcome.Done, start, Now, found?.Value ?? 0)
+        );
         return found;
     }
 
@@ -150,13 +186,21 @@ public sealed class Applications : IDisposable
         CallOutcome Renew() =>
             (IsRenewed(), Ask(HttpMethod.Get, $"{key}?consistent")) switch
             {
-                (_, { } entries) when !entries[0].TryGetProperty("Session", out JsonElement holder) || holder.GetString() != id => CallOutcome.Refused,
+                (_, { } entries)
+                    when !entries[0].TryGetProperty("Session", out JsonElement holder) || holder.GetString() != id =>
+                    CallOutcome.Refused,
                 (true, not null) => CallOutcome.Done,
                 _ => CallOutcome.Unknown,
             };
     }
 
-    private CallOutcome Record(CallKind kind, Func<CallOutcome> request, int value = 0, string name = "", string id = "")
+    private CallOutcome Record(
+        CallKind kind,
+        Func<CallOutcome> request,
+        int value = 0,
+        string name = "",
+        string id = ""
+    )
     {
         double start = Now;
         CallOutcome outcome = request();

@@ -39,7 +39,11 @@ public sealed class ClientAgentScenario
 
         shell.Ok(Steps[4]);
         string block = Examples("text")[0].Replace("10.96.0.53", $"{shell.One(Steps[5])}", StringComparison.Ordinal);
-        Assert.Contains(shell.Servers()["consul-0"].Text("PodIP"), CoreDns.Resolve(block, "consul.service.consul", ns.Folder), StringComparison.Ordinal);
+        Assert.Contains(
+            shell.Servers()["consul-0"].Text("PodIP"),
+            CoreDns.Resolve(block, "consul.service.consul", ns.Folder),
+            StringComparison.Ordinal
+        );
 
         string[] changes =
         [
@@ -103,7 +107,13 @@ public sealed class ClientAgentScenario
             AssertNewAgentJoins(ns);
         }
 
-        Assert.Equal([ns.GossipKey("consul")], ns.Api.GetConsul("consul-0", "operator/keyring")[0].At("Keys").EnumerateObject().Select(static key => key.Name));
+        Assert.Equal(
+            [ns.GossipKey("consul")],
+            ns.Api.GetConsul("consul-0", "operator/keyring")[0]
+                .At("Keys")
+                .EnumerateObject()
+                .Select(static key => key.Name)
+        );
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true, NeedsConsul = "1.12")]
@@ -138,7 +148,10 @@ public sealed class ClientAgentScenario
     private static Shell Open(TestNamespace ns)
     {
         Shell shell = ns.OperatorShell();
-        shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig });
+        shell.Set(
+            "PSDefaultParameterValues",
+            new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig }
+        );
         shell.Set("admin", (string[])["--kubeconfig", ns.Cluster.AdminKubeConfig, "-n", ns.Name]);
 
         // PowerShell pipes text to programs through Out-String, which is in a module that the engine does not have.
@@ -155,16 +168,27 @@ public sealed class ClientAgentScenario
     }
 
     private static string[] Examples(string language) =>
-        [.. File.ReadAllText(Repository.PathOf("docs", "runbooks", Runbook)).Split($"```{language}\n")[1..].Select(static rest => rest.Split("```")[0])];
+        [
+            .. File.ReadAllText(Repository.PathOf("docs", "runbooks", Runbook))
+                .Split($"```{language}\n")[1..]
+                .Select(static rest => rest.Split("```")[0]),
+        ];
 
     // The applications run outside the cluster, where its DNS is not available.
     private static string WithAddress(TestNamespace ns, string settings) =>
-        settings.Replace("consul-agent.consul.svc", ns.Api.Get("services", "consul-agent").At("spec.clusterIP").GetString(), StringComparison.Ordinal);
+        settings.Replace(
+            "consul-agent.consul.svc",
+            ns.Api.Get("services", "consul-agent").At("spec.clusterIP").GetString(),
+            StringComparison.Ordinal
+        );
 
     private static void StartAgents(TestNamespace ns, Shell shell, string manifest)
     {
         string file = Path.Combine(ns.Folder, "agents.yaml");
-        File.WriteAllText(file, Examples("yaml")[0] + Regex.Replace(manifest, @"\S*hashicorp/consul:\S+", ns.Cluster.ConsulImage));
+        File.WriteAllText(
+            file,
+            Examples("yaml")[0] + Regex.Replace(manifest, @"\S*hashicorp/consul:\S+", ns.Cluster.ConsulImage)
+        );
         shell.Ok(Steps[1].Replace("agents.yaml", $"'{file}'", StringComparison.Ordinal));
     }
 
@@ -172,18 +196,26 @@ public sealed class ClientAgentScenario
         [
             .. ns
                 .Api.List("pods")
-                .Where(static pod => ClusterApi.NameOf(pod).StartsWith("consul-agent-", StringComparison.Ordinal) && IsReady(pod))
+                .Where(static pod =>
+                    ClusterApi.NameOf(pod).StartsWith("consul-agent-", StringComparison.Ordinal) && IsReady(pod)
+                )
                 .Select(ClusterApi.NameOf),
         ];
 
     private static bool IsReady(JsonElement pod) =>
-        pod.At("status").TryGetProperty("containerStatuses", out JsonElement containers) && containers[0].At("ready").GetBoolean();
+        pod.At("status").TryGetProperty("containerStatuses", out JsonElement containers)
+        && containers[0].At("ready").GetBoolean();
 
-    private static string[] Holders(TestNamespace ns) => [.. Locks.Select(key => ns.Api.GetConsul("consul-0", $"kv/{key}")[0].At("Session").GetString()!)];
+    private static string[] Holders(TestNamespace ns) =>
+        [.. Locks.Select(key => ns.Api.GetConsul("consul-0", $"kv/{key}")[0].At("Session").GetString()!)];
 
     private static void AssertConnected(TestNamespace ns, string agent)
     {
-        Assert.Contains(":8300", ns.Api.Run(agent, "curl", "-sS", "localhost:8500/v1/status/leader"), StringComparison.Ordinal);
+        Assert.Contains(
+            ":8300",
+            ns.Api.Run(agent, "curl", "-sS", "localhost:8500/v1/status/leader"),
+            StringComparison.Ordinal
+        );
         Assert.Equal(0, ns.Api.Get("pods", agent).At("status.containerStatuses")[0].At("restartCount").GetInt32());
     }
 
@@ -204,7 +236,15 @@ public sealed class ClientAgentScenario
             cat dc1-client-consul-0.pem; echo '|'; cat dc1-client-consul-0-key.pem
             """;
         string[] files = ns
-            .Api.Run("consul-0", "sh", "-ec", Script, "sh", ns.Api.Secret("consul-ca", $"{entry}.crt"), ns.Api.Secret("consul-ca", $"{entry}.key"))
+            .Api.Run(
+                "consul-0",
+                "sh",
+                "-ec",
+                Script,
+                "sh",
+                ns.Api.Secret("consul-ca", $"{entry}.crt"),
+                ns.Api.Secret("consul-ca", $"{entry}.key")
+            )
             .Split("|\n");
         var entries = new JsonObject { ["agent.crt"] = files[0], ["agent.key"] = files[1] };
         ns.Api.Patch("secrets", "consul-agent", new JsonObject { ["stringData"] = entries }.ToJsonString());

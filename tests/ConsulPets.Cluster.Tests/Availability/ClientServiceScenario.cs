@@ -18,7 +18,9 @@ public sealed class ClientServiceScenario
 
         // An election fails reads, however the server stops.
         using var client = new ClientWithoutRetries(ns);
-        shell.Ok($"Update-ConsulPetSet consul @kube -Image $other {(ns.Cluster.TransfersLeadership ? null : "-Canary")}");
+        shell.Ok(
+            $"Update-ConsulPetSet consul @kube -Image $other {(ns.Cluster.TransfersLeadership ? null : "-Canary")}"
+        );
         client.AssertNoneFailed();
         shell.Ok("Update-ConsulPetSet consul @kube");
 
@@ -64,14 +66,20 @@ public sealed class ClientServiceScenario
 
         KillWithServerOutside(ns, "Update-ConsulPetSet consul -Image $other");
         JsonElement pinned = ns.Api.Get("services", "consul-client");
-        string pin = $$"""{ "metadata": { "annotations": {{pinned.At("metadata.annotations")}} }, "spec": { "selector": {{pinned.At("spec.selector")}} } }""";
+        string pin =
+            $$"""{ "metadata": { "annotations": {{pinned.At("metadata.annotations")}} }, "spec": { "selector": {{pinned.At("spec.selector")}} } }""";
         string only = $"{pinned.At("spec.selector").GetProperty("statefulset.kubernetes.io/pod-name")}";
         string export = $"{shell.One("Export-ConsulPetSet consul @kube")}";
         Assert.Contains("name: consul-client", export, StringComparison.Ordinal);
         Assert.DoesNotMatch("pod-name|temporary-selector", export);
 
         Dictionary<string, string> uids = ns.Api.PodUids();
-        ns.Api.Delete("pods", ClusterApi.NameOf(ns.Api.List("pods").Single(static pod => $"{pod}".Contains("outside-service", StringComparison.Ordinal))));
+        ns.Api.Delete(
+            "pods",
+            ClusterApi.NameOf(
+                ns.Api.List("pods").Single(static pod => $"{pod}".Contains("outside-service", StringComparison.Ordinal))
+            )
+        );
         Wait.Until(() => ns.Replaced(uids).Any(), "the server does not stop");
         shell.WaitForCheck("Serving", "Warning", targets: ["consul-client"]);
         shell.Ok("Undo-ConsulPetSet consul @kube -ReplacePods");
@@ -84,7 +92,12 @@ public sealed class ClientServiceScenario
         shell.WaitUntilStable();
         foreach (
             string command in (string[])
-                ["Update-ConsulPetSet consul", $"Restart-ConsulPet {only} -Wait", "Suspend-ConsulPetSet consul", "Resume-ConsulPetSet consul"]
+                [
+                    "Update-ConsulPetSet consul",
+                    $"Restart-ConsulPet {only} -Wait",
+                    "Suspend-ConsulPetSet consul",
+                    "Resume-ConsulPetSet consul",
+                ]
         )
         {
             ns.Api.Patch("services", "consul-client", pin);
@@ -110,7 +123,11 @@ public sealed class ClientServiceScenario
         Wait.Until(() => Service(ns) != service, "no server leaves the Service");
         do
         {
-            Assert.Contains("name: consul-client", $"{watcher.One("Export-ConsulPetSet consul @kube")}", StringComparison.Ordinal);
+            Assert.Contains(
+                "name: consul-client",
+                $"{watcher.One("Export-ConsulPetSet consul @kube")}",
+                StringComparison.Ordinal
+            );
             watcher.None("Compare-ConsulPetSet consul @kube -WarningAction Ignore | Where-Object Kind -eq Service");
             watcher.None("Test-ConsulPetSet consul @kube | Where-Object Target -contains consul-client");
         } while (!update.IsCompleted);
@@ -119,7 +136,9 @@ public sealed class ClientServiceScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
-    public void Rollback_to_a_revision_without_the_selected_label_runs_only_after_the_suggested_command(ClusterKind cluster)
+    public void Rollback_to_a_revision_without_the_selected_label_runs_only_after_the_suggested_command(
+        ClusterKind cluster
+    )
     {
         using var ns = new TestNamespace(cluster, "emptied");
         using Shell shell = ns.OperatorShell();
@@ -127,7 +146,11 @@ public sealed class ClientServiceScenario
         shell.Ok("Update-ConsulPetSet consul @kube -ServerConfig @{ log_level = 'warn' }");
         string file = Path.Combine(ns.Folder, "git.yaml");
         shell.Ok($"Export-ConsulPetSet consul @kube -GitOps -Path {file} -WarningAction Ignore");
-        ns.Api.Patch("statefulsets", "consul", """{ "spec": { "updateStrategy": { "type": "OnDelete", "rollingUpdate": null } } }""");
+        ns.Api.Patch(
+            "statefulsets",
+            "consul",
+            """{ "spec": { "updateStrategy": { "type": "OnDelete", "rollingUpdate": null } } }"""
+        );
         new Kubectl(ns).Run($"apply --filename {file}");
 
         ShellResult refused = shell.Run("Undo-ConsulPetSet consul @kube -Force");
@@ -151,20 +174,34 @@ public sealed class ClientServiceScenario
         ns.Api.PutConsul("consul-2", "agent/service/register", """{ "Name": "web" }""");
         ns.Api.PutConsul("consul-2", "session/create", """{ "Name": "pg-p1" }""");
         ns.Api.PutConsul("consul-0", "session/create", """{ "Name": "Vault Lock" }""");
-        Wait.Until(() => ns.Api.GetConsul("consul-0", "catalog/service/web").GetArrayLength() == 1, "the service is not in the catalog");
+        Wait.Until(
+            () => ns.Api.GetConsul("consul-0", "catalog/service/web").GetArrayLength() == 1,
+            "the service is not in the catalog"
+        );
 
         Assert.Contains(
             "consul-2 holds the session 'pg-p1'. It ends with its Pod.",
             Shown("Restart-ConsulPetSet consul @kube -WhatIf"),
             StringComparison.Ordinal
         );
-        Assert.Matches("registered on consul-2 end with that server: web", Shown("Resize-ConsulPetSet consul 1 @kube -WhatIf"));
-        Assert.Matches(@"This has ended the session 'pg-p1'\. The services .*: web", Shown("Resize-ConsulPetSet consul 1 @kube"));
+        Assert.Matches(
+            "registered on consul-2 end with that server: web",
+            Shown("Resize-ConsulPetSet consul 1 @kube -WhatIf")
+        );
+        Assert.Matches(
+            @"This has ended the session 'pg-p1'\. The services .*: web",
+            Shown("Resize-ConsulPetSet consul 1 @kube")
+        );
         string restore = $"Restore-ConsulSnapshot {file} consul @kube -SkipTest -PreviousPath {ns.Folder}";
-        Assert.Contains("Applications hold the session 'Vault Lock'", Shown($"{restore} -WhatIf"), StringComparison.Ordinal);
+        Assert.Contains(
+            "Applications hold the session 'Vault Lock'",
+            Shown($"{restore} -WhatIf"),
+            StringComparison.Ordinal
+        );
         Assert.Contains("This has ended the session 'Vault Lock'", Shown(restore), StringComparison.Ordinal);
 
-        string Shown(string command) => string.Join(' ', shell.Show(command).Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries));
+        string Shown(string command) =>
+            string.Join(' ', shell.Show(command).Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries));
     }
 
     // Creates one server as version 0.5 did.
@@ -174,7 +211,11 @@ public sealed class ClientServiceScenario
         using var ns = new TestNamespace(cluster, "noreload");
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", $"-Acl {QuickServers}");
-        string token = ns.Token("weak", DocumentedPolicy(1).Replace("agent_prefix \"\" { policy = \"write\" }", "agent_prefix \"\" { policy = \"read\" }"));
+        string token = ns.Token(
+            "weak",
+            DocumentedPolicy(1)
+                .Replace("agent_prefix \"\" { policy = \"write\" }", "agent_prefix \"\" { policy = \"read\" }")
+        );
 
         ShellResult result = shell.Ok(
             "Update-ConsulPetSet consul @kube -ServerConfig @{ log_level = 'debug' } -Token $token -Verbose",
@@ -187,22 +228,35 @@ public sealed class ClientServiceScenario
     private static void CreateWithoutLabel(TestNamespace ns, Shell shell)
     {
         shell.Ok("New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Replicas 1");
-        ns.Api.Patch("statefulsets", "consul", """{ "spec": { "template": { "metadata": { "labels": { "consulpets.io/serving": null } } } } }""");
+        ns.Api.Patch(
+            "statefulsets",
+            "consul",
+            """{ "spec": { "template": { "metadata": { "labels": { "consulpets.io/serving": null } } } } }"""
+        );
         Wait.Until(() => ns.Api.List("pods") is [var pod] && !IsLabeled(pod), "the Pod keeps the label");
         shell.WaitUntilStable();
     }
 
     private static void KillWithServerOutside(TestNamespace ns, string command) =>
-        Assert.NotNull(KilledProcess.Run(ns, command, Enum.GetNames<OperationStepKind>().Except([nameof(OperationStepKind.LeaveService)])));
+        Assert.NotNull(
+            KilledProcess.Run(
+                ns,
+                command,
+                Enum.GetNames<OperationStepKind>().Except([nameof(OperationStepKind.LeaveService)])
+            )
+        );
 
-    private static bool IsLabeled(JsonElement pod) => pod.At("metadata.labels").TryGetProperty("consulpets.io/serving", out _);
+    private static bool IsLabeled(JsonElement pod) =>
+        pod.At("metadata.labels").TryGetProperty("consulpets.io/serving", out _);
 
     private static string Service(TestNamespace ns) => ns.Api.Get("services", "consul-client").At("spec").GetRawText();
 
     private static string[] Endpoints(TestNamespace ns) =>
         [
             .. from slice in ns
-                .Api.Get($"/apis/discovery.k8s.io/v1/namespaces/{ns.Name}/endpointslices?labelSelector=kubernetes.io/service-name=consul-client")
+                .Api.Get(
+                    $"/apis/discovery.k8s.io/v1/namespaces/{ns.Name}/endpointslices?labelSelector=kubernetes.io/service-name=consul-client"
+                )
                 .At("items")
                 .EnumerateArray()
             from endpoint in slice.At("endpoints").EnumerateArray()

@@ -4,15 +4,48 @@ using System.Net.Sockets;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Reads a key on a new connection and asks DNS through the cluster IP of a Service, about 20 times a second. It never repeats a request.</summary>
+/// <summary>
+/// Reads a key on a new connection and asks DNS through the cluster IP of a Service, about 20 times a second. It never
+/// repeats a request.
+/// </summary>
 internal sealed class ClientWithoutRetries : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     // The address records of consul.service.consul.
-    private static readonly byte[] Question = [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 6, .. "consul"u8, 7, .. "service"u8, 6, .. "consul"u8, 0, 0, 1, 0, 1];
+    private static readonly byte[] Question =
+    [
+        0,
+        1,
+        1,
+        0,
+        0,
+        1,
+        0,
+        0,
+        0,
+        0,
+        0,
+        0,
+        6,
+        .. "consul"u8,
+        7,
+        .. "service"u8,
+        6,
+        .. "consul"u8,
+        0,
+        0,
+        1,
+        0,
+        1,
+    ];
 
-    private readonly HttpClient http = new(new SocketsHttpHandler { UseProxy = false, PooledConnectionLifetime = TimeSpan.Zero }) { Timeout = Patience };
+    private readonly HttpClient http = new(
+        new SocketsHttpHandler { UseProxy = false, PooledConnectionLifetime = TimeSpan.Zero }
+    )
+    {
+        Timeout = Patience,
+    };
     private readonly CancellationTokenSource ending = new();
     private readonly ConcurrentQueue<string> failures = new();
     private readonly string address;
@@ -25,7 +58,12 @@ internal sealed class ClientWithoutRetries : IDisposable
         Wait.Until(() => Try(Read) is null && Try(Resolve) is null, "the Service does not work");
         running = Task.WhenAll(
             ((Action[])[Read, Resolve]).Select(request =>
-                Task.Factory.StartNew(() => Repeat(request), default, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                Task.Factory.StartNew(
+                    () => Repeat(request),
+                    default,
+                    TaskCreationOptions.LongRunning,
+                    TaskScheduler.Default
+                )
             )
         );
     }
@@ -35,7 +73,10 @@ internal sealed class ClientWithoutRetries : IDisposable
     {
         ending.Cancel();
         running.Wait();
-        Assert.True(failures.IsEmpty && requests > 0, $"{failures.Count} of {requests} requests failed: {string.Join("; ", failures.Take(5))}");
+        Assert.True(
+            failures.IsEmpty && requests > 0,
+            $"{failures.Count} of {requests} requests failed: {string.Join("; ", failures.Take(5))}"
+        );
         return requests;
     }
 
@@ -54,7 +95,13 @@ internal sealed class ClientWithoutRetries : IDisposable
             request();
             return null;
         }
-        catch (Exception exception) when (exception is HttpRequestException or SocketException or OperationCanceledException or InvalidDataException)
+        catch (Exception exception)
+            when (exception
+                    is HttpRequestException
+                        or SocketException
+                        or OperationCanceledException
+                        or InvalidDataException
+            )
         {
             return $"{DateTime.Now:HH:mm:ss.f} {request.Method.Name}: {exception.Message}";
         }

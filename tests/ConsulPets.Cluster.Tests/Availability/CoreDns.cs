@@ -5,15 +5,22 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>The real CoreDNS as a local process. The test cluster itself uses dnsmasq.</summary>
 internal static class CoreDns
 {
-    private static readonly string Program = Environment.GetEnvironmentVariable("CONSULPETS_TEST_COREDNS") ?? string.Empty;
+    private static readonly string Program = Environment.GetEnvironmentVariable("CONSULPETS_TEST_COREDNS")
+        ?? string.Empty;
 
-    public static string? SkipReason { get; } = File.Exists(Program) ? null : "needs CoreDNS: export CONSULPETS_TEST_COREDNS=\"$(tests/cluster/coredns.sh)\"";
+    public static string? SkipReason { get; } =
+        File.Exists(Program) ? null : "needs CoreDNS: export CONSULPETS_TEST_COREDNS=\"$(tests/cluster/coredns.sh)\"";
 
-    /// <summary>Starts CoreDNS with a server block for port 53 on a free loopback port, and returns its answer for a name.</summary>
+    /// <summary>
+    /// Starts CoreDNS with a server block for port 53 on a free loopback port, and returns its answer for a name.
+    /// </summary>
     public static string Resolve(string block, string name, string folder)
     {
         int port = Background.FreePort();
-        File.WriteAllText(Path.Combine(folder, "Corefile"), block.Replace(":53 {", $":{port} {{\nbind 127.0.0.1", StringComparison.Ordinal));
+        File.WriteAllText(
+            Path.Combine(folder, "Corefile"),
+            block.Replace(":53 {", $":{port} {{\nbind 127.0.0.1", StringComparison.Ordinal)
+        );
         using Process process = Process.Start(Background.Program("coredns", folder, [Program]))!;
         try
         {

@@ -3,7 +3,9 @@ using Xunit.Abstractions;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>A node upgrade with Consul's default timers. It cordons nodes, so <see cref="LongestFirst"/> runs it alone.</summary>
+/// <summary>
+/// A node upgrade with Consul's default timers. It cordons nodes, so <see cref="LongestFirst"/> runs it alone.
+/// </summary>
 public sealed class DrainScenario(ITestOutputHelper output)
 {
     private const string ProbeOfVersion03 = """
@@ -35,7 +37,9 @@ public sealed class DrainScenario(ITestOutputHelper output)
         output.WriteLine($"secured: {securedClients.AssertValid()}");
 
         // The search also reads the Pods, and the Events of the probes that failed.
-        Assert.Contains(secured.Api.List("events"), static found => found.GetRawText().Contains("the server does not vote", StringComparison.Ordinal));
+        Assert.Contains(secured.Api.List("events"), static found =>
+            found.GetRawText().Contains("the server does not vote", StringComparison.Ordinal)
+        );
         secured.AssertNoSecretLeaked(secured.Api.Run("consul-0", "sh", "-c", ProcessesDuringProbe));
     }
 
@@ -69,10 +73,15 @@ public sealed class DrainScenario(ITestOutputHelper output)
     {
         using Shell shell = ns.OperatorShell();
         SetMode.AllowUnsecuredSets(shell);
-        shell.Ok($"New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Label @{{ drain = '{run}' }} {parameters}");
+        shell.Ok(
+            $"New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Label @{{ drain = '{run}' }} {parameters}"
+        );
     }
 
-    /// <summary>Drains each node in turn, and returns the lowest number of voters of each set. It evicts only the Pods of this test.</summary>
+    /// <summary>
+    /// Drains each node in turn, and returns the lowest number of voters of each set. It evicts only the Pods of this
+    /// test.
+    /// </summary>
     private int[] Drain(params TestNamespace[] sets)
     {
         var kubectl = new Kubectl(sets[0]);
@@ -80,12 +89,16 @@ public sealed class DrainScenario(ITestOutputHelper output)
         RaftWatch[] watches = [.. sets.Select(static ns => new RaftWatch(ns))];
         try
         {
-            foreach (string node in kubectl.Run("get nodes --field-selector spec.unschedulable=false -o name").Split('\n'))
+            foreach (
+                string node in kubectl.Run("get nodes --field-selector spec.unschedulable=false -o name").Split('\n')
+            )
             {
                 try
                 {
                     string log = kubectl.Run($"drain {node} --pod-selector drain={run} --delete-emptydir-data");
-                    output.WriteLine($"{clock.Elapsed.TotalSeconds:0} s: {node}, {log.Split(" evicted").Length - 1} evictions");
+                    output.WriteLine(
+                        $"{clock.Elapsed.TotalSeconds:0} s: {node}, {log.Split(" evicted").Length - 1} evictions"
+                    );
                 }
                 finally
                 {
@@ -96,7 +109,10 @@ public sealed class DrainScenario(ITestOutputHelper output)
             WaitUntilStable(sets);
             foreach ((TestNamespace ns, RaftWatch watch) in sets.Zip(watches))
             {
-                output.WriteLine($"{ns.Name}: {string.Join(", ", watch.End().Select(static time => $"{time.Value:0.0} s with {time.Key} voters"))}");
+                output.WriteLine(
+                    $"{ns.Name}: "
+                        + $"{string.Join(", ", watch.End().Select(static time => $"{time.Value:0.0} s with {time.Key} voters"))}"
+                );
             }
 
             return [.. watches.Select(static watch => watch.End().Keys.Min())];

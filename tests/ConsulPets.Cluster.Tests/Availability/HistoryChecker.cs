@@ -35,25 +35,50 @@ public enum ViolationKind
     LockLost,
 }
 
-/// <summary>A request of a client, with the seconds at which it started and ended. The value is the one that it read or wrote.</summary>
-public sealed record ClientCall(CallKind Kind, CallOutcome Outcome, double Start, double End, int Value = 0, string Lock = "", string Session = "");
+/// <summary>
+/// A request of a client, with the seconds at which it started and ended. The value is the one that it read or wrote.
+/// </summary>
+public sealed record ClientCall(
+    CallKind Kind,
+    CallOutcome Outcome,
+    double Start,
+    double End,
+    int Value = 0,
+    string Lock = "",
+    string Session = ""
+);
 
 public sealed record Violation(ViolationKind Kind, string Evidence);
 
-/// <summary>Finds what applications must never see in the calls of clients that share a counter, which starts at 0, and locks.</summary>
+/// <summary>
+/// Finds what applications must never see in the calls of clients that share a counter, which starts at 0, and locks.
+/// </summary>
 public static class HistoryChecker
 {
     /// <summary>The TTL of the sessions, in seconds.</summary>
     public const int SessionTtl = 30;
 
-    public static Violation[] Check(IReadOnlyCollection<ClientCall> history) => [.. CheckCounter(history), .. CheckLocks(history)];
+    public static Violation[] Check(IReadOnlyCollection<ClientCall> history) =>
+        [.. CheckCounter(history), .. CheckLocks(history)];
 
     private static IEnumerable<Violation> CheckCounter(IReadOnlyCollection<ClientCall> history)
     {
-        ClientCall[] possible = [.. history.Where(static call => call is { Kind: CallKind.Increment, Outcome: not CallOutcome.Refused })];
-        ClientCall[] done = [.. history.Where(static call => call is { Kind: CallKind.Read or CallKind.Increment, Outcome: CallOutcome.Done })];
+        ClientCall[] possible =
+        [
+            .. history.Where(static call => call is { Kind: CallKind.Increment, Outcome: not CallOutcome.Refused }),
+        ];
+        ClientCall[] done =
+        [
+            .. history.Where(static call =>
+                call is { Kind: CallKind.Read or CallKind.Increment, Outcome: CallOutcome.Done }
+            ),
+        ];
         ClientCall[] increments = [.. done.Where(static call => call.Kind == CallKind.Increment)];
-        foreach (IGrouping<int, ClientCall> same in increments.GroupBy(static call => call.Value).Where(static same => same.Count() > 1))
+        foreach (
+            IGrouping<int, ClientCall> same in increments
+                .GroupBy(static call => call.Value)
+                .Where(static same => same.Count() > 1)
+        )
         {
             yield return new(ViolationKind.IncrementLost, string.Join(" and ", same));
         }
@@ -63,8 +88,13 @@ public static class HistoryChecker
             if (done.FirstOrDefault(call => call.End < read.Start && call.Value > read.Value) is { } earlier)
             {
                 // If the value never returns, the read was right.
-                bool isLost = earlier.Kind == CallKind.Increment && !done.Any(call => call.Start > read.Start && call.Value >= earlier.Value);
-                yield return new(isLost ? ViolationKind.IncrementLost : ViolationKind.ReadWentBack, $"{read} after {earlier}");
+                bool isLost =
+                    earlier.Kind == CallKind.Increment
+                    && !done.Any(call => call.Start > read.Start && call.Value >= earlier.Value);
+                yield return new(
+                    isLost ? ViolationKind.IncrementLost : ViolationKind.ReadWentBack,
+                    $"{read} after {earlier}"
+                );
             }
 
             // Of several increments to the same value, check-and-set accepts only one.
@@ -88,7 +118,10 @@ public static class HistoryChecker
         {
             if (
                 holders.FirstOrDefault(other =>
-                    other.First != first && other.First.Lock == first.Lock && other.Last.Start > first.End && other.First.End < last.Start
+                    other.First != first
+                    && other.First.Lock == first.Lock
+                    && other.Last.Start > first.End
+                    && other.First.End < last.Start
                 ) is
                 { First: { } second }
             )
@@ -97,7 +130,10 @@ public static class HistoryChecker
             }
 
             if (
-                history.FirstOrDefault(call => call is { Kind: CallKind.Renew, Outcome: CallOutcome.Refused } && call.Session == first.Session) is { } refused
+                history.FirstOrDefault(call =>
+                    call is { Kind: CallKind.Renew, Outcome: CallOutcome.Refused } && call.Session == first.Session
+                )
+                    is { } refused
                 && refused.End - last.Start < SessionTtl
             )
             {

@@ -2,7 +2,9 @@ using Xunit.Abstractions;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>What applications see while the servers change. <see cref="DrainScenario"/> checks the same for a drain.</summary>
+/// <summary>
+/// What applications see while the servers change. <see cref="DrainScenario"/> checks the same for a drain.
+/// </summary>
 public sealed class HistoryScenario(ITestOutputHelper output)
 {
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]

@@ -19,7 +19,12 @@ public sealed class LostAgentScenario
         shell.Bootstrap("consul", $"-Secure {QuickServers}");
         var data = new UserData(ns);
         var witness = new Witness(ns, new() { Home = elsewhere, GossipPort = 9301 });
-        string[] rotations = ["Update-ConsulGossipKey consul @kube", "Update-ConsulCA consul @kube -TrustOnly", "Update-ConsulCA consul @kube"];
+        string[] rotations =
+        [
+            "Update-ConsulGossipKey consul @kube",
+            "Update-ConsulCA consul @kube -TrustOnly",
+            "Update-ConsulCA consul @kube",
+        ];
         foreach (string rotation in rotations)
         {
             shell.Ok(rotation);

@@ -11,15 +11,27 @@ public sealed class NodeUpgradeScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "pool");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", "-ServerConfig @{ ports = @{ serf_wan = -1 }; autopilot = @{ server_stabilization_time = '1s' } }");
+        shell.Bootstrap(
+            "consul",
+            "-ServerConfig @{ ports = @{ serf_wan = -1 }; autopilot = @{ server_stabilization_time = '1s' } }"
+        );
         ns.Api.PutKey("consul-0", "app/kept");
         var data = new UserData(ns);
         string node = NodeOf("consul-0");
         string[] blocks =
         [
-            .. Open(ns, shell).Select(block => block.Replace("worker-1", node).Replace("pool = 'consul'", $"'kubernetes.io/hostname' = '{node}'")),
+            .. Open(ns, shell)
+                .Select(block =>
+                    block.Replace("worker-1", node).Replace("pool = 'consul'", $"'kubernetes.io/hostname' = '{node}'")
+                ),
         ];
-        Assert.Contains("A drain is safe", shell.Ok(blocks[0]).Output.Single(static check => check.Properties["Name"]?.Value is "Budget").Text("Detail"));
+        Assert.Contains(
+            "A drain is safe",
+            shell
+                .Ok(blocks[0])
+                .Output.Single(static check => check.Properties["Name"]?.Value is "Budget")
+                .Text("Detail")
+        );
         Array.ForEach([blocks[1], blocks[3], blocks[4]], block => shell.Ok(block));
 
         // The pool is one node, and the volume of the first server to move is in another zone.
@@ -50,7 +62,10 @@ public sealed class NodeUpgradeScenario(ITestOutputHelper output)
     /// <summary>Prepares a session for the examples of the runbook, and returns them.</summary>
     internal static string[] Open(TestNamespace ns, Shell shell)
     {
-        shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig });
+        shell.Set(
+            "PSDefaultParameterValues",
+            new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig }
+        );
         shell.Ok($"$null = $ExecutionContext.SessionState.Path.SetLocation('{ns.Folder}')");
         string[] blocks = RunbookScenario.Blocks("node-upgrade.md");
         Assert.Equal(7, blocks.Length);

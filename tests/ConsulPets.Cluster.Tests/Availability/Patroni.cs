@@ -5,7 +5,9 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>The real Patroni with PostgreSQL as local processes. The primary holds a lock in Consul.</summary>
 internal sealed class Patroni : IDisposable
 {
-    private static readonly string[] Programs = (Environment.GetEnvironmentVariable("CONSULPETS_TEST_PATRONI") ?? string.Empty).Split(Path.PathSeparator);
+    private static readonly string[] Programs = (
+        Environment.GetEnvironmentVariable("CONSULPETS_TEST_PATRONI") ?? string.Empty
+    ).Split(Path.PathSeparator);
 
     private readonly string folder = Directory.CreateTempSubdirectory("consulpets-patroni-").FullName;
     private readonly int port = Background.FreePort();
@@ -21,7 +23,10 @@ internal sealed class Patroni : IDisposable
     /// <summary>Whether PostgreSQL accepts writes, and Patroni has not demoted it since <see cref="Start"/>.</summary>
     public bool StayedPrimary =>
         !Log.Contains("demot", StringComparison.OrdinalIgnoreCase)
-        && AdminProgram.Start($"{Binaries}/psql", ["-h", "127.0.0.1", "-p", $"{port}", "-U", "postgres", "-Atc", "select pg_is_in_recovery()"]) == "f";
+        && AdminProgram.Start(
+            $"{Binaries}/psql",
+            ["-h", "127.0.0.1", "-p", $"{port}", "-U", "postgres", "-Atc", "select pg_is_in_recovery()"]
+        ) == "f";
 
     private static string Binaries => Path.GetDirectoryName(Programs[1])!;
 
@@ -51,7 +56,19 @@ internal sealed class Patroni : IDisposable
         AdminProgram.Start("chown", ["postgres", folder]);
 
         // PostgreSQL refuses to run as root, and would outlive Patroni without a namespace for their processes.
-        string[] isolated = ["unshare", "--pid", "--ipc", "--fork", "--kill-child", "--mount-proc", "runuser", "-u", "postgres", "--"];
+        string[] isolated =
+        [
+            "unshare",
+            "--pid",
+            "--ipc",
+            "--fork",
+            "--kill-child",
+            "--mount-proc",
+            "runuser",
+            "-u",
+            "postgres",
+            "--",
+        ];
         ProcessStartInfo start = Background.Program("patroni", folder, [.. isolated, Programs[0], "patroni.yaml"]);
         start.Environment["PATRONI_CONSUL_TOKEN"] = token;
         process = Process.Start(start);

@@ -2,7 +2,9 @@ using System.Diagnostics;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Counts every 200 ms the voters in the leader's Raft configuration whose Pods exist and are not terminating.</summary>
+/// <summary>
+/// Counts every 200 ms the voters in the leader's Raft configuration whose Pods exist and are not terminating.
+/// </summary>
 public sealed class RaftWatch : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
@@ -19,7 +21,10 @@ public sealed class RaftWatch : IDisposable
         watching = Task.Factory.StartNew(Watch, default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
-    /// <summary>Ends the watch, and returns the seconds by the number of voters. While no leader answers, the previous number applies.</summary>
+    /// <summary>
+    /// Ends the watch, and returns the seconds by the number of voters. While no leader answers, the previous number
+    /// applies.
+    /// </summary>
     public Dictionary<int, double> End()
     {
         ending.Cancel();
@@ -53,7 +58,10 @@ public sealed class RaftWatch : IDisposable
     {
         Dictionary<string, string> addresses = ns
             .Api.List("pods")
-            .Where(static pod => !pod.At("metadata").TryGetProperty("deletionTimestamp", out _) && pod.At("status").TryGetProperty("podIP", out _))
+            .Where(static pod =>
+                !pod.At("metadata").TryGetProperty("deletionTimestamp", out _)
+                && pod.At("status").TryGetProperty("podIP", out _)
+            )
             .ToDictionary(ClusterApi.NameOf, static pod => $"{pod.At("status.podIP")}:8300");
 
         // A single Pod can be without a leader to ask.

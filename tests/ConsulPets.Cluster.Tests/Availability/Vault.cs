@@ -6,7 +6,8 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>The real Vault as a local process, which keeps its data and its lock in Consul.</summary>
 internal sealed class Vault : IDisposable
 {
-    private static readonly string Program = Environment.GetEnvironmentVariable("CONSULPETS_TEST_VAULT") ?? string.Empty;
+    private static readonly string Program = Environment.GetEnvironmentVariable("CONSULPETS_TEST_VAULT")
+        ?? string.Empty;
 
     private readonly string folder = Directory.CreateTempSubdirectory("consulpets-vault-").FullName;
     private readonly int port = Background.FreePort();
@@ -14,7 +15,8 @@ internal sealed class Vault : IDisposable
     private Process? process;
     private string? activeSince;
 
-    public static string? SkipReason { get; } = File.Exists(Program) ? null : "needs Vault: export CONSULPETS_TEST_VAULT=\"$(tests/cluster/vault.sh)\"";
+    public static string? SkipReason { get; } =
+        File.Exists(Program) ? null : "needs Vault: export CONSULPETS_TEST_VAULT=\"$(tests/cluster/vault.sh)\"";
 
     public string Log => string.Concat(Directory.GetFiles(folder, "*.log").Select(File.ReadAllText));
 
@@ -22,7 +24,9 @@ internal sealed class Vault : IDisposable
     public bool StayedActive => ActiveSince() == activeSince;
 
     /// <summary>Starts Vault, initializes and unseals it, and waits until it is active.</summary>
-    /// <param name="storage">The settings for Consul, for example <c>storage "consul" { address = "10.96.0.7:8500" }</c>.</param>
+    /// <param name="storage">
+    /// The settings for Consul, for example <c>storage "consul" { address = "10.96.0.7:8500" }</c>.
+    /// </param>
     /// <param name="token">The ACL token. Null for an open set.</param>
     public void Start(string storage, string? token = null)
     {
@@ -62,7 +66,9 @@ internal sealed class Vault : IDisposable
     private string? ActiveSince()
     {
         JsonElement leader = Send(HttpMethod.Get, "leader");
-        return leader.TryGetProperty("is_self", out JsonElement isSelf) && isSelf.GetBoolean() ? leader.At("active_time").GetString() : null;
+        return leader.TryGetProperty("is_self", out JsonElement isSelf) && isSelf.GetBoolean()
+            ? leader.At("active_time").GetString()
+            : null;
     }
 
     private JsonElement Send(HttpMethod method, string path, object? body = null)

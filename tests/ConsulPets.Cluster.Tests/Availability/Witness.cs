@@ -187,9 +187,11 @@ public sealed class Witness
         return (hasGossipKey, secrets.Contains($"{options.Set}-ca"), secrets.Contains($"{options.Set}-token"));
     }
 
-    private bool HasEntry(string secret, string entry) => ns.Api.Get("secrets", secret).At("data").TryGetProperty(entry, out _);
+    private bool HasEntry(string secret, string entry) =>
+        ns.Api.Get("secrets", secret).At("data").TryGetProperty(entry, out _);
 
-    private string ReadTrustedCAs() => ns.Api.Get("configmaps", $"{options.Set}-ca").At("data").GetProperty("ca.crt").GetString()!;
+    private string ReadTrustedCAs() =>
+        ns.Api.Get("configmaps", $"{options.Set}-ca").At("data").GetProperty("ca.crt").GetString()!;
 
     private void WriteCertificates()
     {

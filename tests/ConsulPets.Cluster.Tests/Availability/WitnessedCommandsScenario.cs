@@ -13,16 +13,20 @@ public sealed class WitnessedCommandsScenario
     public void Clients_work_after_each_rollout_of_three_servers(ClusterKind cluster) => RollOut(cluster, servers: 3);
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
-    public void Clients_work_after_each_change_of_the_size_of_one_server(ClusterKind cluster) => ChangeSize(cluster, servers: 1);
+    public void Clients_work_after_each_change_of_the_size_of_one_server(ClusterKind cluster) =>
+        ChangeSize(cluster, servers: 1);
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
-    public void Clients_work_after_each_change_of_the_size_of_three_servers(ClusterKind cluster) => ChangeSize(cluster, servers: 3);
+    public void Clients_work_after_each_change_of_the_size_of_three_servers(ClusterKind cluster) =>
+        ChangeSize(cluster, servers: 3);
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
-    public void Clients_work_after_each_change_of_the_data_and_keys_of_one_server(ClusterKind cluster) => ChangeDataAndKeys(cluster, servers: 1);
+    public void Clients_work_after_each_change_of_the_data_and_keys_of_one_server(ClusterKind cluster) =>
+        ChangeDataAndKeys(cluster, servers: 1);
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
-    public void Clients_work_after_each_change_of_the_data_and_keys_of_three_servers(ClusterKind cluster) => ChangeDataAndKeys(cluster, servers: 3);
+    public void Clients_work_after_each_change_of_the_data_and_keys_of_three_servers(ClusterKind cluster) =>
+        ChangeDataAndKeys(cluster, servers: 3);
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.15")]
     public void Clients_work_after_each_change_that_needs_three_servers(ClusterKind cluster)
@@ -56,7 +60,10 @@ public sealed class WitnessedCommandsScenario
         string id = set.Shell.Servers()["consul-4"].Text("NodeId");
         ns.Api.Patch("statefulsets", "consul", """{ "spec": { "replicas": 3 } }""");
         const string Find = "Find-StalePet consul @kube -IntervalSeconds 2";
-        Wait.Until(() => set.Shell.Run(Find).Output.Any(stale => stale.Text("NodeId") == id), "the server is not stale");
+        Wait.Until(
+            () => set.Shell.Run(Find).Output.Any(stale => stale.Text("NodeId") == id),
+            "the server is not stale"
+        );
 
         set.RunWithoutStop($"Remove-ConsulRaftPeer {id} -PetSet consul");
         set.RunWithoutStop($"{Find} | Remove-StalePet");

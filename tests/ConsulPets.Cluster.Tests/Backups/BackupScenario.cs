@@ -19,7 +19,10 @@ public sealed class BackupScenario
         using var ns = new TestNamespace(cluster, "backup");
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", $"-Secure -Replicas 1 {QuickServers}");
-        Assert.Equal("True", shell.One("Enable-ConsulBackup consul @kube -Keep 1 -StorageSize 1Gi -RunNow").Text("IsTested"));
+        Assert.Equal(
+            "True",
+            shell.One("Enable-ConsulBackup consul @kube -Keep 1 -StorageSize 1Gi -RunNow").Text("IsTested")
+        );
         string[] newest = [shell.One("Enable-ConsulBackup consul @kube -RunNow").Text("Name")];
         Assert.Equal(newest, Names(shell));
         Assert.Equal("Passed", Check(shell));
@@ -35,8 +38,15 @@ public sealed class BackupScenario
         // The stored backups survive the set, and the Pods that list them.
         shell.Ok("Remove-ConsulPetSet consul @kube -PurgeVolumes -Wait");
         ns.Api.KillPods(ns.Api.Names("pods"));
-        Assert.Contains("-FromVolume", Assert.Single(shell.Ok("Get-ConsulBackup consul @kube").Warnings), StringComparison.Ordinal);
-        PSObject saved = shell.One($"Get-ConsulBackup consul @kube -FromVolume | Where-Object IsTested | Save-ConsulSnapshot -Path '{ns.Folder}'");
+        Assert.Contains(
+            "-FromVolume",
+            Assert.Single(shell.Ok("Get-ConsulBackup consul @kube").Warnings),
+            StringComparison.Ordinal
+        );
+        PSObject saved = shell.One(
+            "Get-ConsulBackup consul @kube -FromVolume | Where-Object IsTested | "
+                + $"Save-ConsulSnapshot -Path '{ns.Folder}'"
+        );
         Assert.Equal(("True", newest[0]), (saved.Text("IsValid"), Path.GetFileName(saved.Text("Path"))));
         File.Delete(saved.Text("Path"));
         shell.Ok("Disable-ConsulBackup consul @kube -PurgeVolumes");
@@ -44,12 +54,18 @@ public sealed class BackupScenario
     }
 
     private static string[] Names(Shell shell) =>
-        [.. shell.Ok("Get-ConsulBackup consul @kube | Where-Object IsTested").Output.Select(static backup => backup.Text("Name"))];
+        [
+            .. shell
+                .Ok("Get-ConsulBackup consul @kube | Where-Object IsTested")
+                .Output.Select(static backup => backup.Text("Name")),
+        ];
 
-    private static string Check(Shell shell) => shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Backups").Text("Result");
+    private static string Check(Shell shell) =>
+        shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Backups").Text("Result");
 
     // In MessagePack: the header { LastIndex: 55 }, the record type 60, and an empty record.
-    private static byte[] SnapshotWithUnknownRecord() => CraftedSnapshot.Of([0x81, 0xA9, .. "LastIndex"u8, 55, 60, 0x80]);
+    private static byte[] SnapshotWithUnknownRecord() =>
+        CraftedSnapshot.Of([0x81, 0xA9, .. "LastIndex"u8, 55, 60, 0x80]);
 
     private static void UseNewerConsul(TestNamespace ns)
     {

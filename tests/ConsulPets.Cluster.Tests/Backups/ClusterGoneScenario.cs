@@ -15,7 +15,10 @@ public sealed partial class ClusterGoneScenario
         using var store = new ObjectStore();
         using var ns = new TestNamespace(cluster, "rebuilt");
         store.Start(ns);
-        (string token, string data, HashSet<string> tokens, string management, UserData everything) = BackUpAndDelete(cluster, store);
+        (string token, string data, HashSet<string> tokens, string management, UserData everything) = BackUpAndDelete(
+            cluster,
+            store
+        );
 
         using Shell shell = ns.OperatorShell();
         shell.Set(
@@ -29,7 +32,10 @@ public sealed partial class ClusterGoneScenario
             }
         );
         // A command that this session lacks.
-        shell.Ok("function global:ConvertFrom-Json { @{ encrypt = [string][Text.Json.Nodes.JsonNode]::Parse([string]$input)['encrypt'] } }");
+        shell.Ok(
+            "function global:ConvertFrom-Json { @{ encrypt = "
+                + "[string][Text.Json.Nodes.JsonNode]::Parse([string]$input)['encrypt'] } }"
+        );
         foreach (string block in RunbookScenario.Blocks("cluster-gone.md"))
         {
             shell.Ok(
@@ -42,27 +48,49 @@ public sealed partial class ClusterGoneScenario
 
         Assert.Equal(data, Data(ns));
         everything.AssertOnEveryServer(ns);
-        Assert.Equal((200, 403), (ns.Api.ConsulStatus("consul-0", "kv/app/a", token), ns.Api.ConsulStatus("consul-0", "kv/app/a", string.Empty)));
+        Assert.Equal(
+            (200, 403),
+            (
+                ns.Api.ConsulStatus("consul-0", "kv/app/a", token),
+                ns.Api.ConsulStatus("consul-0", "kv/app/a", string.Empty)
+            )
+        );
         Assert.Subset(Tokens(ns), tokens);
-        Assert.Equal(("east", ns.Cluster.ConsulImage.Split(':')[^1]), (shell.One("$file").Text("Datacenter"), shell.One("$file").Text("ConsulVersion")));
-        Assert.Equal(2, store.Rclone("lsf", "--recursive", "--files-only", "--include=*.snap", "safe:consul").Split('\n').Length);
+        Assert.Equal(
+            ("east", ns.Cluster.ConsulImage.Split(':')[^1]),
+            (shell.One("$file").Text("Datacenter"), shell.One("$file").Text("ConsulVersion"))
+        );
+        Assert.Equal(
+            2,
+            store.Rclone("lsf", "--recursive", "--files-only", "--include=*.snap", "safe:consul").Split('\n').Length
+        );
 
         // The size and the setting have changed since the backups were enabled.
         Assert.Equal(5, shell.Ok("Get-ConsulRaftPeer -PetSet consul").Output.Count);
-        Assert.Contains("\"warn\"", ns.Api.GetConsul("consul-4", "agent/self").At("DebugConfig").GetRawText(), StringComparison.OrdinalIgnoreCase);
+        Assert.Contains(
+            "\"warn\"",
+            ns.Api.GetConsul("consul-4", "agent/self").At("DebugConfig").GetRawText(),
+            StringComparison.OrdinalIgnoreCase
+        );
         Assert.True(shell.One($"$gossipKey -ceq '{ns.GossipKey("consul")}'").BaseObject is true);
         Assert.True(shell.PassesQuietly(), shell.Show("Test-ConsulPetSet consul"));
 
         Assert.Equal(200, ns.Api.ConsulStatus("consul-0", "acl/tokens", management));
         shell.Ok(Assert.Single(DeleteCommand().Matches(shell.Host.Screen)).Value);
-        Wait.Until(() => ns.Api.ConsulStatus("consul-0", "acl/tokens", management) == 403, "the token of the lost set still works");
+        Wait.Until(
+            () => ns.Api.ConsulStatus("consul-0", "acl/tokens", management) == 403,
+            "the token of the lost set still works"
+        );
     }
 
     // At its end, the namespace searches for the entries of its Secrets.
-    private static (string Token, string Data, HashSet<string> Tokens, string Management, UserData Everything) BackUpAndDelete(
-        ClusterKind cluster,
-        ObjectStore store
-    )
+    private static (
+        string Token,
+        string Data,
+        HashSet<string> Tokens,
+        string Management,
+        UserData Everything
+    ) BackUpAndDelete(ClusterKind cluster, ObjectStore store)
     {
         (string, string, HashSet<string>, string, UserData) result;
         ClusterApi api;
@@ -74,9 +102,23 @@ public sealed partial class ClusterGoneScenario
             var everything = new UserData(ns);
             api.PutKey("consul-0", "app/a", "one");
             api.PutKey("consul-0", "other/b", "two");
-            api.PutConsul("consul-0", "acl/policy", """{"Name":"shop","Rules":"key_prefix \"app/\" { policy = \"read\" }"}""");
-            string token = api.PutConsul("consul-0", "acl/token", """{"Description":"shop","Policies":[{"Name":"shop"}]}""");
-            result = (JsonDocument.Parse(token).RootElement.At("SecretID").GetString()!, Data(ns), Tokens(ns), api.ConsulToken("consul")!, everything);
+            api.PutConsul(
+                "consul-0",
+                "acl/policy",
+                """{"Name":"shop","Rules":"key_prefix \"app/\" { policy = \"read\" }"}"""
+            );
+            string token = api.PutConsul(
+                "consul-0",
+                "acl/token",
+                """{"Description":"shop","Policies":[{"Name":"shop"}]}"""
+            );
+            result = (
+                JsonDocument.Parse(token).RootElement.At("SecretID").GetString()!,
+                Data(ns),
+                Tokens(ns),
+                api.ConsulToken("consul")!,
+                everything
+            );
 
             store.CreateSecret(ns, "backups");
             store.CreateSecret(ns, "wrong", otherKey: ObjectStore.NewSecret());
@@ -85,15 +127,28 @@ public sealed partial class ClusterGoneScenario
             Assert.DoesNotContain("consul-backup", api.Names("cronjobs", "persistentvolumeclaims"));
 
             string enable = $"{Enable} -Destination safe:consul -DestinationSecret backups -RunNow";
-            Assert.Contains("all keys and ACL tokens. It is encrypted", shell.Show($"{enable} -WhatIf"), StringComparison.Ordinal);
+            Assert.Contains(
+                "all keys and ACL tokens. It is encrypted",
+                shell.Show($"{enable} -WhatIf"),
+                StringComparison.Ordinal
+            );
             Assert.Empty(shell.Ok(enable.Replace(" -RunNow", string.Empty, StringComparison.Ordinal)).Warnings);
-            shell.Ok("Update-ConsulPetSet consul @kube -ServerConfig @{ log_level = 'warn' }; Resize-ConsulPetSet consul 5 @kube");
+            shell.Ok(
+                "Update-ConsulPetSet consul @kube -ServerConfig @{ log_level = 'warn' }; "
+                    + "Resize-ConsulPetSet consul 5 @kube"
+            );
             new Kubectl(ns).Run("create job nightly --from=cronjob/consul-backup");
             Wait.Until(
-                () => api.Get($"/apis/batch/v1/namespaces/{ns.Name}/jobs/nightly").At("status").TryGetProperty("succeeded", out _),
+                () =>
+                    api.Get($"/apis/batch/v1/namespaces/{ns.Name}/jobs/nightly")
+                        .At("status")
+                        .TryGetProperty("succeeded", out _),
                 "the backup does not succeed"
             );
-            Assert.Equal("Passed", shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Backups").Text("Result"));
+            Assert.Equal(
+                "Passed",
+                shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Backups").Text("Result")
+            );
             Assert.DoesNotContain("consul", store.Rclone("lsf", "--recursive", "s3:backups"), StringComparison.Ordinal);
 
             string path = Path.Combine(ns.Folder, "diagnostic");
@@ -101,7 +156,10 @@ public sealed partial class ClusterGoneScenario
             ZipFile.ExtractToDirectory($"{path}.zip", path);
         }
 
-        Wait.Until(() => api.Names("pods", "persistentvolumeclaims", "secrets").Length == 0, "the namespace is not deleted");
+        Wait.Until(
+            () => api.Names("pods", "persistentvolumeclaims", "secrets").Length == 0,
+            "the namespace is not deleted"
+        );
         return result;
     }
 
@@ -115,7 +173,12 @@ public sealed partial class ClusterGoneScenario
     private static string Data(TestNamespace ns) => ns.Api.GetConsul("consul-0", "kv/?recurse").GetRawText();
 
     private static HashSet<string> Tokens(TestNamespace ns) =>
-        [.. ns.Api.GetConsul("consul-0", "acl/tokens").EnumerateArray().Select(static token => token.At("AccessorID").GetString()!)];
+        [
+            .. ns
+                .Api.GetConsul("consul-0", "acl/tokens")
+                .EnumerateArray()
+                .Select(static token => token.At("AccessorID").GetString()!),
+        ];
 
     [GeneratedRegex("Invoke-ConsulApi acl/token/.*", RegexOptions.CultureInvariant)]
     private static partial Regex DeleteCommand();

@@ -14,7 +14,8 @@ public sealed class DestinationScenario
         using var store = new ObjectStore();
         using var ns = new TestNamespace(cluster, "series");
         using Shell shell = Start(ns, store);
-        const string First = $"{Run} -StorageSize 1Gi -Destination safe:consul -DestinationSecret backups -KeepRemote 1";
+        const string First =
+            $"{Run} -StorageSize 1Gi -Destination safe:consul -DestinationSecret backups -KeepRemote 1";
         shell.Ok(First);
         List<string> kept = [shell.One(Run).Text("Name")];
         Assert.Equal(kept, Uploaded(store, "safe:consul"));
@@ -49,7 +50,8 @@ public sealed class DestinationScenario
         ns.Api.PutKey("consul-0", "large", Convert.ToBase64String(RandomNumberGenerator.GetBytes(200_000)));
         ns.Api.CreateAccount("uploader");
         ShellResult first = shell.Ok(
-            $"{Run} -StorageSize 1Gi -Destination s3:backups/locked -DestinationSecret backups -KeepRemote 1 -ServiceAccount uploader"
+            $"{Run} -StorageSize 1Gi -Destination s3:backups/locked -DestinationSecret backups -KeepRemote 1 "
+                + "-ServiceAccount uploader"
         );
         Assert.Contains("cannot delete", Assert.Single(first.Warnings), StringComparison.Ordinal);
         string[] uploaded = [first.Output[0].Text("Name"), shell.One(Run).Text("Name")];
@@ -58,7 +60,11 @@ public sealed class DestinationScenario
         store.CutsAfter = 50_000;
         ShellResult failed = shell.Run(Run);
         Assert.Equal("BackupRunFailed", failed.ErrorId);
-        Assert.Contains("Cannot write to s3:backups/locked", failed.Errors[0].Exception.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "Cannot write to s3:backups/locked",
+            failed.Errors[0].Exception.Message,
+            StringComparison.Ordinal
+        );
         Assert.Equal("Failed", Check(shell));
         Assert.Equal(uploaded, Uploaded(store, "s3:backups/locked"));
 
@@ -93,8 +99,14 @@ public sealed class DestinationScenario
         ShellResult hidden = shell.Ok("Get-ConsulBackup @kube -Destination safe:consul -DestinationSecret wrong");
         Assert.Empty(hidden.Output);
         Assert.Contains("wrong password", Assert.Single(hidden.Warnings), StringComparison.Ordinal);
-        Assert.Equal("DestinationNotUsable", shell.Run("Get-ConsulBackup @kube -Destination s3:missing -DestinationSecret backups").ErrorId);
-        Assert.Equal("DestinationNotUsable", shell.Run("Get-ConsulBackup @kube -Destination safe:consul -UploadImage localhost/none:1").ErrorId);
+        Assert.Equal(
+            "DestinationNotUsable",
+            shell.Run("Get-ConsulBackup @kube -Destination s3:missing -DestinationSecret backups").ErrorId
+        );
+        Assert.Equal(
+            "DestinationNotUsable",
+            shell.Run("Get-ConsulBackup @kube -Destination safe:consul -UploadImage localhost/none:1").ErrorId
+        );
 
         // First the snapshot is damaged, then its encrypted form, and then the object is gone.
         string path = $"safe:consul/{backup.Text("Series")}/{backup.Text("Name")}";
@@ -110,7 +122,11 @@ public sealed class DestinationScenario
         {
             string file = Path.Combine(ns.Folder, "damaged.snap");
             ShellResult result = shell.Run($"$backup | Save-ConsulSnapshot -Path '{file}'");
-            Assert.Contains(text, $"{result.Errors[0].Exception.Message} {result.Errors[0].ErrorDetails?.RecommendedAction}", StringComparison.Ordinal);
+            Assert.Contains(
+                text,
+                $"{result.Errors[0].Exception.Message} {result.Errors[0].ErrorDetails?.RecommendedAction}",
+                StringComparison.Ordinal
+            );
             Assert.Equal((errorId, false), (result.ErrorId, File.Exists(file)));
         }
     }
@@ -124,9 +140,14 @@ public sealed class DestinationScenario
         return shell;
     }
 
-    private static string Check(Shell shell) => shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Backups").Text("Result");
+    private static string Check(Shell shell) =>
+        shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Backups").Text("Result");
 
     // The oldest is first.
     private static IEnumerable<string> Uploaded(ObjectStore store, string destination) =>
-        store.Rclone("lsf", "--recursive", "--files-only", "--include=*.snap", destination).Split('\n').Select(static path => path.Split('/')[^1]).Order();
+        store
+            .Rclone("lsf", "--recursive", "--files-only", "--include=*.snap", destination)
+            .Split('\n')
+            .Select(static path => path.Split('/')[^1])
+            .Order();
 }

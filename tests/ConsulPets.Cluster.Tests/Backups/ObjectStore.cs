@@ -8,12 +8,14 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// The S3 server SeaweedFS as a local process, with the bucket "backups". Nobody can delete in its folder "locked". Pods reach it through a relay at the
-/// address of a node.
+/// The S3 server SeaweedFS as a local process, with the bucket "backups". Nobody can delete in its folder "locked".
+/// Pods reach it through a relay at the address of a node.
 /// </summary>
 internal sealed partial class ObjectStore : IDisposable
 {
-    private static readonly string[] Programs = (Environment.GetEnvironmentVariable("CONSULPETS_TEST_S3") ?? string.Empty).Split(Path.PathSeparator);
+    private static readonly string[] Programs = (
+        Environment.GetEnvironmentVariable("CONSULPETS_TEST_S3") ?? string.Empty
+    ).Split(Path.PathSeparator);
 
     private readonly string folder = Directory.CreateTempSubdirectory("consulpets-s3-").FullName;
     private readonly int port = Background.FreePort();
@@ -50,13 +52,30 @@ internal sealed partial class ObjectStore : IDisposable
             """
         );
         string options =
-            "server -dir=. -ip=127.0.0.1 -master.peers=none -master.telemetry=false -master.volumeSizeLimitMB=64 -volume.max=100 -filer.localSocket=filer.sock "
-            + $"-s3 -s3.config=s3.json -s3.localSocket=s3.sock -s3.port.iceberg=0 -s3.port={port}";
-        string[] ports = ["master.port", "master.port.grpc", "volume.port", "volume.port.grpc", "filer.port", "filer.port.grpc", "s3.port.grpc"];
+            "server -dir=. -ip=127.0.0.1 -master.peers=none -master.telemetry=false "
+            + "-master.volumeSizeLimitMB=64 -volume.max=100 -filer.localSocket=filer.sock -s3 -s3.config=s3.json "
+            + $"-s3.localSocket=s3.sock -s3.port.iceberg=0 -s3.port={port}";
+        string[] ports =
+        [
+            "master.port",
+            "master.port.grpc",
+            "volume.port",
+            "volume.port.grpc",
+            "filer.port",
+            "filer.port.grpc",
+            "s3.port.grpc",
+        ];
         process = Process.Start(
-            Background.Program("weed", folder, [Programs[0], .. options.Split(' '), .. ports.Select(static name => $"-{name}={Background.FreePort()}")])
+            Background.Program(
+                "weed",
+                folder,
+                [Programs[0], .. options.Split(' '), .. ports.Select(static name => $"-{name}={Background.FreePort()}")]
+            )
         );
-        Wait.Until(() => Background.Accepts(port), () => $"SeaweedFS does not listen\n{File.ReadAllText(Path.Combine(folder, "weed.log"))}");
+        Wait.Until(
+            () => Background.Accepts(port),
+            () => $"SeaweedFS does not listen\n{File.ReadAllText(Path.Combine(folder, "weed.log"))}"
+        );
         Put("backups", string.Empty);
         Put(
             "backups?policy=",
@@ -95,7 +114,17 @@ internal sealed partial class ObjectStore : IDisposable
 
     /// <summary>Runs rclone on this machine, with the same remotes.</summary>
     public string Rclone(params string[] arguments) =>
-        AdminProgram.Start("env", ["-i", .. File.ReadAllLines(WriteEntries()), Programs[1], "--config=/dev/null", "--s3-no-check-bucket", .. arguments]);
+        AdminProgram.Start(
+            "env",
+            [
+                "-i",
+                .. File.ReadAllLines(WriteEntries()),
+                Programs[1],
+                "--config=/dev/null",
+                "--s3-no-check-bucket",
+                .. arguments,
+            ]
+        );
 
     /// <summary>Inverts one byte in the middle of an object.</summary>
     public void Damage(string path)
@@ -121,7 +150,9 @@ internal sealed partial class ObjectStore : IDisposable
         AdminProgram.Start(
             "curl",
             [
-                .. "-sS --fail-with-body --noproxy * -X PUT --aws-sigv4 aws:amz:us-east-1:s3 -H x-amz-content-sha256:UNSIGNED-PAYLOAD".Split(' '),
+                .. "-sS --fail-with-body --noproxy * -X PUT --aws-sigv4 aws:amz:us-east-1:s3 -H x-amz-content-sha256:UNSIGNED-PAYLOAD".Split(
+                    ' '
+                ),
                 .. (string[])["-u", $"admin:{adminKey}", "-d", body, $"http://127.0.0.1:{port}/{path}"],
             ]
         );
@@ -140,7 +171,10 @@ internal sealed partial class ObjectStore : IDisposable
         using TcpClient client = accepted;
         using var server = new TcpClient();
         await server.ConnectAsync(IPAddress.Loopback, port);
-        await Task.WhenAny(AnswerAsync(server.GetStream(), client.GetStream()), SendAsync(client.GetStream(), server.GetStream()));
+        await Task.WhenAny(
+            AnswerAsync(server.GetStream(), client.GetStream()),
+            SendAsync(client.GetStream(), server.GetStream())
+        );
     }
 
     private async Task SendAsync(Stream from, Stream to)
@@ -163,6 +197,9 @@ internal sealed partial class ObjectStore : IDisposable
         }
     }
 
-    [GeneratedRegex("(?<=^etag: \")[0-9a-f]{32}", RegexOptions.IgnoreCase | RegexOptions.Multiline | RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        "(?<=^etag: \")[0-9a-f]{32}",
+        RegexOptions.IgnoreCase | RegexOptions.Multiline | RegexOptions.CultureInvariant
+    )]
     private static partial Regex ETag();
 }

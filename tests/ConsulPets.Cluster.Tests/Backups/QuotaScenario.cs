@@ -24,16 +24,27 @@ public sealed class QuotaScenario
         Assert.Equal("True", shell.One("@(Get-ConsulBackup consul @kube)[0] | Test-ConsulSnapshot").Text("IsValid"));
 
         // The Pod of a backup fits as long as the server has not grown.
-        Assert.Contains("Scheduled backups cannot run", Assert.Single(shell.Ok(Update("1960Mi")).Warnings), StringComparison.Ordinal);
+        Assert.Contains(
+            "Scheduled backups cannot run",
+            Assert.Single(shell.Ok(Update("1960Mi")).Warnings),
+            StringComparison.Ordinal
+        );
         PSObject check = shell.One(Check);
         Assert.Equal("Warning", check.Text("Result"));
         Assert.Contains("exceeded quota: strict", check.Text("Detail"), StringComparison.Ordinal);
-        Assert.Equal("True", shell.One($"@(Get-ConsulBackup consul @kube)[0] | Save-ConsulSnapshot -Path '{ns.Folder}'").Text("IsValid"));
+        Assert.Equal(
+            "True",
+            shell.One($"@(Get-ConsulBackup consul @kube)[0] | Save-ConsulSnapshot -Path '{ns.Folder}'").Text("IsValid")
+        );
 
         Assert.Empty(shell.Ok(Update("1970Mi")).Warnings);
         ShellResult run = shell.Run(Run.Replace("120", "15", StringComparison.Ordinal));
         Assert.Equal("WaitTimedOut", run.ErrorId);
-        Assert.Contains("rejects its Pod: exceeded quota: strict", run.Errors[0].Exception.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "rejects its Pod: exceeded quota: strict",
+            run.Errors[0].Exception.Message,
+            StringComparison.Ordinal
+        );
         using Shell reader = ns.NewShell(ns.KubeConfigOf("watcher", ClusterRoleFile.Reader));
         Assert.Contains("exceeded quota: strict", reader.One(Check).Text("Detail"), StringComparison.Ordinal);
     }
@@ -47,7 +58,9 @@ public sealed class QuotaScenario
         shell.Ok("Enable-ConsulBackup consul @kube -StorageSize 1Gi");
         ns.SetQuota(pods: 2, cpu: "4", memory: "1500Mi");
 
-        Assert.Empty(shell.Ok("Update-ConsulPetSet consul @kube -Force -ServerConfig @{ log_level = 'debug' }").Warnings);
+        Assert.Empty(
+            shell.Ok("Update-ConsulPetSet consul @kube -Force -ServerConfig @{ log_level = 'debug' }").Warnings
+        );
 
         Assert.Equal("1Gi", MemoryOfBackups(ns));
     }
@@ -78,15 +91,22 @@ public sealed class QuotaScenario
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", Servers);
 
-        ShellResult result = shell.Ok("Test-ConsulPetSet consul @kube -ColdStart -Verbose | Where-Object Name -eq ColdStart");
+        ShellResult result = shell.Ok(
+            "Test-ConsulPetSet consul @kube -ColdStart -Verbose | Where-Object Name -eq ColdStart"
+        );
 
         Assert.Equal("Passed", Assert.Single(result.Output).Text("Result"));
         Assert.DoesNotContain(result.Verbose, static line => line.Contains("exceeded quota", StringComparison.Ordinal));
     }
 
     private static string Update(string memory) =>
-        $"Update-ConsulPetSet consul @kube -Force -Resources @{{ requests = @{{ cpu = '200m'; memory = '512Mi' }}; limits = @{{ cpu = '800m'; memory = '{memory}' }} }}";
+        "Update-ConsulPetSet consul @kube -Force -Resources @{ requests = @{ cpu = '200m'; "
+        + $"memory = '512Mi' }}; limits = @{{ cpu = '800m'; memory = '{memory}' }} }}";
 
     private static string? MemoryOfBackups(TestNamespace ns) =>
-        ns.Api.Get("cronjobs", "consul-backup").At("spec.jobTemplate.spec.template.spec.containers")[0].At("resources.limits.memory").GetString();
+        ns
+            .Api.Get("cronjobs", "consul-backup")
+            .At("spec.jobTemplate.spec.template.spec.containers")[0]
+            .At("resources.limits.memory")
+            .GetString();
 }

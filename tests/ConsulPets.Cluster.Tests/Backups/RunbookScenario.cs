@@ -41,11 +41,17 @@ public sealed partial class RunbookScenario
 
         ns.Consul("consul-0", "kv", "delete", "app/payment/config");
         shell.Ok(blocks[6]);
-        Assert.Equal(("saved", "changed"), (ns.Consul("consul-0", "kv", "get", "app/payment/config"), ns.Consul("consul-0", "kv", "get", "story")));
+        Assert.Equal(
+            ("saved", "changed"),
+            (ns.Consul("consul-0", "kv", "get", "app/payment/config"), ns.Consul("consul-0", "kv", "get", "story"))
+        );
 
         ns.Consul("consul-0", "config", "delete", "-kind", "service-defaults", "-name", "payment");
         shell.Ok(blocks[7]);
-        Assert.Equal("http", ns.Api.GetConsul("consul-0", "config/service-defaults/payment").At("Protocol").GetString());
+        Assert.Equal(
+            "http",
+            ns.Api.GetConsul("consul-0", "config/service-defaults/payment").At("Protocol").GetString()
+        );
 
         Array.ForEach(blocks[8..], block => shell.Ok(setup + block));
         Assert.Equal("saved", shell.One("$backup | Get-ConsulSnapshotKey -Key story").Text("Value"));
@@ -58,7 +64,12 @@ public sealed partial class RunbookScenario
         );
         shell.Ok("$backup | Restore-ConsulSnapshot -Key app/*");
         ns.Consul("consul-0", "kv", "delete", "app/payment/config");
-        Assert.Equal("-1", shell.One("Measure-ConsulSnapshot -PetSet consul -Since $backup | Where-Object Name -like app/*").Text("CountGrowth"));
+        Assert.Equal(
+            "-1",
+            shell
+                .One("Measure-ConsulSnapshot -PetSet consul -Since $backup | Where-Object Name -like app/*")
+                .Text("CountGrowth")
+        );
         shell.Ok("$backup | Compare-ConsulSnapshot | Where-Object Change -eq Removed | Restore-ConsulSnapshot");
         Assert.Equal("saved", ns.Consul("consul-0", "kv", "get", "app/payment/config"));
 

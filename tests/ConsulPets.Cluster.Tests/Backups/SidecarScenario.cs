@@ -23,7 +23,11 @@ public sealed class SidecarScenario
         // Another tool changes the set.
         Assert.DoesNotContain("outdated", shell.One(Check).Text("Detail"), StringComparison.Ordinal);
         ns.Api.Patch("statefulsets", "consul", """{ "spec": { "minReadySeconds": 20 } }""");
-        Assert.Contains("The manifest beside the uploads is outdated", shell.One(Check).Text("Detail"), StringComparison.Ordinal);
+        Assert.Contains(
+            "The manifest beside the uploads is outdated",
+            shell.One(Check).Text("Detail"),
+            StringComparison.Ordinal
+        );
         shell.Ok("Enable-ConsulBackup consul @kube");
         Assert.DoesNotContain("outdated", shell.One(Check).Text("Detail"), StringComparison.Ordinal);
     }
@@ -38,7 +42,10 @@ public sealed class SidecarScenario
 
         Assert.Equal("True", shell.One($"{Run} -StorageSize 1Gi").Text("IsTested"));
 
-        Wait.Until(() => ns.Api.List("jobs").Single().At("status").TryGetProperty("conditions", out JsonElement _), "the Job does not end");
+        Wait.Until(
+            () => ns.Api.List("jobs").Single().At("status").TryGetProperty("conditions", out JsonElement _),
+            "the Job does not end"
+        );
         Assert.Equal("Passed", shell.One(Check).Text("Result"));
         Assert.Single(shell.Ok("Get-ConsulBackup consul @kube -FromVolume").Output);
     }

@@ -26,7 +26,10 @@ public sealed class UploadReportScenario
         shell.Ok($"$ConfirmPreference = 'High'; {Enable} -RunNow");
         Assert.Equal(2, shell.Host.Questions.Count);
 
-        Assert.Matches("Enabled backups.*without encryption", shell.Show($"{Enable} -Destination s3:backups/plain -Confirm:$false"));
+        Assert.Matches(
+            "Enabled backups.*without encryption",
+            shell.Show($"{Enable} -Destination s3:backups/plain -Confirm:$false")
+        );
         Assert.Contains("to s3:backups/plain without encryption", Check(shell), StringComparison.Ordinal);
     }
 
@@ -69,7 +72,10 @@ public sealed class UploadReportScenario
         using var store = new ObjectStore { HasKms = true };
         using var ns = new TestNamespace(cluster, "kms");
         using Shell shell = DestinationScenario.Start(ns, store);
-        Assert.Matches("Saved the backup consul-.* uploaded", shell.Show($"{Enable} -Destination s3:backups/kms -DestinationSecret backups -RunNow"));
+        Assert.Matches(
+            "Saved the backup consul-.* uploaded",
+            shell.Show($"{Enable} -Destination s3:backups/kms -DestinationSecret backups -RunNow")
+        );
 
         // The Job tries twice.
         store.CutsAfter = 0;
@@ -98,14 +104,26 @@ public sealed class UploadReportScenario
 
         Assert.Matches(Stays, Assert.Single(shell.Host.Questions));
         Assert.Matches($"Removed .*{Stays}", shell.Show(Remove));
-        Assert.Matches("Disabled .*remain in safe:consul", shell.Show("Disable-ConsulBackup consul @kube -PurgeVolumes"));
+        Assert.Matches(
+            "Disabled .*remain in safe:consul",
+            shell.Show("Disable-ConsulBackup consul @kube -PurgeVolumes")
+        );
     }
 
     private static string[] Uploaded(Shell shell, string parameters) =>
-        [.. shell.Ok($"Get-ConsulBackup consul @kube {parameters}").Output.Select(static backup => backup.Text("IsUploaded"))];
+        [
+            .. shell
+                .Ok($"Get-ConsulBackup consul @kube {parameters}")
+                .Output.Select(static backup => backup.Text("IsUploaded")),
+        ];
 
-    private static string Check(Shell shell) => shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Backups").Text("Detail");
+    private static string Check(Shell shell) =>
+        shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Backups").Text("Detail");
 
     private static void SetEntry(TestNamespace ns, string entry, string value) =>
-        ns.Api.Patch("secrets", "backups", $$$"""{"data":{"{{{entry}}}":"{{{Convert.ToBase64String(Encoding.UTF8.GetBytes(value))}}}"}}""");
+        ns.Api.Patch(
+            "secrets",
+            "backups",
+            $$$"""{"data":{"{{{entry}}}":"{{{Convert.ToBase64String(Encoding.UTF8.GetBytes(value))}}}"}}"""
+        );
 }

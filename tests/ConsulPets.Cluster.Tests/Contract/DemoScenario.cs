@@ -12,9 +12,17 @@ public sealed class DemoScenario
         try
         {
             string text = await RunAsync(data);
-            Assert.Contains("before the loss", text[text.LastIndexOf("Invoke-RestMethod", StringComparison.Ordinal)..], StringComparison.Ordinal);
+            Assert.Contains(
+                "before the loss",
+                text[text.LastIndexOf("Invoke-RestMethod", StringComparison.Ordinal)..],
+                StringComparison.Ordinal
+            );
 
-            MatchCollection server = Regex.Matches(text, @"^consul-1 (?<id>\S{36}) data-consul-1 (?<address>\S+)", RegexOptions.Multiline);
+            MatchCollection server = Regex.Matches(
+                text,
+                @"^consul-1 (?<id>\S{36}) data-consul-1 (?<address>\S+)",
+                RegexOptions.Multiline
+            );
             Assert.Equal(2, server.Count);
             Assert.Equal(server[0].Groups["id"].Value, server[1].Groups["id"].Value);
             Assert.NotEqual(server[0].Groups["address"].Value, server[1].Groups["address"].Value);
@@ -36,7 +44,10 @@ public sealed class DemoScenario
 
     private static async Task<string> RunAsync(string data)
     {
-        var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "ConsulPets.Sandbox.dll"), "demo"])
+        var start = new ProcessStartInfo(
+            "dotnet",
+            [Path.Combine(AppContext.BaseDirectory, "ConsulPets.Sandbox.dll"), "demo"]
+        )
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

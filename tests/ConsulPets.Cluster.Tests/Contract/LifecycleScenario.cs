@@ -15,7 +15,9 @@ public sealed class LifecycleScenario
         shell.Set("saved", shell.One("Save-ConsulSnapshot consul $folder @kube"));
 
         shell.Ok("Update-ConsulPetSet consul @kube -ServerConfig @{ node_meta = @{ round = 'two' } }");
-        Assert.All(ns.Api.Names("pods"), server => Assert.Equal("two", ns.Api.GetConsul(server, "agent/self").At("Meta.round").GetString()));
+        Assert.All(ns.Api.Names("pods"), server =>
+            Assert.Equal("two", ns.Api.GetConsul(server, "agent/self").At("Meta.round").GetString())
+        );
 
         ns.Consul("consul-0", "kv", "delete", "-recurse", "user/");
         shell.Ok("$saved | Restore-ConsulSnapshot -PreviousPath $folder");

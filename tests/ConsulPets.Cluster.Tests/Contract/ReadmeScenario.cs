@@ -34,7 +34,10 @@ public sealed partial class ReadmeScenario
 
         // New servers need a name that is not in use.
         Array.ForEach([.. tasks.Where(IsCreation)], task => Preview(shell, task));
-        string[] quickStart = [.. QuickStart().Match(Readme).Groups["command"].Captures.Select(static command => command.Value)];
+        string[] quickStart =
+        [
+            .. QuickStart().Match(Readme).Groups["command"].Captures.Select(static command => command.Value),
+        ];
         Assert.Equal(4, quickStart.Length);
         shell.Ok(quickStart[0]);
         var data = new UserData(ns);
@@ -56,7 +59,9 @@ public sealed partial class ReadmeScenario
         ShellResult result = shell.Run($"$WhatIfPreference = $true; {Image().Replace(command, "$$other")}");
 
         // A new set has no earlier revision.
-        string? expected = command.StartsWith("Undo-", StringComparison.Ordinal) ? nameof(ErrorId.RevisionNotFound) : null;
+        string? expected = command.StartsWith("Undo-", StringComparison.Ordinal)
+            ? nameof(ErrorId.RevisionNotFound)
+            : null;
         Assert.True(result.ErrorId == expected, $"{command}: {string.Join(' ', result.Errors)}");
     }
 

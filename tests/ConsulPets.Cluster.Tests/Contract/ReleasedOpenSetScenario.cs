@@ -1,6 +1,8 @@
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>The commands of today continue with what earlier versions stored: sets without security, and files.</summary>
+/// <summary>
+/// The commands of today continue with what earlier versions stored: sets without security, and files.
+/// </summary>
 public sealed class ReleasedOpenSetScenario
 {
     [SandboxTheory]
@@ -16,7 +18,10 @@ public sealed class ReleasedOpenSetScenario
         shell.Ok($"{stored.Command} @kube");
         Assert.Equal(
             ["consul-0", "consul-1", "consul-2"],
-            shell.Ok("Get-ConsulMember -PetSet consul @kube").Output.Select(static member => member.Text("Name")).Order()
+            shell
+                .Ok("Get-ConsulMember -PetSet consul @kube")
+                .Output.Select(static member => member.Text("Name"))
+                .Order()
         );
     }
 
@@ -27,11 +32,17 @@ public sealed class ReleasedOpenSetScenario
     {
         using var ns = new TestNamespace(ClusterKind.Sandbox, "released");
         using Shell shell = ns.Shell();
-        using Shell reader = ns.NewShell(ns.KubeConfigOf("earlier-reader", new ClusterRoleFile("tests", "released", version, "reader.yaml")));
+        using Shell reader = ns.NewShell(
+            ns.KubeConfigOf("earlier-reader", new ClusterRoleFile("tests", "released", version, "reader.yaml"))
+        );
         new StoredSituation(version, "server-config").Load(ns);
         Dictionary<string, string> before = ns.Api.PodUids();
         shell.WaitUntilStable();
-        Assert.Empty(reader.Ok("Test-ConsulPetSet consul @kube | Where-Object Result -in Failed, Unknown").Output.Select(static check => check.Text("Detail")));
+        Assert.Empty(
+            reader
+                .Ok("Test-ConsulPetSet consul @kube | Where-Object Result -in Failed, Unknown")
+                .Output.Select(static check => check.Text("Detail"))
+        );
 
         shell.Ok("New-ConsulPetSet consul @kube");
         shell.Ok("Resize-ConsulPetSet consul 4 -Force @kube");
@@ -58,11 +69,15 @@ public sealed class ReleasedOpenSetScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     [Trait(Tier.Trait, Tier.CI)]
     public void Scheduled_backups_continue(ClusterKind cluster) =>
-        Assert.All(((IEnumerable<string>)StoredSituation.Versions).Except(["0.1"]), version => ContinueBackups(cluster, version));
+        Assert.All(((IEnumerable<string>)StoredSituation.Versions).Except(["0.1"]), version =>
+            ContinueBackups(cluster, version)
+        );
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsS3 = true)]
     public void Uploads_continue(ClusterKind cluster) =>
-        Assert.All(((IEnumerable<string>)StoredSituation.Versions).Except(["0.1", "0.2", "0.3"]), version => ContinueUploads(cluster, version));
+        Assert.All(((IEnumerable<string>)StoredSituation.Versions).Except(["0.1", "0.2", "0.3"]), version =>
+            ContinueUploads(cluster, version)
+        );
 
     private static void ContinueUploads(ClusterKind cluster, string version)
     {
@@ -93,7 +108,8 @@ public sealed class ReleasedOpenSetScenario
         Assert.NotEmpty(shell.Ok("Get-ConsulBackup consul @kube").Output);
     }
 
-    // As "kubectl create job --from" does, so the CronJob stays as the release wrote it. The recordings have no volume claims.
+    // As "kubectl create job --from" does, so the CronJob stays as the release wrote it. The recordings have no volume
+    // claims.
     private static void RunUnchanged(TestNamespace ns, Shell shell)
     {
         ns.Api.Create(
@@ -108,10 +124,18 @@ public sealed class ReleasedOpenSetScenario
 
         // The address of the servers has the namespace of the recording.
         spec = spec.Replace(spec.Split("http://consul.")[1].Split('.')[0], ns.Name, StringComparison.Ordinal);
-        ns.Api.Create($$"""{ "apiVersion": "batch/v1", "kind": "Job", "metadata": { "name": "consul-backup-1" }, "spec": {{spec}} }""");
-        Wait.Until(() => ns.Api.Get("jobs", "consul-backup-1").At("status").TryGetProperty("succeeded", out _), "the Job does not succeed");
+        ns.Api.Create(
+            $$"""{ "apiVersion": "batch/v1", "kind": "Job", "metadata": { "name": "consul-backup-1" }, "spec": {{spec}} }"""
+        );
+        Wait.Until(
+            () => ns.Api.Get("jobs", "consul-backup-1").At("status").TryGetProperty("succeeded", out _),
+            "the Job does not succeed"
+        );
 
-        Assert.Equal("Passed", shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Backups").Text("Result"));
+        Assert.Equal(
+            "Passed",
+            shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Backups").Text("Result")
+        );
         Assert.Equal("True", shell.One("Get-ConsulBackup consul @kube -FromVolume").Text("IsTested"));
     }
 }

@@ -1,6 +1,8 @@
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>The other situations that earlier versions stored. Those of older versions run only in the tier "all".</summary>
+/// <summary>
+/// The other situations that earlier versions stored. Those of older versions run only in the tier "all".
+/// </summary>
 public sealed class ReleasedOperationScenario
 {
     private static readonly string[] Names =
@@ -42,6 +44,9 @@ public sealed class ReleasedOperationScenario
         }
 
         var set = shell.WaitUntilStable();
-        Assert.Equal(("Healthy", string.Empty, name == "grow" ? "5" : "3"), (set.Text("Status"), set.Text("Operation"), set.Text("Voters")));
+        Assert.Equal(
+            ("Healthy", string.Empty, name == "grow" ? "5" : "3"),
+            (set.Text("Status"), set.Text("Operation"), set.Text("Voters"))
+        );
     }
 }

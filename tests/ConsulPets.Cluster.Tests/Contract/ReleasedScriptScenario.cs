@@ -3,8 +3,14 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>Scripts end as they did with each release. CONTRIBUTING.md describes how to record them.</summary>
 public sealed class ReleasedScriptScenario
 {
-    private static readonly string? Recording = Environment.GetEnvironmentVariable("CONSULPETS_WRITE_RESULTS") is { Length: > 0 } version ? version : null;
-    private static readonly string Module = Environment.GetEnvironmentVariable("CONSULPETS_TEST_MODULE") is { Length: > 0 } path ? path : Repository.Manifest;
+    private static readonly string? Recording = Environment.GetEnvironmentVariable("CONSULPETS_WRITE_RESULTS")
+        is { Length: > 0 } version
+        ? version
+        : null;
+    private static readonly string Module = Environment.GetEnvironmentVariable("CONSULPETS_TEST_MODULE")
+        is { Length: > 0 } path
+        ? path
+        : Repository.Manifest;
 
     [SandboxFact]
     [Trait(Tier.Trait, Tier.CI)]
@@ -13,12 +19,19 @@ public sealed class ReleasedScriptScenario
     internal static async Task RunAsync(string version)
     {
         bool isRecording = version == Recording;
-        Assert.True(!isRecording || Module != Repository.Manifest, "To record a release, run tests/released/record.sh.");
+        Assert.True(
+            !isRecording || Module != Repository.Manifest,
+            "To record a release, run tests/released/record.sh."
+        );
         using var cluster = new ScriptCluster(version);
         cluster.Load();
         Dictionary<string, string> results = [];
         Dictionary<string, string> logs = [];
-        foreach (ReleasedScript script in ReleasedScript.For(version).TakeWhile(script => isRecording || !Tier.IsCI || !script.RestartsServers))
+        foreach (
+            ReleasedScript script in ReleasedScript
+                .For(version)
+                .TakeWhile(script => isRecording || !Tier.IsCI || !script.RestartsServers)
+        )
         {
             (results[script.Name], logs[script.Name]) = await cluster.RunAsync(script, Module);
         }

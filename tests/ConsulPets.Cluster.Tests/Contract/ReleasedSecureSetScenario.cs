@@ -1,6 +1,8 @@
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>The commands of today continue with what earlier versions stored: sets with TLS, ACLs, and encrypted gossip.</summary>
+/// <summary>
+/// The commands of today continue with what earlier versions stored: sets with TLS, ACLs, and encrypted gossip.
+/// </summary>
 public sealed class ReleasedSecureSetScenario
 {
     [SandboxTheory]
@@ -26,12 +28,18 @@ public sealed class ReleasedSecureSetScenario
         Assert.Equal("Healthy", shell.WaitUntilStable().Text("Status"));
         using (var exporting = new Shell(kubeConfig: ns.KubeConfig))
         {
-            Assert.Contains("ca.key", string.Concat(exporting.Ok("Export-ConsulPetSet consul -IncludeSecret @kube").Output), StringComparison.Ordinal);
+            Assert.Contains(
+                "ca.key",
+                string.Concat(exporting.Ok("Export-ConsulPetSet consul -IncludeSecret @kube").Output),
+                StringComparison.Ordinal
+            );
         }
 
         shell.Ok("Remove-ConsulPetSet consul -PurgeVolumes @kube");
         Wait.Until(() => ns.Api.Names("pods", "persistentvolumeclaims").Length == 0, "the servers or volumes remain");
-        Assert.DoesNotContain(ns.Api.Names("secrets", "configmaps", "services"), static name => name.StartsWith("consul", StringComparison.Ordinal));
+        Assert.DoesNotContain(ns.Api.Names("secrets", "configmaps", "services"), static name =>
+            name.StartsWith("consul", StringComparison.Ordinal)
+        );
     }
 
     [SandboxTheory]
@@ -49,9 +57,18 @@ public sealed class ReleasedSecureSetScenario
         shell.Ok($"{stored.Command} @kube");
         string keyring = ns.Api.GetConsul("consul-0", "operator/keyring").GetRawText();
         Assert.Contains(ns.GossipKey("consul"), keyring, StringComparison.Ordinal);
-        Assert.All(ns.Api.GetConsul("consul-0", "operator/keyring").EnumerateArray(), static pool => Assert.Single(pool.GetProperty("Keys").EnumerateObject()));
-        IEnumerable<string> entries = ns.Api.Get("secrets", "consul-server-secrets").At("data").EnumerateObject().Select(static entry => entry.Name);
-        Assert.Equal(["gossip-keyring"], entries.Where(static entry => entry.StartsWith("gossip-", StringComparison.Ordinal)));
+        Assert.All(ns.Api.GetConsul("consul-0", "operator/keyring").EnumerateArray(), static pool =>
+            Assert.Single(pool.GetProperty("Keys").EnumerateObject())
+        );
+        IEnumerable<string> entries = ns
+            .Api.Get("secrets", "consul-server-secrets")
+            .At("data")
+            .EnumerateObject()
+            .Select(static entry => entry.Name);
+        Assert.Equal(
+            ["gossip-keyring"],
+            entries.Where(static entry => entry.StartsWith("gossip-", StringComparison.Ordinal))
+        );
         Assert.Equal($"[\"{ns.GossipKey("consul")}\"]", ns.Api.Secret("consul-server-secrets", "gossip-keyring"));
     }
 
@@ -70,10 +87,20 @@ public sealed class ReleasedSecureSetScenario
         shell.Ok("Update-ConsulPetSet consul -ReadyWhenVoting @kube");
 
         Assert.Contains("A drain is safe", shell.One(Budget).Text("Detail"), StringComparison.Ordinal);
-        Assert.Contains(ns.Api.List("events"), static item => item.GetRawText().Contains("the server does not vote", StringComparison.Ordinal));
-        Assert.DoesNotContain("readinessProbe", string.Concat(shell.Ok("(Compare-ConsulPetSet consul @kube).Path").Output), StringComparison.Ordinal);
+        Assert.Contains(ns.Api.List("events"), static item =>
+            item.GetRawText().Contains("the server does not vote", StringComparison.Ordinal)
+        );
+        Assert.DoesNotContain(
+            "readinessProbe",
+            string.Concat(shell.Ok("(Compare-ConsulPetSet consul @kube).Path").Output),
+            StringComparison.Ordinal
+        );
     }
 
     private static string[] Serials(Shell shell) =>
-        [.. shell.Ok("Get-ConsulServerCertificate consul @kube").Output.Select(static certificate => certificate.Text("SerialNumber"))];
+        [
+            .. shell
+                .Ok("Get-ConsulServerCertificate consul @kube")
+                .Output.Select(static certificate => certificate.Text("SerialNumber")),
+        ];
 }

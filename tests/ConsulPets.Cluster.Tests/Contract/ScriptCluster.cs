@@ -2,7 +2,9 @@ using System.Management.Automation;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>A sandbox with the set, the export, and the roles of a release, and with the documented ACL policies.</summary>
+/// <summary>
+/// A sandbox with the set, the export, and the roles of a release, and with the documented ACL policies.
+/// </summary>
 internal sealed class ScriptCluster : IDisposable
 {
     private const string Applications = "applications.argoproj.io";
@@ -28,7 +30,9 @@ internal sealed class ScriptCluster : IDisposable
 
     public void Load()
     {
-        Namespace.Api.Create($"apiVersion: v1\nkind: Node\nmetadata: {{ name: {FreeNode} }}\nspec: {{ unschedulable: true }}");
+        Namespace.Api.Create(
+            $"apiVersion: v1\nkind: Node\nmetadata: {{ name: {FreeNode} }}\nspec: {{ unschedulable: true }}"
+        );
         new StoredSituation(version, "scripts").Load(Namespace);
         File.Copy(Releases.PathOf(version, "scripts.yaml"), Path.Combine(Namespace.Folder, "consul.yaml"));
         Shell.WaitUntilStable();
@@ -93,7 +97,8 @@ internal sealed class ScriptCluster : IDisposable
         ];
     }
 
-    // The reader and the operator have only a RoleBinding. The auditor reads all namespaces, and its context selects another one.
+    // The reader and the operator have only a RoleBinding. The auditor reads all namespaces, and its context selects
+    // another one.
     private string AddAccount(string account)
     {
         string name = $"{Namespace.Name}-{account}";
@@ -118,7 +123,11 @@ internal sealed class ScriptCluster : IDisposable
 
         if (account == "auditor")
         {
-            File.WriteAllText(file, File.ReadAllText(file).Replace($"namespace: {Namespace.Name}", "namespace: default", StringComparison.Ordinal));
+            File.WriteAllText(
+                file,
+                File.ReadAllText(file)
+                    .Replace($"namespace: {Namespace.Name}", "namespace: default", StringComparison.Ordinal)
+            );
         }
 
         return file;

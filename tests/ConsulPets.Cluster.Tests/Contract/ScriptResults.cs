@@ -1,6 +1,8 @@
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>The format of recordings and of the list of differences: sections with a heading in brackets, and one fact a line.</summary>
+/// <summary>
+/// The format of recordings and of the list of differences: sections with a heading in brackets, and one fact a line.
+/// </summary>
 internal static class ScriptResults
 {
     public static Dictionary<string, string> Recorded(string version) => Read(Releases.PathOf(version, "results.txt"));

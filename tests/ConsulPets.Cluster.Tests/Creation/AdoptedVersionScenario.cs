@@ -11,12 +11,24 @@ public sealed class AdoptedVersionScenario
         ns.Consul("consul-0", "kv", "put", "story", "kept");
         ns.Consul("consul-0", "services", "register", "-name=web", "-meta=version=9.9.9");
 
-        foreach ((string record, string given) in ((string, string)[])[("null", ""), ("\"hashicorp/consul:1.7.3\"", "-Image $image")])
+        foreach (
+            (string record, string given) in ((string, string)[])
+                [("null", ""), ("\"hashicorp/consul:1.7.3\"", "-Image $image")]
+        )
         {
             shell.Ok("Remove-ConsulPetSet consul @kube -Wait");
-            ns.Api.Patch("persistentvolumeclaims", "data-consul-0", $$"""{ "metadata": { "annotations": { "consulpets.io/image": {{record}} } } }""");
+            ns.Api.Patch(
+                "persistentvolumeclaims",
+                "data-consul-0",
+                $$"""{ "metadata": { "annotations": { "consulpets.io/image": {{record}} } } }"""
+            );
 
-            string image = shell.One($"New-ConsulPetSet consul @kube -Replicas 1 -StorageSize 1Gi -AdoptVolumes {given} -Wait {QuickServers}").Text("Image");
+            string image = shell
+                .One(
+                    $"New-ConsulPetSet consul @kube -Replicas 1 -StorageSize 1Gi -AdoptVolumes {given} "
+                        + $"-Wait {QuickServers}"
+                )
+                .Text("Image");
             Assert.EndsWith(ns.Cluster.ConsulImage, image, StringComparison.Ordinal);
             Assert.Equal("kept", ns.Consul("consul-0", "kv", "get", "story"));
         }

@@ -2,7 +2,9 @@ using System.Management.Automation;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Under a DaemonSet, a lost Pod returns with another name, and leaves a stale member and a stale Raft peer behind.</summary>
+/// <summary>
+/// Under a DaemonSet, a lost Pod returns with another name, and leaves a stale member and a stale Raft peer behind.
+/// </summary>
 public sealed class DaemonSetScenario
 {
     [Scenario(ClusterKind.Sandbox)]
@@ -26,7 +28,10 @@ public sealed class DaemonSetScenario
         ns.Api.Delete("pods", lost.Text("Name"));
         shell.Ok("Wait-ConsulPetSet cattle @kube -For Stable -TimeoutSeconds 300");
         PSObject stale = shell.One("Find-StalePet cattle @kube -IntervalSeconds 2");
-        Assert.Equal((lost.Text("Name"), lost.Text("NodeId"), "Member"), (stale.Text("Name"), stale.Text("NodeId"), stale.Text("Kind")));
+        Assert.Equal(
+            (lost.Text("Name"), lost.Text("NodeId"), "Member"),
+            (stale.Text("Name"), stale.Text("NodeId"), stale.Text("Kind"))
+        );
         Assert.Equal("1", shell.One("Get-ConsulPetSet cattle @kube").Text("Stale"));
 
         string[] alive = Members(shell, "-Status Alive");
@@ -35,7 +40,10 @@ public sealed class DaemonSetScenario
         shell.Ok("Find-StalePet cattle @kube -IntervalSeconds 2 | Remove-StalePet");
         Assert.Equal(alive, Members(shell));
         Assert.Equal(alive, Members(shell, "-Status Alive"));
-        Assert.Equal(alive, shell.Ok("Get-ConsulRaftPeer @kube -PetSet cattle").Output.Select(static peer => peer.Text("Name")));
+        Assert.Equal(
+            alive,
+            shell.Ok("Get-ConsulRaftPeer @kube -PetSet cattle").Output.Select(static peer => peer.Text("Name"))
+        );
         foreach (string server in alive)
         {
             Assert.DoesNotContain(lost.Text("Name"), ns.Consul(server, "members"), StringComparison.Ordinal);
@@ -66,17 +74,34 @@ public sealed class DaemonSetScenario
         string id = lost.Text("NodeId");
         ns.Api.KillPods(lost.Text("Name"));
         WaitForReplacement(shell, voters: 4);
-        ShellResult living = shell.Run("Get-ConsulRaftPeer @kube -PetSet cattle | Where-Object NodeId -ne $id | Remove-ConsulRaftPeer", ("id", id));
+        ShellResult living = shell.Run(
+            "Get-ConsulRaftPeer @kube -PetSet cattle | Where-Object NodeId -ne $id | Remove-ConsulRaftPeer",
+            ("id", id)
+        );
         Assert.Equal(3, living.Errors.Count);
-        Assert.All(living.Errors, static error => Assert.StartsWith("RaftPeerIsAlive,", error.FullyQualifiedErrorId, StringComparison.Ordinal));
+        Assert.All(living.Errors, static error =>
+            Assert.StartsWith("RaftPeerIsAlive,", error.FullyQualifiedErrorId, StringComparison.Ordinal)
+        );
         shell.Ok($"Remove-ConsulRaftPeer {id} @kube -WhatIf");
         Assert.Equal(4, shell.Ok("Get-ConsulRaftPeer @kube").Output.Count);
 
-        Assert.Equal(id, shell.One($"Get-ConsulRaftPeer @kube | Where-Object NodeId -eq {id} | Remove-ConsulRaftPeer -PassThru").Text("NodeId"));
-        Assert.DoesNotContain(id, ns.Consul(Members(shell, "-Status Alive")[0], "operator", "raft", "list-peers"), StringComparison.Ordinal);
+        Assert.Equal(
+            id,
+            shell
+                .One($"Get-ConsulRaftPeer @kube | Where-Object NodeId -eq {id} | Remove-ConsulRaftPeer -PassThru")
+                .Text("NodeId")
+        );
+        Assert.DoesNotContain(
+            id,
+            ns.Consul(Members(shell, "-Status Alive")[0], "operator", "raft", "list-peers"),
+            StringComparison.Ordinal
+        );
         Assert.Equal("RaftPeerNotFound", shell.Run($"Remove-ConsulRaftPeer {id} @kube").ErrorId);
         WaitForReplacement(shell, voters: 3);
-        Assert.Equal(lost.Text("Name"), shell.One("Find-StalePet cattle @kube -IntervalSeconds 2 | Remove-StalePet -PassThru").Text("Name"));
+        Assert.Equal(
+            lost.Text("Name"),
+            shell.One("Find-StalePet cattle @kube -IntervalSeconds 2 | Remove-StalePet -PassThru").Text("Name")
+        );
     }
 
     private static void RestartAll(TestNamespace ns, Shell shell)
@@ -90,10 +115,15 @@ public sealed class DaemonSetScenario
         Assert.Equal(3, shell.Ok("Get-ConsulRaftPeer @kube -PetSet cattle").Output.Count);
     }
 
-    private static PSObject Follower(Shell shell) => shell.Servers("cattle").Values.First(static server => server.Text("RaftRole") == "Voter");
+    private static PSObject Follower(Shell shell) =>
+        shell.Servers("cattle").Values.First(static server => server.Text("RaftRole") == "Voter");
 
     private static string[] Members(Shell shell, string parameters = "") =>
-        [.. shell.Ok($"Get-ConsulMember @kube -PetSet cattle {parameters}").Output.Select(static member => member.Text("Name"))];
+        [
+            .. shell
+                .Ok($"Get-ConsulMember @kube -PetSet cattle {parameters}")
+                .Output.Select(static member => member.Text("Name")),
+        ];
 
     private static void WaitForReplacement(Shell shell, int voters) =>
         Wait.Until(

@@ -9,8 +9,13 @@ public sealed class FailedCreationScenario
     {
         using var ns = new TestNamespace(cluster, "image");
         using Shell shell = ns.Shell();
-        ShellResult result = shell.Run($"New-ConsulPetSet consul @kube -Image {TestCluster.MissingImage} -StorageSize 1Gi -Wait -TimeoutSeconds 30");
-        Assert.Equal(("WaitTimedOut", ErrorCategory.OperationTimeout), (result.ErrorId, result.Errors[0].CategoryInfo.Category));
+        ShellResult result = shell.Run(
+            $"New-ConsulPetSet consul @kube -Image {TestCluster.MissingImage} -StorageSize 1Gi -Wait -TimeoutSeconds 30"
+        );
+        Assert.Equal(
+            ("WaitTimedOut", ErrorCategory.OperationTimeout),
+            (result.ErrorId, result.Errors[0].CategoryInfo.Category)
+        );
         Assert.Matches("ErrImagePull|ImagePullBackOff|ErrImageNeverPull", result.Errors[0].Exception.Message);
         PSObject set = shell.One("Get-ConsulPetSet consul @kube");
         Assert.Equal("Bootstrapping", set.Text("Status"));
@@ -24,7 +29,8 @@ public sealed class FailedCreationScenario
         using var ns = new TestNamespace(cluster, "stop");
         using Shell shell = ns.Shell();
         using PowerShell waiting = shell.Create(
-            $"New-ConsulPetSet consul @kube -Image {TestCluster.MissingImage} -Replicas 1 -StorageSize 1Gi -Wait -TimeoutSeconds 3600"
+            $"New-ConsulPetSet consul @kube -Image {TestCluster.MissingImage} -Replicas 1 -StorageSize 1Gi "
+                + "-Wait -TimeoutSeconds 3600"
         );
         IAsyncResult running = waiting.BeginInvoke();
         Wait.Until(() => shell.Host.Progress.Count > 0, "there is no progress");
@@ -43,15 +49,24 @@ public sealed class FailedCreationScenario
         using Shell admin = ns.NewShell(ns.Cluster.AdminKubeConfig);
         const string Command = "New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi";
         Assert.Equal("EvenReplicas", shell.Run($"{Command} -Replicas 4").ErrorId);
-        Assert.Equal("NameInvalid", shell.Run(Command.Replace("consul @", "Consul_1 @", StringComparison.Ordinal)).ErrorId);
+        Assert.Equal(
+            "NameInvalid",
+            shell.Run(Command.Replace("consul @", "Consul_1 @", StringComparison.Ordinal)).ErrorId
+        );
         Assert.Equal("KubernetesInvalid", shell.Run($"{Command} -Label @{{ 'not a label' = 'x' }}").ErrorId);
 
         ShellResult forbidden = shell.Run($"{Command} -Namespace kube-system");
-        Assert.Equal(("KubernetesForbidden", ErrorCategory.PermissionDenied), (forbidden.ErrorId, forbidden.Errors[0].CategoryInfo.Category));
+        Assert.Equal(
+            ("KubernetesForbidden", ErrorCategory.PermissionDenied),
+            (forbidden.ErrorId, forbidden.Errors[0].CategoryInfo.Category)
+        );
         Assert.Contains("'kube-system'", forbidden.Errors[0].Exception.Message, StringComparison.Ordinal);
 
         ShellResult noClass = admin.Run($"{Command} -Namespace {ns.Name} -StorageClass none-such");
-        Assert.Equal(("StorageClassNotFound", ErrorCategory.ObjectNotFound), (noClass.ErrorId, noClass.Errors[0].CategoryInfo.Category));
+        Assert.Equal(
+            ("StorageClassNotFound", ErrorCategory.ObjectNotFound),
+            (noClass.ErrorId, noClass.Errors[0].CategoryInfo.Category)
+        );
         Assert.Empty(ns.Api.Names("statefulsets", "services", "poddisruptionbudgets"));
     }
 
@@ -76,7 +91,10 @@ public sealed class FailedCreationScenario
         );
         const string Command = "New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -WhatIf";
         ShellResult conflict = shell.Run(Command);
-        Assert.Equal(("FieldConflict", ErrorCategory.ResourceExists), (conflict.ErrorId, conflict.Errors[0].CategoryInfo.Category));
+        Assert.Equal(
+            ("FieldConflict", ErrorCategory.ResourceExists),
+            (conflict.ErrorId, conflict.Errors[0].CategoryInfo.Category)
+        );
         Assert.Contains("\"gitops\"", conflict.Errors[0].Exception.Message, StringComparison.Ordinal);
         Assert.Contains(".spec.ports", conflict.Errors[0].Exception.Message, StringComparison.Ordinal);
         Assert.Empty(ns.Api.Names("statefulsets"));
@@ -94,7 +112,10 @@ public sealed class FailedCreationScenario
         }
 
         using Shell stranger = ns.NewShell(ns.KubeConfigOf("stranger"));
-        Assert.Matches("(statefulsets|daemonsets).apps", stranger.Run("Get-ConsulPetSet @kube").Errors[0].Exception.Message);
+        Assert.Matches(
+            "(statefulsets|daemonsets).apps",
+            stranger.Run("Get-ConsulPetSet @kube").Errors[0].Exception.Message
+        );
 
         // These rights are enough for Kubernetes, but not for Consul.
         ns.Api.Create(

@@ -24,7 +24,8 @@ public sealed class FederationScenario
 
         shell.Ok(blocks[0]);
         Assert.Equal("Warning", Wan("east"));
-        const string West = "New-ConsulPetSet west -Datacenter west -Secure -ServerConfig @{ primary_datacenter = 'east' }";
+        const string West =
+            "New-ConsulPetSet west -Datacenter west -Secure -ServerConfig @{ primary_datacenter = 'east' }";
         AssertError("PrimarySecretsRequired", $"{West} -GossipKeySecret east-server-secrets -CASecret east-ca");
         AssertError("SecretIncomplete", $"{West} -GossipKeySecret east-token");
         AssertError("InvalidArgument", "New-ConsulPetSet west -PrimaryTokenSecret east-token");
@@ -52,10 +53,16 @@ public sealed class FederationScenario
             [
                 .. shell
                     .Ok($"Get-ConsulDatacenter {set}")
-                    .Output.Select(static row => string.Join(' ', ((string[])["Name", "IsPrimary", "Wan", "Leader", "Voters"]).Select(row.Text))),
+                    .Output.Select(static row =>
+                        string.Join(' ', ((string[])["Name", "IsPrimary", "Wan", "Leader", "Voters"]).Select(row.Text))
+                    ),
             ];
 
         void AssertError(string id, string command) =>
-            Assert.StartsWith(id, Assert.Single(shell.Run(command).Errors).FullyQualifiedErrorId, StringComparison.Ordinal);
+            Assert.StartsWith(
+                id,
+                Assert.Single(shell.Run(command).Errors).FullyQualifiedErrorId,
+                StringComparison.Ordinal
+            );
     }
 }

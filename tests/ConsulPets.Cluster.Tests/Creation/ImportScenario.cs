@@ -26,7 +26,10 @@ public sealed class ImportScenario
         Assert.All(shell.Servers("consul-server").Values, server =>
             Assert.StartsWith($"data-{ns.Name}-consul-server-", server.Text("Volume"), StringComparison.Ordinal)
         );
-        Assert.Equal("True", shell.One("Enable-ConsulBackup consul-server @kube -StorageSize 1Gi -RunNow").Text("IsTested"));
+        Assert.Equal(
+            "True",
+            shell.One("Enable-ConsulBackup consul-server @kube -StorageSize 1Gi -RunNow").Text("IsTested")
+        );
         shell.None("Compare-ConsulPetSet consul-server $release @kube");
         Assert.Equal("PetSetNotManaged", shell.Run("Compare-ConsulPetSet consul-server @kube").ErrorId);
         shell.Ok("Restart-ConsulPetSet consul-server @kube");
@@ -53,14 +56,20 @@ public sealed class ImportScenario
         Assert.Equal(uids, ns.Api.PodUids());
         JsonElement metadata = ns.Api.Get("statefulsets", "consul").GetProperty("metadata");
         Assert.All(
-            metadata.GetProperty("managedFields").EnumerateArray().Where(static entry => !entry.GetProperty("fieldsV1").TryGetProperty("f:status", out _)),
+            metadata
+                .GetProperty("managedFields")
+                .EnumerateArray()
+                .Where(static entry => !entry.GetProperty("fieldsV1").TryGetProperty("f:status", out _)),
             static entry => Assert.Equal("consulpets", entry.GetProperty("manager").GetString())
         );
         Assert.Equal(["consul"], ns.Api.Names("poddisruptionbudgets"));
 
         // A second import changes nothing, and the same manifest describes the same set.
         shell.Ok("Import-ConsulPetSet consul @kube");
-        Assert.Equal(metadata.GetProperty("resourceVersion").GetString(), ns.Api.Get("statefulsets", "consul").At("metadata.resourceVersion").GetString());
+        Assert.Equal(
+            metadata.GetProperty("resourceVersion").GetString(),
+            ns.Api.Get("statefulsets", "consul").At("metadata.resourceVersion").GetString()
+        );
         SetMode.AllowUnsecuredSets(shell);
         shell.Set("manifest", manifest);
         shell.Ok("New-ConsulPetSet -Manifest $manifest @kube");

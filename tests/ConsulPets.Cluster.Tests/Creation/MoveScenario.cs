@@ -14,7 +14,10 @@ public sealed class MoveScenario
         var data = new UserData(source);
         string token = Guid.NewGuid().ToString();
         source.Consul("consul-0", "acl", "token", "create", $"-secret={token}", "-policy-name=global-management");
-        shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["Restore-ConsulSnapshot:SkipTest"] = true });
+        shell.Set(
+            "PSDefaultParameterValues",
+            new DefaultParameterDictionary { ["Restore-ConsulSnapshot:SkipTest"] = true }
+        );
         shell.Ok($"$null = $ExecutionContext.SessionState.Path.SetLocation('{source.Folder}')");
         string[] blocks = RunbookScenario.Blocks("move.md");
         Assert.Equal(7, blocks.Length);
@@ -23,7 +26,10 @@ public sealed class MoveScenario
         string create = blocks[1].Replace("fast", "expandable -Image $image", StringComparison.Ordinal);
         shell.Ok(create, ("image", target.Cluster.ConsulImage));
         shell.Ok(create);
-        Assert.Equal("expandable", target.Api.Get("persistentvolumeclaims", "data-consul-0").At("spec.storageClassName").GetString());
+        Assert.Equal(
+            "expandable",
+            target.Api.Get("persistentvolumeclaims", "data-consul-0").At("spec.storageClassName").GetString()
+        );
         Assert.Equal("True", shell.One(blocks[2]).Text("IsValid"));
         Assert.Equal("The old servers still run.", shell.Run(blocks[5]).ErrorId);
 
@@ -45,8 +51,15 @@ public sealed class MoveScenario
 
         // The node of the data could be a client, so the CA rotates in two steps.
         shell.Ok("Update-ConsulGossipKey consul @new");
-        shell.Ok(Tier.IsAll ? "Update-ConsulCA consul -TrustOnly @new; Update-ConsulCA consul @new" : "Update-ConsulServerCertificate consul @new");
-        Assert.Contains($"consul-client.{target.Name}.svc", (IList<string>)shell.Ok("Get-ConsulServerCertificate consul @new")[0].Names);
+        shell.Ok(
+            Tier.IsAll
+                ? "Update-ConsulCA consul -TrustOnly @new; Update-ConsulCA consul @new"
+                : "Update-ConsulServerCertificate consul @new"
+        );
+        Assert.Contains(
+            $"consul-client.{target.Name}.svc",
+            (IList<string>)shell.Ok("Get-ConsulServerCertificate consul @new")[0].Names
+        );
     }
 
     private static string Locate(string place, TestNamespace ns) =>

@@ -24,10 +24,14 @@ public sealed class RemovalScenario
         Assert.Equal(uids, ns.Api.PodUids());
 
         // Then the StatefulSet owns the volumes, and Kubernetes would delete them with it.
-        const string Policy = """{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete","whenScaled":"Delete"}}}""";
+        const string Policy =
+            """{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete","whenScaled":"Delete"}}}""";
         ns.Api.Patch("statefulsets", "consul", Policy);
         Wait.Until(
-            () => ns.Api.List("persistentvolumeclaims").All(static claim => claim.GetProperty("metadata").TryGetProperty("ownerReferences", out _)),
+            () =>
+                ns
+                    .Api.List("persistentvolumeclaims")
+                    .All(static claim => claim.GetProperty("metadata").TryGetProperty("ownerReferences", out _)),
             "the StatefulSet does not own its volumes"
         );
         ns.Api.Run("consul-2", "sh", "-c", "echo '{\"last_seen_unix\":1}' > /consul/data/server_metadata.json");
@@ -38,12 +42,23 @@ public sealed class RemovalScenario
 
         // A new set does not use old data by accident.
         ShellResult refused = shell.Run("New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi");
-        Assert.Equal(("LeftoverVolumes", ErrorCategory.ResourceExists), (refused.ErrorId, refused.Errors[0].CategoryInfo.Category));
-        Assert.Equal(ns.Cluster.ConsulImage, shell.One($"New-ConsulPetSet consul @kube -StorageSize 1Gi -AdoptVolumes -Wait {QuickServers}").Text("Image"));
+        Assert.Equal(
+            ("LeftoverVolumes", ErrorCategory.ResourceExists),
+            (refused.ErrorId, refused.Errors[0].CategoryInfo.Category)
+        );
+        Assert.Equal(
+            ns.Cluster.ConsulImage,
+            shell
+                .One($"New-ConsulPetSet consul @kube -StorageSize 1Gi -AdoptVolumes -Wait {QuickServers}")
+                .Text("Image")
+        );
         Assert.Equal("kept", ns.Consul("consul-2", "kv", "get", "story"));
 
         // Consul 1.15.3 and later refuse to start if the time in this file is old. They write a new one.
-        Assert.DoesNotMatch(":1}", ns.Api.Run("consul-2", "sh", "-c", "cat /consul/data/server_metadata.json 2> /dev/null; true"));
+        Assert.DoesNotMatch(
+            ":1}",
+            ns.Api.Run("consul-2", "sh", "-c", "cat /consul/data/server_metadata.json 2> /dev/null; true")
+        );
 
         shell.Ok("Remove-ConsulPetSet consul @kube -PurgeVolumes -Wait");
         Assert.Empty(ns.Api.Names("persistentvolumeclaims"));

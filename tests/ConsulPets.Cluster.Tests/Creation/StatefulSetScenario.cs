@@ -12,7 +12,13 @@ public sealed class StatefulSetScenario
         PSObject set = shell.Bootstrap("consul", QuickServers);
         Assert.Equal(
             ("Healthy", "3", "3", "1", ns.Cluster.ConsulVersion),
-            (set.Text("Status"), set.Text("Voters"), set.Text("HealthyVoters"), set.Text("FailureTolerance"), set.Text("Version"))
+            (
+                set.Text("Status"),
+                set.Text("Voters"),
+                set.Text("HealthyVoters"),
+                set.Text("FailureTolerance"),
+                set.Text("Version")
+            )
         );
         AssertMembers(shell);
         AssertServers(shell, ns);
@@ -25,7 +31,12 @@ public sealed class StatefulSetScenario
         Dictionary<string, string> uids = ns.Api.PodUids();
         string generation = Generation(ns);
         shell.Bootstrap("consul", QuickServers);
-        Assert.Equal("PetSetExists", shell.Run($"New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Replicas 5 {QuickServers}").ErrorId);
+        Assert.Equal(
+            "PetSetExists",
+            shell
+                .Run($"New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Replicas 5 {QuickServers}")
+                .ErrorId
+        );
         Assert.Equal(generation, Generation(ns));
         Assert.Equal(uids, ns.Api.PodUids());
         RestartServers(shell, ns);
@@ -97,5 +108,6 @@ public sealed class StatefulSetScenario
         Assert.False(ns.HasOperation());
     }
 
-    private static string Generation(TestNamespace ns) => ns.Api.Get("statefulsets", "consul").At("metadata.generation").GetRawText();
+    private static string Generation(TestNamespace ns) =>
+        ns.Api.Get("statefulsets", "consul").At("metadata.generation").GetRawText();
 }

@@ -3,7 +3,9 @@ using Xunit.Abstractions;
 
 namespace ConsulPets.Cluster.Tests.Diagnostics;
 
-/// <summary>All servers are healthy at the moment of the check. Only their metrics and their history show the trouble.</summary>
+/// <summary>
+/// All servers are healthy at the moment of the check. Only their metrics and their history show the trouble.
+/// </summary>
 public sealed class ActivityScenario(ITestOutputHelper output)
 {
     // hashicorp/consul-k8s#1493, hashicorp/consul#16601
@@ -16,9 +18,12 @@ public sealed class ActivityScenario(ITestOutputHelper output)
         set.Firewall("consul-2", "-F INPUT");
 
         // Both programs end with the container at the latest.
-        const string Delay = "timeout 400 strace -f -qq -o /dev/null -p $pid -e trace=fsync,fdatasync -e inject=fsync,fdatasync:delay_enter=400000";
+        const string Delay =
+            "timeout 400 strace -f -qq -o /dev/null -p $pid -e trace=fsync,fdatasync -e "
+            + "inject=fsync,fdatasync:delay_enter=400000";
         Array.ForEach(set.Servers, server => set.OnNode(server, $"{Delay} > /dev/null 2>&1 &"));
-        const string Write = "timeout 400 curl -s -Z --parallel-max 4 -X PUT 'http://127.0.0.1:8500/v1/kv/shop/counter?flags=[1-9999]'";
+        const string Write =
+            "timeout 400 curl -s -Z --parallel-max 4 -X PUT 'http://127.0.0.1:8500/v1/kv/shop/counter?flags=[1-9999]'";
         set.Ns.Api.Run("consul-0", "sh", "-c", $"{Write} > /dev/null 2>&1 &");
         output.WriteLine($"{set.First("Writes", "The disk of consul-0, consul-1, consul-2")}");
         Assert.Matches(
@@ -33,7 +38,9 @@ public sealed class ActivityScenario(ITestOutputHelper output)
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "flap", parameters: string.Empty);
         set.Shell.Ok("Restart-ConsulPetSet consul @kube -InPlace");
-        set.Shell.Ok("1..3 | ForEach-Object { Wait-ConsulPetSet consul @kube -For Stable; Move-ConsulLeader consul @kube }");
+        set.Shell.Ok(
+            "1..3 | ForEach-Object { Wait-ConsulPetSet consul @kube -For Stable; Move-ConsulLeader consul @kube }"
+        );
         set.Shell.WaitUntilStable();
         set.Shell.None("Test-ConsulPetSet consul @kube | Where-Object Result -notin Passed, Skipped");
 
@@ -44,7 +51,10 @@ public sealed class ActivityScenario(ITestOutputHelper output)
             string? before = set.Ns.Api.Leader(other, Wait.Limit);
             set.Firewall(leader, "-I INPUT ! -i lo -p tcp -m multiport --ports 8300 -j DROP");
             set.Firewall(leader, "-I OUTPUT ! -o lo -p tcp -m multiport --ports 8300 -j DROP");
-            Wait.Until(() => set.Ns.Api.Leader(other, Wait.Limit) is [_, ..] now && now != before, "the others elect no leader");
+            Wait.Until(
+                () => set.Ns.Api.Leader(other, Wait.Limit) is [_, ..] now && now != before,
+                "the others elect no leader"
+            );
             set.Firewall(leader, "-F");
             set.Shell.WaitUntilStable();
         }
@@ -58,8 +68,14 @@ public sealed class ActivityScenario(ITestOutputHelper output)
     {
         using var east = new BrokenSet(TestCluster.Of(cluster), "peer-east", "-Replicas 1");
         using var west = new BrokenSet(TestCluster.Of(cluster), "peer-west", "-Replicas 1");
-        JsonElement token = JsonSerializer.Deserialize<JsonElement>(east.Ns.Api.PostConsul("consul-0", "peering/token", """{"PeerName":"west"}"""));
-        west.Ns.Api.PostConsul("consul-0", "peering/establish", $$"""{"PeerName":"east","PeeringToken":"{{token.At("PeeringToken")}}"}""");
+        JsonElement token = JsonSerializer.Deserialize<JsonElement>(
+            east.Ns.Api.PostConsul("consul-0", "peering/token", """{"PeerName":"west"}""")
+        );
+        west.Ns.Api.PostConsul(
+            "consul-0",
+            "peering/establish",
+            $$"""{"PeerName":"east","PeeringToken":"{{token.At("PeeringToken")}}"}"""
+        );
         Assert.Equal("'east' is ACTIVE.", west.Shell.WaitForCheck("Peerings", "Passed").Text("Detail"));
 
         east.Firewall("consul-0", "-A INPUT -p tcp --dport 8503 -j REJECT --reject-with tcp-reset");

@@ -13,7 +13,10 @@ public sealed class DeepGateScenario
 
         set.AssertApplications("Passed: .*consul-client:8501.*NXDOMAIN.*anonymous token");
 
-        Assert.Matches("did not pass: .*Applications", reader.Run("Assert-ConsulPetSet consul @kube -Deep -Except Consul").Errors[0].Exception.Message);
+        Assert.Matches(
+            "did not pass: .*Applications",
+            reader.Run("Assert-ConsulPetSet consul @kube -Deep -Except Consul").Errors[0].Exception.Message
+        );
         reader.Ok("Assert-ConsulPetSet consul @kube -ColdStart -Except Consul");
         Assert.Contains("Skipped: ColdStart", reader.Host.Screen, StringComparison.Ordinal);
         Wait.Until(() => set.Ns.Api.Names("pods") is ["consul-0"], "a Pod of the check is left");
@@ -31,7 +34,11 @@ public sealed class ApplicationsScenario
         api.Patch("services", "consul-client", """{"spec":{"selector":{"old":"label"}}}""");
         set.AssertApplications("Failed: .*selects no server");
 
-        api.Patch("services", "consul-client", """{"spec":{"selector":{"old":null},"ports":[{"name":"https","port":8501,"targetPort":8500}]}}""");
+        api.Patch(
+            "services",
+            "consul-client",
+            """{"spec":{"selector":{"old":null},"ports":[{"name":"https","port":8501,"targetPort":8500}]}}"""
+        );
         set.AssertApplications("Failed: .*leads to port 8500");
 
         api.Delete("services", "consul-client");
@@ -44,7 +51,10 @@ public sealed class ApplicationsScenario
         api.Patch("configmaps", "consul-ca", $$"""{"data":{{published}}}""");
 
         string policy = Path.Combine(set.Ns.Folder, "policy.yaml");
-        File.WriteAllText(policy, "apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: { name: deny }\nspec: { podSelector: {} }");
+        File.WriteAllText(
+            policy,
+            "apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: { name: deny }\nspec: { podSelector: {} }"
+        );
         new Kubectl(set.Ns).Run($"create --filename={policy}");
         set.Firewall("consul-0", "-I INPUT -p udp --dport 8600 -j DROP");
         set.AssertApplications("Unknown: A DNS query.*NetworkPolicy 'deny'");

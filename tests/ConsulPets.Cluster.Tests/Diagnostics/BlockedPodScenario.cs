@@ -24,7 +24,10 @@ public sealed class BlockedPodScenario
 
         PSObject waiting = set.Finding("PodCannotStart", "secret-missing");
 
-        Assert.Matches("the Secret 'extra' does not exist.* Create the Secret with the key 'word'.", waiting.Text("Detail"));
+        Assert.Matches(
+            "the Secret 'extra' does not exist.* Create the Secret with the key 'word'.",
+            waiting.Text("Detail")
+        );
         kubectl.Run("create secret generic extra --from-literal=word=a");
         kubectl.Run("rollout status statefulset/consul --timeout=300s");
         set.AssertHealthy();

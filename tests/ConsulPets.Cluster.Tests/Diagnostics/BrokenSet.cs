@@ -31,7 +31,9 @@ internal sealed class BrokenSet : IDisposable
 
     public Shell Shell { get; }
 
-    /// <summary>A session that can also read nodes, storage classes, and other namespaces. Its commands need -Namespace.</summary>
+    /// <summary>
+    /// A session that can also read nodes, storage classes, and other namespaces. Its commands need -Namespace.
+    /// </summary>
     public Shell Admin { get; }
 
     public string[] Servers => [$"{Name}-0", $"{Name}-1", $"{Name}-2"];
@@ -42,7 +44,8 @@ internal sealed class BrokenSet : IDisposable
         Ns.Api.PutKey(Servers[0], $"of-{Name}");
     }
 
-    public void Apply(PlainSet manifest) => Ns.Api.Create($"{manifest.ServiceManifest}\n---\n{manifest.StatefulSet(Ns.Cluster.ConsulImage)}");
+    public void Apply(PlainSet manifest) =>
+        Ns.Api.Create($"{manifest.ServiceManifest}\n---\n{manifest.StatefulSet(Ns.Cluster.ConsulImage)}");
 
     /// <summary>Waits until the servers of a manifest work, and gives them the key.</summary>
     public void Fill()
@@ -58,7 +61,9 @@ internal sealed class BrokenSet : IDisposable
         Ns.Api.Create(manifest.StatefulSet(Ns.Cluster.ConsulImage));
     }
 
-    /// <summary>Asserts that the set is healthy, and that only -ColdStart sees a fault. Without a text, it must pass.</summary>
+    /// <summary>
+    /// Asserts that the set is healthy, and that only -ColdStart sees a fault. Without a text, it must pass.
+    /// </summary>
     public void AssertColdStart(string? fault)
     {
         PSObject check = Shell.One($"Test-ConsulPetSet {Name} @kube -ColdStart | Where-Object Name -eq ColdStart");
@@ -79,7 +84,10 @@ internal sealed class BrokenSet : IDisposable
         return check;
     }
 
-    /// <summary>Waits until the kubelet pauses for at least 80 seconds before it starts each server again, which leaves time for a command.</summary>
+    /// <summary>
+    /// Waits until the kubelet pauses for at least 80 seconds before it starts each server again, which leaves time for
+    /// a command.
+    /// </summary>
     public void WaitForBackOff(params string[] servers) =>
         Wait.Until(
             () =>
@@ -91,7 +99,9 @@ internal sealed class BrokenSet : IDisposable
             "the kubelet does not pause between the starts"
         );
 
-    /// <summary>Runs each command that the first finding suggests, until the set is healthy. No command may fail.</summary>
+    /// <summary>
+    /// Runs each command that the first finding suggests, until the set is healthy. No command may fail.
+    /// </summary>
     public void Obey()
     {
         string seen = string.Empty;
@@ -100,7 +110,11 @@ internal sealed class BrokenSet : IDisposable
             {
                 IReadOnlyList<PSObject> checks = Shell.Ok($"Test-ConsulPetSet {Name} @kube").Output;
                 seen = $"{checks[0]} {checks[0].Text("Fix")}";
-                if (checks[0].Text("Cause").Length > 0 && checks[0].Text("Fix") is { Length: > 0 } fix && !fix.StartsWith("Get-", StringComparison.Ordinal))
+                if (
+                    checks[0].Text("Cause").Length > 0
+                    && checks[0].Text("Fix") is { Length: > 0 } fix
+                    && !fix.StartsWith("Get-", StringComparison.Ordinal)
+                )
                 {
                     ShellResult result = Shell.Run(fix);
                     Assert.True(result.Errors.Count == 0, $"{seen}\n{string.Join('\n', result.Errors)}");
@@ -113,7 +127,10 @@ internal sealed class BrokenSet : IDisposable
         AssertHealthy();
     }
 
-    /// <summary>Waits until the first finding has a cause. Asserts that the status names it too, and that no symptom suggests a command.</summary>
+    /// <summary>
+    /// Waits until the first finding has a cause. Asserts that the status names it too, and that no symptom suggests a
+    /// command.
+    /// </summary>
     /// <param name="recording">The name of the file for the Model's tests.</param>
     public PSObject Finding(string cause, string recording, bool asAdmin = false, Func<PSObject, bool>? until = null)
     {
@@ -130,12 +147,16 @@ internal sealed class BrokenSet : IDisposable
                 }
 
                 // The quotation can be from a later line.
-                message = shell.One($"Get-ConsulPetSet {Name} @kube -Namespace {Ns.Name}").Text("Message").Split('"')[0];
+                message = shell.One($"Get-ConsulPetSet {Name} @kube -Namespace {Ns.Name}").Text("Message").Split('"')[
+                    0
+                ];
                 return message.Length > 0 && checks[0].Text("Detail").StartsWith(message, StringComparison.Ordinal);
             },
             () => $"the cause is not {cause}: {checks[0]} {checks[0].Text("Fix")}\nThe message is: {message}"
         );
-        Assert.All(checks.Skip(1).Where(static check => check.Text("Result") == "Failed"), static check => Assert.Equal(string.Empty, check.Text("Fix")));
+        Assert.All(checks.Skip(1).Where(static check => check.Text("Result") == "Failed"), static check =>
+            Assert.Equal(string.Empty, check.Text("Fix"))
+        );
         EvidenceRecorder.Record(Ns, Name, recording, asAdmin);
         return checks[0];
     }
@@ -156,23 +177,33 @@ internal sealed class BrokenSet : IDisposable
             () =>
                 Shell
                     .Ok($"Test-ConsulPetSet {Name} @kube")
-                    .Output.All(static check => check.Text("Cause").Length == 0 && check.Text("Result") is not ("Failed" or "Unknown")),
+                    .Output.All(static check =>
+                        check.Text("Cause").Length == 0 && check.Text("Result") is not ("Failed" or "Unknown")
+                    ),
             () => Shell.Show($"Test-ConsulPetSet {Name} @kube")
         );
         Shell.Ok($"Wait-ConsulPetSet {Name} @kube");
         Assert.All(Servers, server =>
-            Assert.Equal([$"of-{Name}"], Ns.Api.GetConsul(server, "kv/of-?keys&stale").EnumerateArray().Select(static key => key.GetString()))
+            Assert.Equal(
+                [$"of-{Name}"],
+                Ns.Api.GetConsul(server, "kv/of-?keys&stale").EnumerateArray().Select(static key => key.GetString())
+            )
         );
     }
 
-    /// <summary>Runs iptables in the network of a Pod. The test cluster has no plugin that enforces NetworkPolicies.</summary>
+    /// <summary>
+    /// Runs iptables in the network of a Pod. The test cluster has no plugin that enforces NetworkPolicies.
+    /// </summary>
     public void Firewall(string pod, string arguments) => OnNode(pod, $"nsenter -t $pid -n iptables {arguments}");
 
     /// <summary>Runs a script outside of the container. <c>$pid</c> is the Consul process of the Pod.</summary>
     public void OnNode(string pod, string script)
     {
         string address = Ns.Api.Get("pods", pod).At("status.podIP").GetString()!;
-        using var process = Process.Start("bash", ["-ec", $"pid=$(pgrep -n -f -- '[-]advertise={address} '); {script}"]);
+        using var process = Process.Start(
+            "bash",
+            ["-ec", $"pid=$(pgrep -n -f -- '[-]advertise={address} '); {script}"]
+        );
         process.WaitForExit();
         Assert.Equal(0, process.ExitCode);
     }

@@ -2,7 +2,10 @@ using System.Management.Automation;
 
 namespace ConsulPets.Cluster.Tests.Diagnostics;
 
-/// <summary>Situations from public bug reports in which the data of servers is wrong. Each has a first finding, and a way back to a healthy set.</summary>
+/// <summary>
+/// Situations from public bug reports in which the data of servers is wrong. Each has a first finding, and a way back
+/// to a healthy set.
+/// </summary>
 public sealed class BrokenSetScenario
 {
     // hashicorp/consul#21543
@@ -15,7 +18,8 @@ public sealed class BrokenSetScenario
             server,
             "sh",
             "-c",
-            "cd /consul/data/raft; for f in raft.db wal/wal-meta.db; do [ ! -f $f ] || { rm $f; head -c 16384 /dev/urandom > $f; }; done"
+            "cd /consul/data/raft; for f in raft.db wal/wal-meta.db; do [ ! -f $f ] || { rm $f; "
+                + "head -c 16384 /dev/urandom > $f; }; done"
         );
         set.Ns.Api.KillPods(server);
 
@@ -35,10 +39,17 @@ public sealed class BrokenSetScenario
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "twin", $"{QuickServers} -Secure");
         (string original, string copy) = (set.Shell.Leader(), set.Shell.LastFollower());
-        set.Ns.Api.Run(copy, "sh", "-c", $"cd /consul/data; printf {set.Shell.Servers()[original].Text("NodeId")} > node-id");
+        set.Ns.Api.Run(
+            copy,
+            "sh",
+            "-c",
+            $"cd /consul/data; printf {set.Shell.Servers()[original].Text("NodeId")} > node-id"
+        );
         set.Ns.Api.Delete("pods", copy);
 
-        PSObject finding = set.Finding("DuplicateNodeId", "duplicate-node-id", until: static found => found.Text("Fix").Length > 0);
+        PSObject finding = set.Finding("DuplicateNodeId", "duplicate-node-id", until: static found =>
+            found.Text("Fix").Length > 0
+        );
 
         Assert.Equal(new[] { original, copy }.Order(), (IList<string>)finding.Properties["Target"].Value);
         Assert.StartsWith($"Reset-ConsulPet {copy} ", finding.Text("Fix"), StringComparison.Ordinal);
@@ -65,17 +76,29 @@ public sealed class MergedClustersScenario
         ];
 
         Assert.Contains($"'{two.Ns.Name}/staging'", findings[0].Text("Detail"), StringComparison.Ordinal);
-        foreach (string command in (string[])["Save-ConsulSnapshot staging", "Restart-ConsulPet staging-0 -WhatIf", "Set-ConsulAutopilot staging -MinQuorum 4"])
+        foreach (
+            string command in (string[])
+                [
+                    "Save-ConsulSnapshot staging",
+                    "Restart-ConsulPet staging-0 -WhatIf",
+                    "Set-ConsulAutopilot staging -MinQuorum 4",
+                ]
+        )
         {
             Assert.Equal("TwoClusters", two.Admin.Run($"{command} @kube -Namespace {two.Ns.Name}").ErrorId);
         }
 
         string[] files =
         [
-            .. new[] { one, two }.Zip(findings, static (set, finding) => set.Admin.One($"{finding.Text("Fix")} -Path '{set.Ns.Folder}'").Text("Path")),
+            .. new[] { one, two }.Zip(findings, static (set, finding) =>
+                set.Admin.One($"{finding.Text("Fix")} -Path '{set.Ns.Folder}'").Text("Path")
+            ),
         ];
         const string Voters = "Get-ConsulRaftPeer staging @kube | Where-Object IsVoter";
-        Wait.Until(() => !one.Servers.Except(two.Shell.Run(Voters).Output.Select(static peer => peer.Text("Name"))).Any(), () => two.Shell.Show(Voters));
+        Wait.Until(
+            () => !one.Servers.Except(two.Shell.Run(Voters).Output.Select(static peer => peer.Text("Name"))).Any(),
+            () => two.Shell.Show(Voters)
+        );
         for (int size = 2; size >= 0; size--)
         {
             two.Ns.Api.Patch("statefulsets", "staging", $"{{\"spec\":{{\"replicas\":{size}}}}}");
@@ -84,7 +107,8 @@ public sealed class MergedClustersScenario
 
         two.Shell.Ok("Remove-ConsulPetSet staging @kube -PurgeVolumes -Wait");
         one.Shell.Ok(
-            $"Wait-ConsulPetSet consul @kube; Find-StalePet consul @kube -IntervalSeconds 2 | Remove-StalePet; Restore-ConsulSnapshot '{files[0]}' consul @kube"
+            "Wait-ConsulPetSet consul @kube; Find-StalePet consul @kube -IntervalSeconds 2 | Remove-StalePet; "
+                + $"Restore-ConsulSnapshot '{files[0]}' consul @kube"
         );
         two.Shell.Bootstrap("staging", $"{QuickServers} -GossipEncryption");
         two.Shell.Ok($"Restore-ConsulSnapshot '{files[1]}' staging @kube");

@@ -7,12 +7,21 @@ internal static class CheckSteps
 {
     /// <summary>Waits until a check has a result: gossip and the kubelet notice faults after some seconds.</summary>
     /// <param name="targets">The targets that the check must report, or null for any.</param>
-    public static PSObject WaitForCheck(this Shell shell, string name, string result, string set = "consul", string parameters = "", string[]? targets = null)
+    public static PSObject WaitForCheck(
+        this Shell shell,
+        string name,
+        string result,
+        string set = "consul",
+        string parameters = "",
+        string[]? targets = null
+    )
     {
         PSObject? check = null;
         Wait.Until(
             () =>
-                (check = shell.One($"Test-ConsulPetSet {set} @kube {parameters} | Where-Object Name -eq {name}")).Text("Result") == result
+                (check = shell.One($"Test-ConsulPetSet {set} @kube {parameters} | Where-Object Name -eq {name}")).Text(
+                    "Result"
+                ) == result
                 && (targets is null || targets.SequenceEqual(check.Properties["Target"].Value as IList<string> ?? [])),
             () => $"{name} is not {result}: {check}"
         );
@@ -28,7 +37,8 @@ internal static class CheckSteps
     }
 
     /// <summary>
-    /// Runs the command that a check names, as it stands, until the check passes. A user would do the same: the first one can be to wait for the controller.
+    /// Runs the command that a check names, as it stands, until the check passes. A user would do the same: the first
+    /// one can be to wait for the controller.
     /// </summary>
     public static void Fix(this Shell shell, PSObject check)
     {
@@ -45,12 +55,15 @@ internal static class CheckSteps
                     shell.Paste(fix);
                 }
 
-                check = shell.One($"Test-ConsulPetSet {check.Text("PetSet")} @kube | Where-Object Name -eq {check.Text("Name")}");
+                check = shell.One(
+                    $"Test-ConsulPetSet {check.Text("PetSet")} @kube | Where-Object Name -eq {check.Text("Name")}"
+                );
                 return check.Text("Result") == "Passed";
             },
             () => $"'{check.Text("Fix")}' does not help: {check}"
         );
     }
 
-    public static bool PassesQuietly(this Shell shell) => (bool)shell.One("Test-ConsulPetSet consul @kube -Quiet").BaseObject;
+    public static bool PassesQuietly(this Shell shell) =>
+        (bool)shell.One("Test-ConsulPetSet consul @kube -Quiet").BaseObject;
 }

@@ -3,7 +3,8 @@ using System.Security.Cryptography;
 
 namespace ConsulPets.Cluster.Tests.Diagnostics;
 
-// Each scenario has a healthy set with a fault from a public report. -ColdStart warns, the deletion of all Pods proves it right, and the advice cures the set.
+// Each scenario has a healthy set with a fault from a public report. -ColdStart warns, the deletion of all Pods proves
+// it right, and the advice cures the set.
 
 public sealed class OrderedStartScenario
 {
@@ -26,7 +27,11 @@ public sealed class OrderedStartScenario
 
         set.Ns.Api.KillPods(set.Servers);
 
-        Assert.Contains("podManagementPolicy: Parallel", set.Finding("OrderedStart", "ordered-ready-deadlock").Text("Detail"), StringComparison.Ordinal);
+        Assert.Contains(
+            "podManagementPolicy: Parallel",
+            set.Finding("OrderedStart", "ordered-ready-deadlock").Text("Detail"),
+            StringComparison.Ordinal
+        );
         set.AssertFails("Wait-ConsulPetSet consul -TimeoutSeconds 3600", "WaitTimedOut", "OrderedReady");
         set.Replace(manifest with { Policy = "Parallel" });
         set.Obey();
@@ -65,7 +70,10 @@ public sealed class OwnNameScenario
     public void Servers_that_joined_only_themselves_are_connected(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "itself", parameters: null);
-        string names = string.Join(", ", set.Servers.Select(static server => $"-retry-join={server}.consul.$(NS).svc.cluster.local"));
+        string names = string.Join(
+            ", ",
+            set.Servers.Select(static server => $"-retry-join={server}.consul.$(NS).svc.cluster.local")
+        );
         set.Apply(
             new()
             {
@@ -97,8 +105,13 @@ public sealed class HiddenPodsScenario
 
         set.Ns.Api.KillPods(set.Servers);
 
-        Assert.Matches("Service 'consul'.*publishNotReadyAddresses", set.Finding("JoinFails", "service-hides-unready-pods").Text("Detail"));
-        Assert.All(set.Servers, server => Assert.DoesNotContain("Keyring is empty", set.Ns.Api.Log(server), StringComparison.Ordinal));
+        Assert.Matches(
+            "Service 'consul'.*publishNotReadyAddresses",
+            set.Finding("JoinFails", "service-hides-unready-pods").Text("Detail")
+        );
+        Assert.All(set.Servers, server =>
+            Assert.DoesNotContain("Keyring is empty", set.Ns.Api.Log(server), StringComparison.Ordinal)
+        );
         set.Obey();
     }
 }
@@ -107,7 +120,9 @@ public sealed class LivenessScenario
 {
     // hashicorp/consul#6188. One server at a time survives the probe, because it finds a leader at once.
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
-    public void Probe_that_stops_servers_without_a_leader_is_named_and_the_corrected_template_is_rolled_out(ClusterKind cluster)
+    public void Probe_that_stops_servers_without_a_leader_is_named_and_the_corrected_template_is_rolled_out(
+        ClusterKind cluster
+    )
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "liveness", parameters: null);
         var manifest = new PlainSet();
@@ -128,8 +143,14 @@ public sealed class LivenessScenario
         set.Finding("Crash", "liveness-needs-leader", until: static found =>
             found.Text("Detail").Contains("liveness probe needs a leader", StringComparison.Ordinal)
         );
-        set.Ns.Api.Patch("statefulsets", "consul", """{"spec":{"template":{"spec":{"containers":[{"name":"consul","livenessProbe":null}]}}}}""");
-        set.Finding("Crash", "liveness-corrected", until: static found => found.Text("Fix").Contains("-UnhealthyFirst", StringComparison.Ordinal));
+        set.Ns.Api.Patch(
+            "statefulsets",
+            "consul",
+            """{"spec":{"template":{"spec":{"containers":[{"name":"consul","livenessProbe":null}]}}}}"""
+        );
+        set.Finding("Crash", "liveness-corrected", until: static found =>
+            found.Text("Fix").Contains("-UnhealthyFirst", StringComparison.Ordinal)
+        );
         set.Obey();
     }
 }
@@ -142,9 +163,15 @@ public sealed class RawGossipKeyScenario
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "raw-key", parameters: null);
         string key = Convert.ToBase64String([0xFF, .. RandomNumberGenerator.GetBytes(31)]);
-        set.Ns.Api.Create($"apiVersion: v1\nkind: Secret\nmetadata: {{ name: gossip }}\nstringData: {{ key: '{key}' }}");
+        set.Ns.Api.Create(
+            $"apiVersion: v1\nkind: Secret\nmetadata: {{ name: gossip }}\nstringData: {{ key: '{key}' }}"
+        );
         set.Apply(
-            new() { Arguments = "-retry-join=consul, -encrypt=$(KEY)", Variables = "{ name: KEY, valueFrom: { secretKeyRef: { name: gossip, key: key } } }" }
+            new()
+            {
+                Arguments = "-retry-join=consul, -encrypt=$(KEY)",
+                Variables = "{ name: KEY, valueFrom: { secretKeyRef: { name: gossip, key: key } } }",
+            }
         );
         set.Fill();
         set.Ns.Api.Patch("secrets", "gossip", $$$"""{"data":{"key":"{{{key}}}"}}""");
@@ -152,7 +179,10 @@ public sealed class RawGossipKeyScenario
 
         set.Ns.Api.KillPods(set.Servers);
 
-        Assert.Matches("Secret 'gossip' is not a gossip key.*stringData", set.Finding("PodCannotStart", "gossip-key-not-encoded").Text("Detail"));
+        Assert.Matches(
+            "Secret 'gossip' is not a gossip key.*stringData",
+            set.Finding("PodCannotStart", "gossip-key-not-encoded").Text("Detail")
+        );
         set.Ns.Api.Patch("secrets", "gossip", $$$"""{"stringData":{"key":"{{{key}}}"}}""");
         set.Obey();
     }
@@ -166,7 +196,11 @@ public sealed class BrokenFilesScenario
         using var set = new BrokenSet(TestCluster.Of(cluster), "files", $"{QuickServersWithoutLeaving} -Secure");
         set.AssertColdStart(null);
         using var other = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        string settings = set.Ns.Api.Get("configmaps", "consul-server").At("data").GetProperty("server.json").GetString()!;
+        string settings = set
+            .Ns.Api.Get("configmaps", "consul-server")
+            .At("data")
+            .GetProperty("server.json")
+            .GetString()!;
         (string Resource, string Name, string Field, string Entry, string Good, string Bad, string Fault)[] faults =
         [
             (
@@ -178,22 +212,38 @@ public sealed class BrokenFilesScenario
                 other.ExportECPrivateKeyPem(),
                 "is not the private key"
             ),
-            ("configmaps", "consul-server", "data", "server.json", settings, $"{{\"log_levl\":1,{settings[1..]}", "log_levl"),
+            (
+                "configmaps",
+                "consul-server",
+                "data",
+                "server.json",
+                settings,
+                $"{{\"log_levl\":1,{settings[1..]}",
+                "log_levl"
+            ),
         ];
-        foreach ((string resource, string name, string field, string entry, string good, string bad, string fault) in faults)
+        foreach (
+            (string resource, string name, string field, string entry, string good, string bad, string fault) in faults
+        )
         {
             Write(bad);
             set.AssertColdStart(fault);
 
             set.Ns.Api.KillPods(set.Servers);
 
-            set.Finding("Crash", $"changed-{resource}", until: found => found.Text("Detail").Contains(fault, StringComparison.Ordinal));
+            set.Finding("Crash", $"changed-{resource}", until: found =>
+                found.Text("Detail").Contains(fault, StringComparison.Ordinal)
+            );
             set.WaitForBackOff(set.Servers);
             Write(good);
             set.Obey();
 
             void Write(string text) =>
-                set.Ns.Api.Patch(resource, name, $$$"""{"{{{field}}}":{"{{{entry}}}":{{{System.Text.Json.JsonSerializer.Serialize(text)}}} }}""");
+                set.Ns.Api.Patch(
+                    resource,
+                    name,
+                    $$$"""{"{{{field}}}":{"{{{entry}}}":{{{System.Text.Json.JsonSerializer.Serialize(text)}}} }}"""
+                );
         }
     }
 }

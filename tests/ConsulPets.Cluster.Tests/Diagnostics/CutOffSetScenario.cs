@@ -42,7 +42,9 @@ public sealed class StrandedServerScenario
         );
         set.Ns.Api.Delete("pods", "consul-2");
 
-        PSObject finding = set.Finding("VolumeOnOtherNode", "volume-on-deleted-node", until: static found => found.Text("Fix").Length > 0);
+        PSObject finding = set.Finding("VolumeOnOtherNode", "volume-on-deleted-node", until: static found =>
+            found.Text("Fix").Length > 0
+        );
 
         Assert.Contains(
             "A restart does not fix this",
@@ -60,7 +62,10 @@ public sealed class StrandedServerScenario
     public void Creation_on_volumes_of_root_ends_with_the_error_of_Consul(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "readonly", null);
-        string[] folders = [.. set.Servers.Select(server => Directory.CreateDirectory(Path.Combine(set.Ns.Folder, server)).FullName)];
+        string[] folders =
+        [
+            .. set.Servers.Select(server => Directory.CreateDirectory(Path.Combine(set.Ns.Folder, server)).FullName),
+        ];
         foreach ((string server, string folder) in set.Servers.Zip(folders))
         {
             set.Ns.Api.Create(
@@ -82,7 +87,11 @@ public sealed class StrandedServerScenario
             );
         }
 
-        set.AssertFails("New-ConsulPetSet consul -Image $image -StorageSize 1Gi -Wait -TimeoutSeconds 3600", "WaitTimedOut", "permission denied");
+        set.AssertFails(
+            "New-ConsulPetSet consul -Image $image -StorageSize 1Gi -Wait -TimeoutSeconds 3600",
+            "WaitTimedOut",
+            "permission denied"
+        );
         set.Finding("VolumeNotWritable", "volume-not-writable");
 
         Array.ForEach(folders, static folder => File.SetUnixFileMode(folder, (UnixFileMode)0b111_111_111));
@@ -149,11 +158,19 @@ public sealed class RenewedCertificateScenario
     // Writes the Secret as cert-manager does.
     private static void Store(BrokenSet set, TimeSpan validity)
     {
-        using var ca = X509Certificate2.CreateFromPem(set.Ns.Api.Secret("consul-ca", "ca.crt"), set.Ns.Api.Secret("consul-ca", "ca.key"));
+        using var ca = X509Certificate2.CreateFromPem(
+            set.Ns.Api.Secret("consul-ca", "ca.crt"),
+            set.Ns.Api.Secret("consul-ca", "ca.key")
+        );
         using var used = X509Certificate2.CreateFromPem(set.Ns.Api.Secret("consul-server-secrets", "tls.crt"));
         var request = new CertificateRequest(used.SubjectName, used.PublicKey, HashAlgorithmName.SHA256);
         used.Extensions.ToList().ForEach(request.CertificateExtensions.Add);
-        using X509Certificate2 issued = request.Create(ca, used.NotBefore, DateTimeOffset.UtcNow + validity, RandomNumberGenerator.GetBytes(8));
+        using X509Certificate2 issued = request.Create(
+            ca,
+            used.NotBefore,
+            DateTimeOffset.UtcNow + validity,
+            RandomNumberGenerator.GetBytes(8)
+        );
         string encoded = Convert.ToBase64String(Encoding.UTF8.GetBytes(issued.ExportCertificatePem()));
         set.Ns.Api.Patch(
             "secrets",

@@ -13,9 +13,19 @@ public sealed class DiagnosticScenario
         using Shell reader = ns.ReaderShell();
         shell.Bootstrap("consul", $"-Secure {QuickServersWithoutLeaving}");
         Wait.Until(() => Save(ns, shell, "healthy").Length == 0, () => Read(ns, "healthy/summary.txt"));
-        Assert.Contains(shell.Servers()["consul-1"].Text("NodeId"), Read(ns, "healthy/servers/consul-0/raft.json"), StringComparison.Ordinal);
-        Assert.Equal("DiagnosticExists", shell.Run($"Save-ConsulDiagnostic consul '{ns.Folder}/healthy.zip' @kube").ErrorId);
-        Assert.Equal("DiagnosticUnwritable", shell.Run($"Save-ConsulDiagnostic consul '{ns.Folder}/none/x.zip' @kube").ErrorId);
+        Assert.Contains(
+            shell.Servers()["consul-1"].Text("NodeId"),
+            Read(ns, "healthy/servers/consul-0/raft.json"),
+            StringComparison.Ordinal
+        );
+        Assert.Equal(
+            "DiagnosticExists",
+            shell.Run($"Save-ConsulDiagnostic consul '{ns.Folder}/healthy.zip' @kube").ErrorId
+        );
+        Assert.Equal(
+            "DiagnosticUnwritable",
+            shell.Run($"Save-ConsulDiagnostic consul '{ns.Folder}/none/x.zip' @kube").ErrorId
+        );
         AssertCapacity(shell);
 
         try
@@ -24,7 +34,8 @@ public sealed class DiagnosticScenario
         }
         finally
         {
-            // The search covers the extracted files, and would also find the secrets that this test put into the objects.
+            // The search covers the extracted files, and would also find the secrets that this test put into the
+            // objects.
             ns.Api.Delete("statefulsets", "consul");
             Wait.Until(() => ns.Api.Names("pods", "controllerrevisions").Length == 0, "the set is not deleted");
         }
@@ -36,7 +47,11 @@ public sealed class DiagnosticScenario
     {
         Assert.Matches(@"consul-\d has \S+i of \S+i free in /", shell.WaitForCheck("Disk", "Passed").Text("Detail"));
         Assert.Matches(@"consul-\d uses [1-9]\d*Mi for data", shell.WaitForCheck("Memory", "Passed").Text("Detail"));
-        Assert.Contains("the leader keeps its log for", shell.WaitForCheck("CatchUp", "Passed").Text("Detail"), StringComparison.Ordinal);
+        Assert.Contains(
+            "the leader keeps its log for",
+            shell.WaitForCheck("CatchUp", "Passed").Text("Detail"),
+            StringComparison.Ordinal
+        );
 
         // The mesh is on by default since Consul 1.14.
         Assert.Matches(
@@ -49,7 +64,11 @@ public sealed class DiagnosticScenario
     {
         // Someone writes secrets into the manifests, and adds an init container that prints them and fails.
         string secrets = $"{ns.Api.ConsulToken("consul")} {ns.GossipKey("consul")}";
-        ns.Api.Patch("configmaps", ns.ConfigMapOf("consul-0"), """{ "metadata": { "annotations": { "note": "password = 'sesame-map'" } } }""");
+        ns.Api.Patch(
+            "configmaps",
+            ns.ConfigMapOf("consul-0"),
+            """{ "metadata": { "annotations": { "note": "password = 'sesame-map'" } } }"""
+        );
         ns.Api.Patch(
             "statefulsets",
             "consul",
@@ -63,7 +82,10 @@ public sealed class DiagnosticScenario
         Wait.Until(() => ns.Api.Names("controllerrevisions").Length > 1, "the controller does not see the template");
         ns.Api.KillPods("consul-1", "consul-2");
         Wait.Until(
-            () => reader.Run("Get-ConsulPetLog consul @kube -Previous -Tail 1 | Where-Object Message -eq 'disk is full'").Output.Count == 2,
+            () =>
+                reader
+                    .Run("Get-ConsulPetLog consul @kube -Previous -Tail 1 | Where-Object Message -eq 'disk is full'")
+                    .Output.Count == 2,
             "the logs of the init containers are missing"
         );
 
@@ -72,7 +94,11 @@ public sealed class DiagnosticScenario
             () => !Save(ns, shell, "operator").Any(static part => Regex.IsMatch(part, "^checks|metrics|consul-0:")),
             () => Read(ns, "operator/summary.txt")
         );
-        Assert.Contains("servers/consul-1: Consul does not run", Read(ns, "operator/summary.txt"), StringComparison.Ordinal);
+        Assert.Contains(
+            "servers/consul-1: Consul does not run",
+            Read(ns, "operator/summary.txt"),
+            StringComparison.Ordinal
+        );
         shell.WaitForCheck("Disk", "Passed");
         reader.WaitForCheck("Disk", "Skipped");
         Assert.Contains("Failed", Read(ns, "operator/checks.txt"), StringComparison.Ordinal);
@@ -80,7 +106,10 @@ public sealed class DiagnosticScenario
 
         // A reader cannot read the Secrets, so only names and forms show what is secret.
         const string Log = "reader/servers/consul-1/prepare.log";
-        Wait.Until(() => Save(ns, reader, "reader").Length > 0 && Read(ns, Log).Length > 0, () => Read(ns, "reader/summary.txt"));
+        Wait.Until(
+            () => Save(ns, reader, "reader").Length > 0 && Read(ns, Log).Length > 0,
+            () => Read(ns, "reader/summary.txt")
+        );
         Assert.Matches(@"\[hidden\] \[uuid-\d+\] \[hidden\]", Read(ns, Log));
         Assert.DoesNotContain(Directory.GetFiles(ns.Folder, "*", SearchOption.AllDirectories), static file =>
             File.ReadAllText(file).Contains("sesame", StringComparison.Ordinal)
@@ -91,7 +120,9 @@ public sealed class DiagnosticScenario
     private static string[] Save(TestNamespace ns, Shell shell, string name)
     {
         string path = Path.Combine(ns.Folder, name);
-        var missing = (IList<string>)shell.One($"Save-ConsulDiagnostic consul '{path}.zip' @kube -Force").Properties["Missing"].Value;
+        var missing =
+            (IList<string>)
+                shell.One($"Save-ConsulDiagnostic consul '{path}.zip' @kube -Force").Properties["Missing"].Value;
         ZipFile.ExtractToDirectory($"{path}.zip", path, overwriteFiles: true);
         return [.. missing];
     }

@@ -5,7 +5,9 @@ using Xunit.Abstractions;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>One server really drops a write, because a named pipe as its PID file holds it in the middle of one start.</summary>
+/// <summary>
+/// One server really drops a write, because a named pipe as its PID file holds it in the middle of one start.
+/// </summary>
 public sealed class DifferentDataScenario(ITestOutputHelper output)
 {
     private const string Folder = "/consul/data/raft";
@@ -16,11 +18,19 @@ public sealed class DifferentDataScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "differ");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", QuickServersWithoutLeaving.Replace("leave_on_terminate", $"pid_file = '{Folder}/pid'; leave_on_terminate") + $" {Unguarded}");
+        shell.Bootstrap(
+            "consul",
+            QuickServersWithoutLeaving.Replace("leave_on_terminate", $"pid_file = '{Folder}/pid'; leave_on_terminate")
+                + $" {Unguarded}"
+        );
         var data = new UserData(ns);
         foreach (int[] keys in Enumerable.Range(0, Keys).Chunk(128))
         {
-            ns.Api.PutConsul("consul-0", "txn", $"[{string.Join(',', keys.Select(static key => $$"""{"KV":{"Verb":"set","Key":"many/{{key}}"} }"""))}]");
+            ns.Api.PutConsul(
+                "consul-0",
+                "txn",
+                $"[{string.Join(',', keys.Select(static key => $$"""{"KV":{"Verb":"set","Key":"many/{{key}}"} }"""))}]"
+            );
         }
 
         foreach ((string service, string cure) in new[] { ("db", "Restart-ConsulPet"), ("shop", "Reset-ConsulPet") })
@@ -35,7 +45,11 @@ public sealed class DifferentDataScenario(ITestOutputHelper output)
             PSObject check = shell.One("Test-ConsulPetSet consul @kube -Deep | Where-Object Name -eq Data");
             output.WriteLine($"{check.Text("Detail")} {check.Text("Fix")}");
             Assert.Equal("Failed", check.Text("Result"));
-            Assert.StartsWith($"{server} lacks the current version of service-intentions '{service}'. ", check.Text("Detail"), StringComparison.Ordinal);
+            Assert.StartsWith(
+                $"{server} lacks the current version of service-intentions '{service}'. ",
+                check.Text("Detail"),
+                StringComparison.Ordinal
+            );
             Assert.StartsWith($"{cure} {server} ", check.Text("Fix"), StringComparison.Ordinal);
 
             Assert.Equal("ServerDataDiffers", shell.Run($"Move-ConsulLeader consul @kube -To {server}").ErrorId);
@@ -61,13 +75,20 @@ public sealed class DifferentDataScenario(ITestOutputHelper output)
         // The intention is then the only entry that the server applies again.
         TakeSnapshot(ns, server);
         string leader = shell.Leader();
-        ns.Api.PutConsul(leader, "config", $$"""{"Kind":"service-intentions","Name":"{{service}}","Sources":[{"Name":"web","Action":"deny"}]}""");
+        ns.Api.PutConsul(
+            leader,
+            "config",
+            $$"""{"Kind":"service-intentions","Name":"{{service}}","Sources":[{"Name":"web","Action":"deny"}]}"""
+        );
 
         // Consul cannot delete the pipe when it stops, because the folder is read-only.
         ns.Api.Run(server, "sh", "-c", $"rm {Folder}/pid && mkfifo {Folder}/pid && chmod 555 {Folder}");
         Dictionary<string, string> uids = ns.Api.PodUids();
         ns.Api.Delete("pods", server);
-        Wait.Until(() => ns.Api.PodUids().GetValueOrDefault(server, uids[server]) != uids[server], "the Pod is not created again");
+        Wait.Until(
+            () => ns.Api.PodUids().GetValueOrDefault(server, uids[server]) != uids[server],
+            "the Pod is not created again"
+        );
 
         // A server learns with the second write that the first one is committed.
         for (int write = 0; write < 2; write++)
@@ -93,7 +114,10 @@ public sealed class DifferentDataScenario(ITestOutputHelper output)
 /// <summary>Healthy servers pass the check 'Data', whatever clients do.</summary>
 public sealed class SameDataScenario(ITestOutputHelper output)
 {
-    private static readonly int Runs = int.Parse(Environment.GetEnvironmentVariable("CONSULPETS_TEST_COMPARISONS") ?? "3", CultureInfo.InvariantCulture);
+    private static readonly int Runs = int.Parse(
+        Environment.GetEnvironmentVariable("CONSULPETS_TEST_COMPARISONS") ?? "3",
+        CultureInfo.InvariantCulture
+    );
 
     [Scenario(ClusterKind.Sandbox)]
     public async Task Constant_writes_and_changing_health_checks_raise_no_alarm(ClusterKind cluster)
@@ -115,7 +139,12 @@ public sealed class SameDataScenario(ITestOutputHelper output)
             .. Enumerable
                 .Range(0, 3)
                 .Select(server =>
-                    Task.Factory.StartNew(() => Write(ns, $"consul-{server}", ending.Token), default, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                    Task.Factory.StartNew(
+                        () => Write(ns, $"consul-{server}", ending.Token),
+                        default,
+                        TaskCreationOptions.LongRunning,
+                        TaskScheduler.Default
+                    )
                 ),
         ];
         try
@@ -157,13 +186,27 @@ public sealed class SameDataScenario(ITestOutputHelper output)
         for (int round = 0; !ending.IsCancellationRequested; round++)
         {
             string status = round % 2 == 0 ? "passing" : "critical";
-            string check = $$"""{"CheckID":"alive","Name":"alive","ServiceID":"web","Status":"{{status}}","Output":"{{round}}"}""";
+            string check =
+                $$"""{"CheckID":"alive","Name":"alive","ServiceID":"web","Status":"{{status}}","Output":"{{round}}"}""";
             string service = $$"""{"Service":"web","Port":80,"Tags":["{{round / 3}}"]}""";
-            Send(HttpMethod.Put, "catalog/register", $$"""{"Node":"of-{{server}}","Address":"127.0.0.1","Service":{{service}},"Check":{{check}} }""");
+            Send(
+                HttpMethod.Put,
+                "catalog/register",
+                $$"""{"Node":"of-{{server}}","Address":"127.0.0.1","Service":{{service}},"Check":{{check}} }"""
+            );
             Send(HttpMethod.Put, $"kv/busy/{server}/{round}", "x");
             Send(HttpMethod.Put, "kv/busy/counter", $"{round}");
-            Send(HttpMethod.Put, "config", $$"""{"Kind":"service-resolver","Name":"{{server}}","ConnectTimeout":"{{round + 1}}s"}""");
-            if (Send(HttpMethod.Put, "session/create", """{"Behavior":"delete","LockDelay":"0s","TTL":"10s"}""")?.At("ID").GetString() is { } session)
+            Send(
+                HttpMethod.Put,
+                "config",
+                $$"""{"Kind":"service-resolver","Name":"{{server}}","ConnectTimeout":"{{round + 1}}s"}"""
+            );
+            if (
+                Send(HttpMethod.Put, "session/create", """{"Behavior":"delete","LockDelay":"0s","TTL":"10s"}""")
+                    ?.At("ID")
+                    .GetString() is
+                { } session
+            )
             {
                 Send(HttpMethod.Put, $"kv/busy/lock?acquire={session}", "x");
                 Send(HttpMethod.Put, $"session/destroy/{session}", null);

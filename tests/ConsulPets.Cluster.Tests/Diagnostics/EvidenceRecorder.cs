@@ -9,15 +9,17 @@ using System.Text.Json.Serialization.Metadata;
 namespace ConsulPets.Cluster.Tests.Diagnostics;
 
 /// <summary>
-/// With CONSULPETS_WRITE_EVIDENCE=1, stores what the module reads about a broken set, so that the Model's tests can replay it. The engine is loaded by the
-/// module, so it is called by reflection.
+/// With CONSULPETS_WRITE_EVIDENCE=1, stores what the module reads about a broken set, so that the Model's tests can
+/// replay it. The engine is loaded by the module, so it is called by reflection.
 /// </summary>
 internal static class EvidenceRecorder
 {
     private static readonly JsonSerializerOptions Options = new()
     {
         TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(static type =>
-            type.Properties.Where(static property => property.Set is null).ToList().ForEach(computed => type.Properties.Remove(computed))
+            type.Properties.Where(static property => property.Set is null)
+                .ToList()
+                .ForEach(computed => type.Properties.Remove(computed))
         ),
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
@@ -33,13 +35,32 @@ internal static class EvidenceRecorder
 
         CancellationToken none = CancellationToken.None;
         object choice = New("ClusterChoice", asAdmin ? ns.Cluster.AdminKubeConfig : ns.KubeConfig, null);
-        object api = New("KubernetesApi", Result(TypeOf("KubernetesConnection").GetMethod("OpenAsync")!.Invoke(null, [choice, none])));
+        object api = New(
+            "KubernetesApi",
+            Result(TypeOf("KubernetesConnection").GetMethod("OpenAsync")!.Invoke(null, [choice, none]))
+        );
         object cluster = New("ClusterConnection", api);
-        cluster.GetType().GetProperty("Route")!.SetValue(cluster, New("SessionRoute", api, Guid.Empty, null, null, null, false));
+        cluster
+            .GetType()
+            .GetProperty("Route")!
+            .SetValue(cluster, New("SessionRoute", api, Guid.Empty, null, null, null, false));
         object observer = New("PetSetObserver", cluster);
         MethodInfo observe = observer.GetType().GetMethod("ObserveAsync")!;
-        object questions = Activator.CreateInstance(observe.GetParameters()[1].ParameterType, false, false, true, true, true)!;
-        object observation = Call(observer, "ObserveAsync", Call(observer, "GetWorkloadAsync", ns.Name, set, none), questions, none);
+        object questions = Activator.CreateInstance(
+            observe.GetParameters()[1].ParameterType,
+            false,
+            false,
+            true,
+            true,
+            true
+        )!;
+        object observation = Call(
+            observer,
+            "ObserveAsync",
+            Call(observer, "GetWorkloadAsync", ns.Name, set, none),
+            questions,
+            none
+        );
         var read = (ITuple)Call(New("DiagnosisReader", cluster, observation), "DiagnoseAsync", none);
 
         JsonNode recording = JsonSerializer.SerializeToNode(
@@ -47,7 +68,9 @@ internal static class EvidenceRecorder
             Options
         )!;
         recording["Set"]!.AsObject().Remove("KubeConfig");
-        RemoveCommonSettings([.. recording["Set"]!["Servers"]!.AsArray().Select(static server => server!["Settings"]!.AsObject())]);
+        RemoveCommonSettings([
+            .. recording["Set"]!["Servers"]!.AsArray().Select(static server => server!["Settings"]!.AsObject()),
+        ]);
         recording["Set"]!["Workload"]!.AsObject().Remove("Scope");
         recording["Set"]!["Pods"]!.AsArray().ToList().ForEach(static pod => pod!.AsObject().Remove("StartedImage"));
         foreach (JsonNode? log in recording["Evidence"]!["Logs"]!.AsArray())
@@ -57,7 +80,13 @@ internal static class EvidenceRecorder
             log["Start"]!.AsArray().RemoveAll(static line => (string?)line!["Level"] is not ("Warning" or "Error"));
         }
 
-        string path = Repository.PathOf("tests", "ConsulPets.Model.Tests", "Diagnostics", "Recorded", $"{name}-{ns.Cluster.ConsulVersion}.json");
+        string path = Repository.PathOf(
+            "tests",
+            "ConsulPets.Model.Tests",
+            "Diagnostics",
+            "Recorded",
+            $"{name}-{ns.Cluster.ConsulVersion}.json"
+        );
         File.WriteAllText(path, recording.ToJsonString(Options) + "\n");
     }
 
@@ -70,7 +99,12 @@ internal static class EvidenceRecorder
     // Each server reports some hundred settings, and the rules read only two of those on which all servers agree.
     private static void RemoveCommonSettings(JsonObject[] servers)
     {
-        foreach (string name in servers.SelectMany(static settings => settings.Select(static one => one.Key)).Except(["DataDir", "RaftTrailingLogs"]).ToArray())
+        foreach (
+            string name in servers
+                .SelectMany(static settings => settings.Select(static one => one.Key))
+                .Except(["DataDir", "RaftTrailingLogs"])
+                .ToArray()
+        )
         {
             if (servers.All(settings => JsonNode.DeepEquals(settings[name], servers[0][name])))
             {
@@ -86,7 +120,8 @@ internal static class EvidenceRecorder
             .GetTypes()
             .Single(type => type.Name == name);
 
-    private static object New(string type, params object?[] arguments) => Activator.CreateInstance(TypeOf(type), arguments)!;
+    private static object New(string type, params object?[] arguments) =>
+        Activator.CreateInstance(TypeOf(type), arguments)!;
 
     private static object Call(object target, string method, params object?[] arguments) =>
         Result(target.GetType().GetMethod(method)!.Invoke(target, arguments));

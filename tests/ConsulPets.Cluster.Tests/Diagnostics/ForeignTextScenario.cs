@@ -57,7 +57,8 @@ public sealed class ForeignTextScenario
         Assert.StartsWith("\e[35;5m${\n::error::", name, StringComparison.Ordinal);
         shell.Ok($"Save-ConsulSnapshot text '{ns.Folder}/first.snap' @kube");
         shell.Ok(
-            "Invoke-ConsulApi catalog/register -Method Put -Body @{ Node = 'a'; Address = '10.0.0.9'; Service = @{ Service = $name } } -PetSet text @kube",
+            "Invoke-ConsulApi catalog/register -Method Put -Body @{ Node = 'a'; Address = '10.0.0.9'; "
+                + "Service = @{ Service = $name } } -PetSet text @kube",
             ("name", name)
         );
         shell.Ok("Invoke-ConsulApi 'kv/%23%23vso[x]' -Method Put -Body 1 -PetSet text @kube");
@@ -89,24 +90,35 @@ public sealed class ForeignTextScenario
         ns.Api.Patch("statefulsets", "text", JsonSerializer.Serialize(new { metadata = new { annotations } }));
         AssertHarmless(shell, ns);
 
-        string fix = shell.Ok("Test-ConsulPetSet text @kube | Where-Object Fix -like 'Reset-ConsulPet*'").Output[0].Text("Fix");
-        var command = (CommandAst)Assert.Single(Parser.ParseInput(fix, out _, out _).FindAll(static node => node is CommandAst, true));
+        string fix = shell
+            .Ok("Test-ConsulPetSet text @kube | Where-Object Fix -like 'Reset-ConsulPet*'")
+            .Output[0]
+            .Text("Fix");
+        var command = (CommandAst)
+            Assert.Single(Parser.ParseInput(fix, out _, out _).FindAll(static node => node is CommandAst, true));
         Assert.Equal(pets, (object[])command.CommandElements[1].SafeGetValue());
 
         // Two servers with the same name make the checks report it.
         ns.Api.Patch("statefulsets", "text", """{"spec":{"replicas":2}}""");
-        Wait.Until(() => shell.Ok("Get-ConsulPet -PetSet text @kube | Where-Object Ready").Output.Count == 2, "the second server does not start");
+        Wait.Until(
+            () => shell.Ok("Get-ConsulPet -PetSet text @kube | Where-Object Ready").Output.Count == 2,
+            "the second server does not start"
+        );
         AssertHarmless(shell, ns);
     }
 
     private static void AssertHarmless(Shell shell, TestNamespace ns) =>
-        Assert.All(Commands.Select(command => command.Replace("<folder>", ns.Folder, StringComparison.Ordinal)), command =>
-        {
-            string screen = shell.Show(
-                $"& {{ $VerbosePreference = 'Continue'; try {{ {command} }} catch {{ $_ }} }} 2>&1 | ForEach-Object {{ "
-                    + "$_.Exception ? \"$($_.FullyQualifiedErrorId): $_ $($_.ErrorDetails.RecommendedAction)\" : $_ }"
-            );
-            Assert.DoesNotMatch("CommandNotFound|Parameter\\w+,|ParameterNotFound|#ERR", screen);
-            Assert.DoesNotMatch(Acts, screen);
-        });
+        Assert.All(
+            Commands.Select(command => command.Replace("<folder>", ns.Folder, StringComparison.Ordinal)),
+            command =>
+            {
+                string screen = shell.Show(
+                    $"& {{ $VerbosePreference = 'Continue'; try {{ {command} }} catch {{ $_ }} }} 2>&1 | "
+                        + "ForEach-Object { $_.Exception ? \"$($_.FullyQualifiedErrorId): "
+                        + "$_ $($_.ErrorDetails.RecommendedAction)\" : $_ }"
+                );
+                Assert.DoesNotMatch("CommandNotFound|Parameter\\w+,|ParameterNotFound|#ERR", screen);
+                Assert.DoesNotMatch(Acts, screen);
+            }
+        );
 }

@@ -25,12 +25,21 @@ public sealed class LogScenario
         int count(string text) => seen.Count(line => line.Contains(text, StringComparison.Ordinal));
         try
         {
-            Wait.Until(() => run.IsCompleted || (shell.Servers().Count > 0 && count(" Debug ") > 0), "no debug line arrives");
+            Wait.Until(
+                () => run.IsCompleted || (shell.Servers().Count > 0 && count(" Debug ") > 0),
+                "no debug line arrives"
+            );
             string[] before = Stored(shell);
             shell.Ok("Restart-ConsulPetSet consul @kube");
             string[] stored = [.. before, .. Stored(shell)];
-            Wait.Until(() => run.IsCompleted || !stored.Except(seen).Any(), () => $"lines are missing: {string.Join('\n', stored.Except(seen))}");
-            Assert.False(run.IsCompleted, $"{following.InvocationStateInfo.Reason} {following.Streams.Error.FirstOrDefault()}");
+            Wait.Until(
+                () => run.IsCompleted || !stored.Except(seen).Any(),
+                () => $"lines are missing: {string.Join('\n', stored.Except(seen))}"
+            );
+            Assert.False(
+                run.IsCompleted,
+                $"{following.InvocationStateInfo.Reason} {following.Streams.Error.FirstOrDefault()}"
+            );
             Assert.Equal((10, 5), (count("Starting Consul agent"), count("Exit code")));
 
             // The times of debug lines have only milliseconds, so two of them can be equal.
@@ -45,26 +54,42 @@ public sealed class LogScenario
         Assert.Equal((5, 2), ((int)state.HealthyVoters, (int)state.FailureTolerance));
         Wait.Until(
             () =>
-                shell.Ok("(Watch-ConsulPetSet consul @kube -For Leader).NewEvents.Message -match '^(Started|Completed): Restart-ConsulPetSet'").Output.Count
-                == 2,
+                shell
+                    .Ok(
+                        "(Watch-ConsulPetSet consul @kube -For Leader).NewEvents.Message -match "
+                            + "'^(Started|Completed): Restart-ConsulPetSet'"
+                    )
+                    .Output.Count == 2,
             "the Events of the restart are missing"
         );
     }
 
     private static string[] Stored(Shell shell) =>
-        [.. shell.Ok($"Get-ConsulPetLog consul @kube | ForEach-Object {{ {Line} }}").Output.Select(static line => $"{line}")];
+        [
+            .. shell
+                .Ok($"Get-ConsulPetLog consul @kube | ForEach-Object {{ {Line} }}")
+                .Output.Select(static line => $"{line}"),
+        ];
 
     private static void AssertSelectsLines(Shell shell)
     {
         DateTime[] times =
         [
-            .. shell.Ok("(Get-ConsulPetLog consul @kube -Tail 3 -Since 1h).Time.ToUniversalTime()").Output.Select(static time => (DateTime)time.BaseObject),
+            .. shell
+                .Ok("(Get-ConsulPetLog consul @kube -Tail 3 -Since 1h).Time.ToUniversalTime()")
+                .Output.Select(static time => (DateTime)time.BaseObject),
         ];
         Assert.Equal(15, times.Length);
         Assert.Equal(times.Order(), times);
-        Assert.Matches("Warning|Error", shell.One("Get-ConsulPetLog consul @kube -Pet *-1 -Level Warn -Tail 1").Text("Level"));
+        Assert.Matches(
+            "Warning|Error",
+            shell.One("Get-ConsulPetLog consul @kube -Pet *-1 -Level Warn -Tail 1").Text("Level")
+        );
         Assert.Equal("consul-2", shell.One("Get-ConsulPet consul-2 @kube | Get-ConsulPetLog -Tail 1").Text("Pet"));
-        shell.One("do { Get-ConsulPetSet consul @kube | Get-ConsulPetLog -Follow | ForEach-Object { $_; break } } while ($false)");
+        shell.One(
+            "do { Get-ConsulPetSet consul @kube | Get-ConsulPetLog -Follow | ForEach-Object { $_; "
+                + "break } } while ($false)"
+        );
         Assert.Single(shell.Run("Get-ConsulPetLog consul @kube -Previous").Warnings);
         Assert.Equal("PetNotFound", shell.Run("Get-ConsulPetLog consul @kube -Pet consul-9 -Follow").ErrorId);
         Assert.Equal("ContainerNotFound", shell.Run("Get-ConsulPetLog consul @kube -Container other -Follow").ErrorId);

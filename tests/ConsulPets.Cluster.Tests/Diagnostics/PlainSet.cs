@@ -1,6 +1,8 @@
 namespace ConsulPets.Cluster.Tests.Diagnostics;
 
-/// <summary>A manifest as people write it by hand. Each property is a place in which public reports had their mistake.</summary>
+/// <summary>
+/// A manifest as people write it by hand. Each property is a place in which public reports had their mistake.
+/// </summary>
 internal sealed record PlainSet
 {
     public const string AskForLeader =

@@ -12,16 +12,32 @@ public sealed class ServingScenario
     [Trait(Tier.Trait, Tier.CI)]
     public void Missing_Service_wrong_port_and_connection_limit_are_found(ClusterKind cluster)
     {
-        using var set = new BrokenSet(TestCluster.Of(cluster), "serving", "-Replicas 1 -ServerConfig @{ limits = @{ http_max_conns_per_client = 30 } }");
+        using var set = new BrokenSet(
+            TestCluster.Of(cluster),
+            "serving",
+            "-Replicas 1 -ServerConfig @{ limits = @{ http_max_conns_per_client = 30 } }"
+        );
         set.Ns.Api.Delete("services", "consul");
         set.Shell.Ok(set.First("Serving", "The Service 'consul' does not exist").Text("Fix"));
         Assert.Contains("consul", set.Ns.Api.Names("services"));
 
-        set.Ns.Api.Patch("services", "consul-client", """{"spec":{"ports":[{"name":"http","port":8500,"targetPort":8080}]}}""");
+        set.Ns.Api.Patch(
+            "services",
+            "consul-client",
+            """{"spec":{"ports":[{"name":"http","port":8500,"targetPort":8080}]}}"""
+        );
         set.First("Serving", "Set 'targetPort' to 8500");
-        set.Ns.Api.Patch("services", "consul-client", """{"spec":{"ports":[{"name":"http","port":8500,"targetPort":8500}]}}""");
+        set.Ns.Api.Patch(
+            "services",
+            "consul-client",
+            """{"spec":{"ports":[{"name":"http","port":8500,"targetPort":8500}]}}"""
+        );
 
-        Start(set, "curl -s -Z --parallel-immediate --parallel-max 40 \"http://$POD_IP:8500/v1/kv/w[1-40]?index=999999&wait=100s\"");
+        Start(
+            set,
+            "curl -s -Z --parallel-immediate --parallel-max 40 "
+                + "\"http://$POD_IP:8500/v1/kv/w[1-40]?index=999999&wait=100s\""
+        );
         set.Shell.Ok(set.First("Serving", $"The Pod '{set.Ns.Name}/consul-0' holds 30 connections").Text("Fix"));
         set.Shell.WaitForCheck("Serving", "Passed");
     }
@@ -32,7 +48,9 @@ public sealed class ServingScenario
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "agent-token", $"-Secure {QuickServers}");
         set.Shell.WaitForCheck("AgentTokens", "Passed");
-        Array.ForEach(set.Servers, server => set.Ns.Api.PutConsul(server, "agent/token/agent", $$"""{"Token":"{{OtherToken}}"}"""));
+        Array.ForEach(set.Servers, server =>
+            set.Ns.Api.PutConsul(server, "agent/token/agent", $$"""{"Token":"{{OtherToken}}"}""")
+        );
 
         set.Shell.Fix(set.First("AgentTokens", "agent token of consul-0, consul-1, consul-2"));
 
@@ -44,7 +62,11 @@ public sealed class ServingScenario
     public void Server_at_its_CPU_limit_is_found(ClusterKind cluster)
     {
         const string Small = "@{ cpu = '100m'; memory = '200Mi' }";
-        using var set = new BrokenSet(TestCluster.Of(cluster), "cpu", $"-Replicas 1 -Resources @{{ requests = {Small}; limits = {Small} }}");
+        using var set = new BrokenSet(
+            TestCluster.Of(cluster),
+            "cpu",
+            $"-Replicas 1 -Resources @{{ requests = {Small}; limits = {Small} }}"
+        );
         set.Shell.WaitForCheck("Serving", "Passed");
         Start(set, "sh -c 'while :; do :; done'", seconds: 240);
 
@@ -58,7 +80,9 @@ public sealed class ServingScenario
     public void Rate_limits_that_refuse_each_read_or_write_are_found(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "rates", "-Replicas 1");
-        const string Update = "Update-ConsulPetSet consul @kube -Force -ServerConfig @{ limits = @{ request_limits = @{ mode = 'enforcing'; ";
+        const string Update =
+            "Update-ConsulPetSet consul @kube -Force -ServerConfig @{ limits = @{ request_limits = @{ "
+            + "mode = 'enforcing'; ";
 
         set.Shell.Ok($"{Update} write_rate = 0 }} }} }}");
         set.First("Serving", "refuses each write");
@@ -82,14 +106,24 @@ public sealed class ServingScenario
     public void Primary_datacenter_that_was_never_reached_is_found_without_a_token(ClusterKind cluster)
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "primary", parameters: null);
-        set.Apply(With($$""" "primary_datacenter":"east","acl":{"enabled":true,"default_policy":"deny","tokens":{"replication":"{{OtherToken}}"} } """));
+        set.Apply(
+            With(
+                $$""" "primary_datacenter":"east","acl":{"enabled":true,"default_policy":"deny","tokens":{"replication":"{{OtherToken}}"} } """
+            )
+        );
 
         set.First("Wan", "primary datacenter east");
     }
 
-    private static PlainSet With(string settings) => new() { Variables = $"{{ name: CONSUL_LOCAL_CONFIG, value: '{{{settings}}}' }}" };
+    private static PlainSet With(string settings) =>
+        new() { Variables = $"{{ name: CONSUL_LOCAL_CONFIG, value: '{{{settings}}}' }}" };
 
     // The command ends with its container at the latest.
     private static void Start(BrokenSet set, string command, int seconds = 100) =>
-        set.Ns.Api.Run("consul-0", "sh", "-c", FormattableString.Invariant($"timeout {seconds} {command} > /dev/null 2>&1 &"));
+        set.Ns.Api.Run(
+            "consul-0",
+            "sh",
+            "-c",
+            FormattableString.Invariant($"timeout {seconds} {command} > /dev/null 2>&1 &")
+        );
 }

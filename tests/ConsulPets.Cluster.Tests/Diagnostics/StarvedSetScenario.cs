@@ -11,7 +11,11 @@ public sealed class FullVolumeScenario
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "full", null);
         set.Shell.Ok("New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -NodeSelector @{ none = 'yet' }");
-        set.Ns.Api.Patch("statefulsets", "consul", """{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}""");
+        set.Ns.Api.Patch(
+            "statefulsets",
+            "consul",
+            """{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}"""
+        );
         set.Ns.Api.Patch(
             "statefulsets",
             "consul",
@@ -23,7 +27,9 @@ public sealed class FullVolumeScenario
         set.Shell.Ok("Update-ConsulPetSet consul @kube");
         set.Ns.Api.PutKey("consul-0", "of-consul");
 
-        Array.ForEach(set.Servers, server => set.Ns.Api.Run(server, "sh", "-c", "dd if=/dev/zero of=/consul/data/raft/filler bs=1M || true"));
+        Array.ForEach(set.Servers, server =>
+            set.Ns.Api.Run(server, "sh", "-c", "dd if=/dev/zero of=/consul/data/raft/filler bs=1M || true")
+        );
         PSObject early = set.Shell.Ok("Test-ConsulPetSet consul @kube").Output[0];
         Assert.Equal(("Disk", "Failed"), (early.Text("Name"), early.Text("Result")));
 
@@ -31,14 +37,24 @@ public sealed class FullVolumeScenario
         int written = 0;
         foreach (string value in ((int[])[400_000, 20_000, 1000, 10]).Select(static size => new string('x', size)))
         {
-            Wait.Until(() => Enumerable.Range(0, 20).Any(_ => !set.Ns.Api.TryPutKey("consul-0", $"k/{written++}", value)), "the log does not fill");
+            Wait.Until(
+                () => Enumerable.Range(0, 20).Any(_ => !set.Ns.Api.TryPutKey("consul-0", $"k/{written++}", value)),
+                "the log does not fill"
+            );
             Wait.IsTrueWithin(TimeSpan.FromSeconds(20), () => set.Ns.Api.Leader("consul-0", Wait.Limit) is not null);
         }
 
-        Wait.Until(() => !set.Ns.Api.TryPutKey("consul-0", $"k/{written++}") && set.Shell.Leader().Length == 0, "a leader lasts");
+        Wait.Until(
+            () => !set.Ns.Api.TryPutKey("consul-0", $"k/{written++}") && set.Shell.Leader().Length == 0,
+            "a leader lasts"
+        );
         PSObject finding = set.Finding("VolumeFull", "volumes-full");
 
-        Assert.Contains("Waiting does not help. Enlarge the file system of /consul/data/raft", finding.Text("Detail"), StringComparison.Ordinal);
+        Assert.Contains(
+            "Waiting does not help. Enlarge the file system of /consul/data/raft",
+            finding.Text("Detail"),
+            StringComparison.Ordinal
+        );
         set.AssertFails("Wait-ConsulPetSet consul -TimeoutSeconds 3600", "WaitTimedOut", "no space left");
         Array.ForEach(set.Servers, server => set.Ns.Api.Run(server, "rm", "/consul/data/raft/filler"));
         set.AssertHealthy();
@@ -58,8 +74,12 @@ public sealed class OutOfMemoryScenario
 
         Wait.Until(
             () =>
-                Enumerable.Range(0, 20).Count(_ => !set.Ns.Api.TryPutKey(set.Servers[written % 3], $"big/{written++}", value)) > 1
-                && set.Ns.Api.List("pods").Count(static pod => $"{pod.At("status")}".Contains("CrashLoopBackOff", StringComparison.Ordinal)) > 1,
+                Enumerable
+                    .Range(0, 20)
+                    .Count(_ => !set.Ns.Api.TryPutKey(set.Servers[written % 3], $"big/{written++}", value)) > 1
+                && set.Ns.Api.List("pods")
+                    .Count(static pod => $"{pod.At("status")}".Contains("CrashLoopBackOff", StringComparison.Ordinal))
+                    > 1,
             "the servers are not killed"
         );
         PSObject finding = set.Finding("OutOfMemory", "out-of-memory");
@@ -68,7 +88,12 @@ public sealed class OutOfMemoryScenario
         set.Shell.Ok(finding.Text("Fix"));
 
         // A modern Consul can exceed the first suggestion too, and then gets a second one.
-        Wait.Until(() => (finding = set.Shell.Ok("Test-ConsulPetSet consul @kube").Output[0]).Text("Result") != "Failed" || IsKilled(), "the set stays broken");
+        Wait.Until(
+            () =>
+                (finding = set.Shell.Ok("Test-ConsulPetSet consul @kube").Output[0]).Text("Result") != "Failed"
+                || IsKilled(),
+            "the set stays broken"
+        );
         if (IsKilled())
         {
             set.Shell.Ok(finding.Text("Fix"));

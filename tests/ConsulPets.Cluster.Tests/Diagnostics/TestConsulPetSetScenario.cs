@@ -2,7 +2,9 @@ using System.Management.Automation;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Creates the faults that Test-ConsulPetSet reports, and fixes them with the very commands that it names.</summary>
+/// <summary>
+/// Creates the faults that Test-ConsulPetSet reports, and fixes them with the very commands that it names.
+/// </summary>
 public sealed class TestConsulPetSetScenario
 {
     private const string UnusedClaim = """
@@ -92,7 +94,11 @@ public sealed class TestConsulPetSetScenario
     private static void RestrictNodes(TestNamespace ns, Shell shell)
     {
         using Shell admin = ns.NewShell(ns.Cluster.AdminKubeConfig);
-        ns.Api.Patch("statefulsets", "consul", """{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}""");
+        ns.Api.Patch(
+            "statefulsets",
+            "consul",
+            """{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}"""
+        );
         ns.Api.Patch(
             "statefulsets",
             "consul",
@@ -109,8 +115,16 @@ public sealed class TestConsulPetSetScenario
         // An operator cannot list nodes.
         shell.WaitForCheck("Nodes", "Skipped");
 
-        ns.Api.Patch("statefulsets", "consul", """{"spec":{"template":{"spec":{"nodeSelector":null,"affinity":null}}}}""");
-        ns.Api.Patch("statefulsets", "consul", """{"spec":{"template":{"metadata":{"annotations":{"changed":"yes"}}}}}""");
+        ns.Api.Patch(
+            "statefulsets",
+            "consul",
+            """{"spec":{"template":{"spec":{"nodeSelector":null,"affinity":null}}}}"""
+        );
+        ns.Api.Patch(
+            "statefulsets",
+            "consul",
+            """{"spec":{"template":{"metadata":{"annotations":{"changed":"yes"}}}}}"""
+        );
         PSObject update = shell.WaitForCheck("Update", "Warning", targets: ["consul-0", "consul-1", "consul-2"]);
         Assert.StartsWith("Update-ConsulPetSet consul ", update.Text("Fix"), StringComparison.Ordinal);
         shell.Fix(update);
@@ -119,7 +133,11 @@ public sealed class TestConsulPetSetScenario
 
     private static void StopUpdate(TestNamespace ns, Shell shell)
     {
-        ns.Api.Patch("statefulsets", "consul", """{"spec":{"updateStrategy":{"type":"RollingUpdate","rollingUpdate":{"partition":2}}}}""");
+        ns.Api.Patch(
+            "statefulsets",
+            "consul",
+            """{"spec":{"updateStrategy":{"type":"RollingUpdate","rollingUpdate":{"partition":2}}}}"""
+        );
         SetImage(ns, "hashicorp/consl:1.8.7");
         PSObject? image = null;
 
@@ -142,14 +160,19 @@ public sealed class TestConsulPetSetScenario
 
     private static void LoseQuorum(TestNamespace ns, Shell shell)
     {
-        ns.Api.Patch("statefulsets", "consul", """{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}""");
+        ns.Api.Patch(
+            "statefulsets",
+            "consul",
+            """{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}"""
+        );
         SetImage(ns, TestCluster.MissingImage);
         Assert.Equal("PetSetIsUpdating", shell.Run("Restart-ConsulPet consul-2 @kube").ErrorId);
         Assert.Equal("ImageNotUsable", shell.Run("Update-ConsulPetSet consul @kube").ErrorId);
         ns.Api.KillPods("consul-2");
         Wait.Until(
             () =>
-                shell.Run("Wait-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 10").Errors is [{ } error] && NamesMissingImage(error.Exception.Message),
+                shell.Run("Wait-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 10").Errors is [{ } error]
+                && NamesMissingImage(error.Exception.Message),
             "the command does not report the missing image"
         );
 
@@ -163,7 +186,9 @@ public sealed class TestConsulPetSetScenario
 
         ns.Api.KillPods(follower);
         Wait.Until(
-            () => shell.One("Get-ConsulPetSet consul @kube") is var set && (set.Text("Status"), set.Text("FailureTolerance")) == ("NoLeader", "0"),
+            () =>
+                shell.One("Get-ConsulPetSet consul @kube") is var set
+                && (set.Text("Status"), set.Text("FailureTolerance")) == ("NoLeader", "0"),
             () => shell.Show("Get-ConsulPetSet consul @kube")
         );
         Assert.Equal("NoConsulLeader", shell.Run($"Restart-ConsulPet {leader} @kube -Force").ErrorId);
@@ -185,6 +210,10 @@ public sealed class TestConsulPetSetScenario
         ns.Api.Patch(
             "statefulsets",
             "consul",
-            """{"spec":{"template":{"spec":{"containers":[{"name":"consul","image":"IMAGE"}]}}}}""".Replace("IMAGE", image, StringComparison.Ordinal)
+            """{"spec":{"template":{"spec":{"containers":[{"name":"consul","image":"IMAGE"}]}}}}""".Replace(
+                "IMAGE",
+                image,
+                StringComparison.Ordinal
+            )
         );
 }

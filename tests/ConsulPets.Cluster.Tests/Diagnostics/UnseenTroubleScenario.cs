@@ -13,21 +13,41 @@ public sealed class BadHelmValueScenario
         var helm = new Helm(set.Ns, Helm.Programs[0]);
         new HelmRelease(set.Ns, isSecured: false).Install(set.Shell);
         set.Fill();
-        helm.Run($"upgrade consul {HelmRelease.Chart} --reuse-values --set server.extraSetting=ui_konfig,server.logLevel=warn");
+        helm.Run(
+            $"upgrade consul {HelmRelease.Chart} --reuse-values --set "
+                + "server.extraSetting=ui_konfig,server.logLevel=warn"
+        );
 
         PSObject finding = set.Finding("Crash", "helm-unknown-config-key");
 
         string detail = finding.Text("Detail");
-        Assert.True(Regex.IsMatch(detail, "ui_konfig.* Helm changed .*server.extraSetting.* do not restart consul-server-0, consul-server-1"), detail);
-        Assert.StartsWith("helm get values consul --revision 1 --output yaml", finding.Text("Fix"), StringComparison.Ordinal);
+        Assert.True(
+            Regex.IsMatch(
+                detail,
+                "ui_konfig.* Helm changed .*server.extraSetting.* do not restart consul-server-0, consul-server-1"
+            ),
+            detail
+        );
+        Assert.StartsWith(
+            "helm get values consul --revision 1 --output yaml",
+            finding.Text("Fix"),
+            StringComparison.Ordinal
+        );
 
         // A diagnosis finds no crash while the kubelet reports the next start as running.
         set.WaitForBackOff(set.Servers[2]);
-        Assert.Contains("A rollback restores only", set.Shell.Show("Undo-ConsulPetSet consul-server @kube -WhatIf"), StringComparison.Ordinal);
+        Assert.Contains(
+            "A rollback restores only",
+            set.Shell.Show("Undo-ConsulPetSet consul-server @kube -WhatIf"),
+            StringComparison.Ordinal
+        );
         Assert.Equal("ServerConfigInvalid", set.Shell.Run("Undo-ConsulPetSet consul-server @kube").ErrorId);
         Assert.Equal("WaitTimedOut", set.Shell.Run("Undo-ConsulPetSet consul-server @kube -Force").ErrorId);
 
-        helm.Run($"upgrade consul {HelmRelease.Chart} --values - --set server.updatePartition=99", helm.Run("get values consul --revision 1 --output yaml"));
+        helm.Run(
+            $"upgrade consul {HelmRelease.Chart} --values - --set server.updatePartition=99",
+            helm.Run("get values consul --revision 1 --output yaml")
+        );
         set.Shell.Ok("Update-ConsulPetSet consul-server @kube -UnhealthyFirst");
         set.AssertHealthy();
     }
@@ -41,7 +61,8 @@ public sealed class SlowFollowerScenario
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Follower_behind_a_slow_link_is_not_restarted(ClusterKind cluster)
     {
-        const string Settings = "-ServerConfig @{ raft_trailing_logs = 20; raft_snapshot_threshold = 20; raft_snapshot_interval = '5s' }";
+        const string Settings =
+            "-ServerConfig @{ raft_trailing_logs = 20; raft_snapshot_threshold = 20; raft_snapshot_interval = '5s' }";
         using var set = new BrokenSet(TestCluster.Of(cluster), "behind", Settings);
         (string leader, string follower) = (set.Shell.Leader(), set.Shell.LastFollower());
         set.Firewall(follower, $"-A {Large} -m limit --limit 1/second --limit-burst 1 -j ACCEPT");
@@ -53,7 +74,10 @@ public sealed class SlowFollowerScenario
 
         PSObject finding = set.Finding("FallsBehind", "follower-never-catches-up");
 
-        Assert.Matches($@"^{follower} trails the leader by \d+ entries. The leader has deleted the missing entries", finding.Text("Detail"));
+        Assert.Matches(
+            $@"^{follower} trails the leader by \d+ entries. The leader has deleted the missing entries",
+            finding.Text("Detail")
+        );
         set.Firewall(follower, "-F INPUT");
         set.Obey();
     }
@@ -67,12 +91,21 @@ public sealed class OldDataScenario
     {
         using var set = new BrokenSet(TestCluster.Of(cluster), "ten-days", QuickServersWithoutLeaving);
         long then = DateTimeOffset.UtcNow.AddDays(-10).ToUnixTimeSeconds();
-        Array.ForEach(set.Servers, server => set.Ns.Api.Run(server, "sh", "-c", $"echo '{{\"last_seen_unix\":{then}}}' > /consul/data/server_metadata.json"));
+        Array.ForEach(set.Servers, server =>
+            set.Ns.Api.Run(
+                server,
+                "sh",
+                "-c",
+                $"echo '{{\"last_seen_unix\":{then}}}' > /consul/data/server_metadata.json"
+            )
+        );
         set.Ns.Api.KillPods(set.Servers);
 
         if (Version.Parse(set.Ns.Cluster.ConsulVersion.Split('-')[0]) >= new Version(1, 15, 3))
         {
-            PSObject finding = set.Finding("DataTooOld", "stopped-for-ten-days", until: static found => found.Text("Fix").Length > 0);
+            PSObject finding = set.Finding("DataTooOld", "stopped-for-ten-days", until: static found =>
+                found.Text("Fix").Length > 0
+            );
             Assert.StartsWith("Restart-ConsulPet consul-", finding.Text("Fix"), StringComparison.Ordinal);
         }
 

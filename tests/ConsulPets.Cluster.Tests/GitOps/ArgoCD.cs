@@ -4,12 +4,14 @@ using System.Text.Json;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// The real application controller and repository server of Argo CD, as local processes. They apply a Git repository to the namespace of a test, with self-heal
-/// and pruning.
+/// The real application controller and repository server of Argo CD, as local processes. They apply a Git repository to
+/// the namespace of a test, with self-heal and pruning.
 /// </summary>
 internal sealed class ArgoCD : IDisposable
 {
-    private static readonly string[] Programs = (Environment.GetEnvironmentVariable("CONSULPETS_TEST_ARGOCD") ?? string.Empty).Split(Path.PathSeparator);
+    private static readonly string[] Programs = (
+        Environment.GetEnvironmentVariable("CONSULPETS_TEST_ARGOCD") ?? string.Empty
+    ).Split(Path.PathSeparator);
 
     private readonly TestNamespace ns;
     private readonly Kubectl kubectl;
@@ -24,12 +26,18 @@ internal sealed class ArgoCD : IDisposable
     }
 
     public static string? SkipReason { get; } =
-        Programs.Length == 2 && Programs.All(File.Exists) ? Kubectl.SkipReason : "needs Argo CD: export CONSULPETS_TEST_ARGOCD=\"$(tests/cluster/argocd.sh)\"";
+        Programs.Length == 2 && Programs.All(File.Exists)
+            ? Kubectl.SkipReason
+            : "needs Argo CD: export CONSULPETS_TEST_ARGOCD=\"$(tests/cluster/argocd.sh)\"";
 
     /// <summary>The namespace of the Application.</summary>
     public string Namespace { get; }
 
-    private string Logs => string.Join('\n', Directory.GetFiles(folder, "*.log").SelectMany(static log => File.ReadLines(log).TakeLast(10).Prepend(log)));
+    private string Logs =>
+        string.Join(
+            '\n',
+            Directory.GetFiles(folder, "*.log").SelectMany(static log => File.ReadLines(log).TakeLast(10).Prepend(log))
+        );
 
     /// <summary>Starts the programs, which do nothing until <see cref="Follow"/>.</summary>
     public void Start()
@@ -64,16 +72,24 @@ internal sealed class ArgoCD : IDisposable
             """
         );
 
-        int redis = Listen("redis", port => [Programs[1], "--bind", "127.0.0.1", "--port", $"{port}", "--save", string.Empty]);
+        int redis = Listen("redis", port =>
+            [Programs[1], "--bind", "127.0.0.1", "--port", $"{port}", "--save", string.Empty]
+        );
         string[] Argo(string options) => [Programs[0], "--redis", $"127.0.0.1:{redis}", .. options.Split(' ')];
         int repository = Listen("argocd-repo-server", port =>
-            Argo($"--address 127.0.0.1 --port {port} --metrics-address 127.0.0.1 --metrics-port 0 --disable-tls --revision-cache-expiration 1s")
+            Argo(
+                $"--address 127.0.0.1 --port {port} --metrics-address 127.0.0.1 --metrics-port 0 --disable-tls "
+                    + "--revision-cache-expiration 1s"
+            )
         );
 
         // The controller has no option for the address of its metrics.
         Run(
             "argocd-application-controller",
-            Argo($"--namespace {Namespace} --repo-server 127.0.0.1:{repository} --repo-server-plaintext --metrics-port 0 --app-resync 3 --app-resync-jitter 0")
+            Argo(
+                $"--namespace {Namespace} --repo-server 127.0.0.1:{repository} --repo-server-plaintext "
+                    + "--metrics-port 0 --app-resync 3 --app-resync-jitter 0"
+            )
         );
     }
 
@@ -89,7 +105,9 @@ internal sealed class ArgoCD : IDisposable
               project: default
               source: { repoURL: 'file://{{runbook.Origin}}', path: ., targetRevision: main }
               destination: { server: 'https://kubernetes.default.svc', namespace: {{ns.Name}} }
-              syncPolicy: { automated: { selfHeal: true, prune: true }, syncOptions: [ServerSideApply={{(onServer ? "true" : "false")}}] }
+              syncPolicy: { automated: { selfHeal: true, prune: true }, syncOptions: [ServerSideApply={{(
+                onServer ? "true" : "false"
+            )}}] }
             """
         );
         WaitUntilSynced(runbook);
@@ -103,10 +121,11 @@ internal sealed class ArgoCD : IDisposable
         JsonElement application = default;
         Wait.Until(
             () =>
-                (application = ns.Api.Get($"/apis/argoproj.io/v1alpha1/namespaces/{Namespace}/applications/{runbook.App}")).TryGetProperty(
-                    "status",
-                    out JsonElement status
-                )
+                (
+                    application = ns.Api.Get(
+                        $"/apis/argoproj.io/v1alpha1/namespaces/{Namespace}/applications/{runbook.App}"
+                    )
+                ).TryGetProperty("status", out JsonElement status)
                 && status.TryGetProperty("sync", out JsonElement sync)
                 && sync.TryGetProperty("revision", out JsonElement revision)
                 && (revision.GetString(), sync.At("status").GetString()) == (commit, "Synced"),
@@ -147,7 +166,10 @@ internal sealed class ArgoCD : IDisposable
         // The destination kubernetes.default.svc then means the cluster of this file.
         start.Environment["ARGOCD_FAKE_IN_CLUSTER"] = "true";
         start.Environment["KUBECONFIG"] = Path.GetFullPath(ns.Cluster.AdminKubeConfig);
-        foreach (string variable in (string[])["TMPDIR", "ARGOCD_TLS_DATA_PATH", "ARGOCD_SSH_DATA_PATH", "ARGOCD_PLUGINSOCKFILEPATH"])
+        foreach (
+            string variable in (string[])
+                ["TMPDIR", "ARGOCD_TLS_DATA_PATH", "ARGOCD_SSH_DATA_PATH", "ARGOCD_PLUGINSOCKFILEPATH"]
+        )
         {
             start.Environment[variable] = Directory.CreateDirectory(Path.Combine(folder, variable)).FullName;
         }

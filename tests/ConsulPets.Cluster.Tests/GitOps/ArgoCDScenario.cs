@@ -7,7 +7,8 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class ArgoCDScenario(ITestOutputHelper output)
 {
     internal const string Settings =
-        "-ServerConfig @{ log_level = 'INFO'; ports = @{ serf_wan = -1 }; autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' } }";
+        "-ServerConfig @{ log_level = 'INFO'; ports = @{ serf_wan = -1 }; "
+        + "autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' } }";
 
     private static readonly string[] Servers = ["consul-0", "consul-1", "consul-2"];
 
@@ -45,7 +46,11 @@ public sealed class ArgoCDScenario(ITestOutputHelper output)
         AssertImage(shell, ns.Cluster.OtherConsulImage);
 
         // Before Consul 1.15, the leader gets a new Pod.
-        Assert.InRange(ns.Replaced(uids).Count(), 0, Version.Parse(ns.Cluster.ConsulVersion) < new Version(1, 15) ? 1 : 0);
+        Assert.InRange(
+            ns.Replaced(uids).Count(),
+            0,
+            Version.Parse(ns.Cluster.ConsulVersion) < new Version(1, 15) ? 1 : 0
+        );
         AssertSettled(ns, shell, argo, runbook);
         pods.AssertNeverTwoDown();
         writer.AssertNothingLost();
@@ -108,7 +113,10 @@ public sealed class ArgoCDScenario(ITestOutputHelper output)
             Assert.DoesNotContain("argocd", manifest, StringComparison.Ordinal);
 
             // The pipeline also runs for this commit, and has nothing to do.
-            Dictionary<string, string> uids = ns.Api.PodUids().Where(static pod => Servers.Contains(pod.Key)).ToDictionary();
+            Dictionary<string, string> uids = ns
+                .Api.PodUids()
+                .Where(static pod => Servers.Contains(pod.Key))
+                .ToDictionary();
             runbook.Follow(GitOpsStep.RollOut);
             Assert.Empty(ns.Replaced(uids));
             Assert.Equal($"{size}", shell.WaitUntilStable().Text("HealthyVoters"));
@@ -116,7 +124,8 @@ public sealed class ArgoCDScenario(ITestOutputHelper output)
         }
     }
 
-    internal static void AssertImage(Shell shell, string image) => Assert.All(shell.Servers().Values, server => Assert.Equal(image, server.Text("Image")));
+    internal static void AssertImage(Shell shell, string image) =>
+        Assert.All(shell.Servers().Values, server => Assert.Equal(image, server.Text("Image")));
 
     // Everything that an update writes.
     internal static string Written(TestNamespace ns)
@@ -127,7 +136,8 @@ public sealed class ArgoCDScenario(ITestOutputHelper output)
     }
 
     private static string? LogLevel(TestNamespace ns, string server) =>
-        ns.Api.GetConsul(server, "agent/self").At("DebugConfig") is var settings && settings.TryGetProperty("Logging", out JsonElement logging)
+        ns.Api.GetConsul(server, "agent/self").At("DebugConfig") is var settings
+        && settings.TryGetProperty("Logging", out JsonElement logging)
             ? logging.At("LogLevel").GetString()
             : settings.At("LogLevel").GetString();
 
@@ -136,7 +146,10 @@ public sealed class ArgoCDScenario(ITestOutputHelper output)
         ShellResult refused = shell.Run(command);
         Assert.Equal("PetSetIsManaged", refused.ErrorId);
         Assert.Matches($"Argo CD.*{runbook.App}", $"{refused.Errors[0]}");
-        Assert.Matches($"kubectl .*patch application.* {runbook.App} ", refused.Errors[0].ErrorDetails.RecommendedAction);
+        Assert.Matches(
+            $"kubectl .*patch application.* {runbook.App} ",
+            refused.Errors[0].ErrorDetails.RecommendedAction
+        );
     }
 
     private static void AssertSettled(TestNamespace ns, Shell shell, ArgoCD argo, GitOpsRunbook runbook)

@@ -12,12 +12,16 @@ public sealed partial class ChartPatchScenario
     {
         using var ns = new TestNamespace(cluster, "patch");
         File.WriteAllText(Path.Combine(ns.Folder, "chart.yaml"), new HelmRelease(ns, isSecured: true).Manifest);
-        MatchCollection patches = Patches().Matches(File.ReadAllText(Repository.PathOf("docs", "runbooks", "gitops.md")));
+        MatchCollection patches = Patches()
+            .Matches(File.ReadAllText(Repository.PathOf("docs", "runbooks", "gitops.md")));
         Assert.Equal(2, patches.Count);
         Assert.All(patches, patch =>
         {
             File.WriteAllText(Path.Combine(ns.Folder, "kustomization.yaml"), $"resources: [chart.yaml]\n{patch.Value}");
-            V1StatefulSet set = KubernetesYaml.LoadAllFromString(new Kubectl(ns).Run($"kustomize {ns.Folder}")).OfType<V1StatefulSet>().Single();
+            V1StatefulSet set = KubernetesYaml
+                .LoadAllFromString(new Kubectl(ns).Run($"kustomize {ns.Folder}"))
+                .OfType<V1StatefulSet>()
+                .Single();
             Assert.Equal("OnDelete", set.Spec.UpdateStrategy.Type);
             Assert.Null(set.Spec.UpdateStrategy.RollingUpdate);
         });

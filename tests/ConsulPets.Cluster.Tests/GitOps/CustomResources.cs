@@ -4,7 +4,9 @@ internal static class CustomResources
 {
     private static readonly Lock Defining = new();
 
-    /// <summary>Defines a kind without a schema, unless the cluster has it. It stays, because other scenarios can use it.</summary>
+    /// <summary>
+    /// Defines a kind without a schema, unless the cluster has it. It stays, because other scenarios can use it.
+    /// </summary>
     public static void Define(Kubectl kubectl, string group, string version, string kind)
     {
         string plural = Plural(kind);

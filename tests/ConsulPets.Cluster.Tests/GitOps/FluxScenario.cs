@@ -1,6 +1,9 @@
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>The GitOps runbook with a simulated Flux: a forced server-side apply with the field manager and the labels of its controller.</summary>
+/// <summary>
+/// The GitOps runbook with a simulated Flux: a forced server-side apply with the field manager and the labels of its
+/// controller.
+/// </summary>
 public sealed class FluxScenario
 {
     internal const string Group = "kustomize.toolkit.fluxcd.io";
@@ -21,7 +24,10 @@ public sealed class FluxScenario
         ShellResult refused = shell.Run("Update-ConsulPetSet consul -Image $other");
         Assert.Equal("PetSetIsManaged", refused.ErrorId);
         Assert.Matches($"Flux.*{runbook.App}", $"{refused.Errors[0]}");
-        Assert.Matches($"kubectl .*patch kustomization.* {runbook.App} ", refused.Errors[0].ErrorDetails.RecommendedAction);
+        Assert.Matches(
+            $"kubectl .*patch kustomization.* {runbook.App} ",
+            refused.Errors[0].ErrorDetails.RecommendedAction
+        );
         Assert.Equal(before, ArgoCDScenario.Written(ns));
 
         using var writer = new SteadyWriter(ns, "consul-0", "consul-1", "consul-2");
@@ -37,14 +43,19 @@ public sealed class FluxScenario
         Assert.Equal(before, ArgoCDScenario.Written(ns));
 
         runbook.Follow(GitOpsStep.SuspendFlux);
-        Assert.Contains(shell.Ok("Update-ConsulPetSet consul -Image $image").Warnings, static warning => warning.Contains("Flux", StringComparison.Ordinal));
+        Assert.Contains(shell.Ok("Update-ConsulPetSet consul -Image $image").Warnings, static warning =>
+            warning.Contains("Flux", StringComparison.Ordinal)
+        );
         ArgoCDScenario.AssertImage(shell, ns.Cluster.ConsulImage);
         Assert.Equal("OnDelete", ns.Api.Get("statefulsets", "consul").At("spec.updateStrategy.type").GetString());
         pods.AssertNeverTwoDown();
         writer.AssertNothingLost();
 
         // A parent Kustomization would remove a field of kubectl's own manager.
-        Assert.Matches(@"f:suspend[^\]]*?""manager"": ""flux-client-side-apply", kubectl.Run($"get kustomization {runbook.App} -o json --show-managed-fields"));
+        Assert.Matches(
+            @"f:suspend[^\]]*?""manager"": ""flux-client-side-apply",
+            kubectl.Run($"get kustomization {runbook.App} -o json --show-managed-fields")
+        );
         runbook.Follow(GitOpsStep.ResumeFlux);
         Assert.Equal("PetSetIsManaged", shell.Run("Update-ConsulPetSet consul -Image $other").ErrorId);
     }
@@ -97,7 +108,9 @@ public sealed class FluxScenario
     internal static void Reconcile(TestNamespace ns, GitOpsRunbook runbook)
     {
         var kubectl = new Kubectl(ns);
-        string labeled = kubectl.Run($"label --local -o json -f {runbook.Manifest} {Group}/name={runbook.App} {Group}/namespace={ns.Name}");
+        string labeled = kubectl.Run(
+            $"label --local -o json -f {runbook.Manifest} {Group}/name={runbook.App} {Group}/namespace={ns.Name}"
+        );
         kubectl.Run("apply --server-side --force-conflicts --field-manager=kustomize-controller -f -", labeled);
         kubectl.Run(
             "apply -f -",

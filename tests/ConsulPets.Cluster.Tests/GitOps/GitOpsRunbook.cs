@@ -19,7 +19,10 @@ internal enum GitOpsStep
     Resize,
 }
 
-/// <summary>Follows the GitOps runbook in a clone of a new repository. The module runs as operator, and kubectl as administrator.</summary>
+/// <summary>
+/// Follows the GitOps runbook in a clone of a new repository. The module runs as operator, and kubectl as
+/// administrator.
+/// </summary>
 internal sealed class GitOpsRunbook : IDisposable
 {
     private readonly string[] blocks = RunbookScenario.Blocks("gitops.md");
@@ -41,10 +44,14 @@ internal sealed class GitOpsRunbook : IDisposable
         Git("init", "--initial-branch=main");
         Git("remote", "add", "origin", Origin);
 
-        shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig });
+        shell.Set(
+            "PSDefaultParameterValues",
+            new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig }
+        );
         shell.Ok("$ExecutionContext.SessionState.Path.SetLocation($clone)", ("clone", clone));
         shell.Ok(
-            "function global:kubectl { $runKubectl.Invoke([string[]]$args) }; function global:git { $runGit.Invoke([string[]]$args) }",
+            "function global:kubectl { $runKubectl.Invoke([string[]]$args) }; "
+                + "function global:git { $runGit.Invoke([string[]]$args) }",
             ("runKubectl", (Func<string[], string>)Kubectl),
             ("runGit", (Func<string[], string>)Git),
             ("app", App),
@@ -53,7 +60,10 @@ internal sealed class GitOpsRunbook : IDisposable
         );
     }
 
-    /// <summary>The name of the Application. It is unique, because Argo CD prunes the objects of any Application with the same name.</summary>
+    /// <summary>
+    /// The name of the Application. It is unique, because Argo CD prunes the objects of any Application with the same
+    /// name.
+    /// </summary>
     public string App { get; }
 
     public string Origin { get; }
@@ -90,7 +100,19 @@ internal sealed class GitOpsRunbook : IDisposable
     public string Git(params string[] arguments) =>
         AdminProgram.Start(
             "git",
-            ["-C", clone, "-c", "user.name=Test", "-c", "user.email=test@example.com", "-c", "commit.gpgSign=false", "-c", "push.default=current", .. arguments]
+            [
+                "-C",
+                clone,
+                "-c",
+                "user.name=Test",
+                "-c",
+                "user.email=test@example.com",
+                "-c",
+                "commit.gpgSign=false",
+                "-c",
+                "push.default=current",
+                .. arguments,
+            ]
         );
 
     public void Dispose() => kubectl.Run($"delete clusterrole,clusterrolebinding {App} --ignore-not-found");

@@ -5,13 +5,16 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>A field that Git deletes leaves a set that the module has created.</summary>
 public sealed partial class HandoverScenario
 {
-    private const string Fields = "-Replicas 1 -Resources @{ limits = @{ memory = '1Gi' } } -NodeSelector @{ 'kubernetes.io/os' = 'linux' }";
+    private const string Fields =
+        "-Replicas 1 -Resources @{ limits = @{ memory = '1Gi' } } -NodeSelector @{ 'kubernetes.io/os' = 'linux' }";
 
     [Scenario(ClusterKind.Real, NeedsArgoCD = true, NeedsRealCluster = true)]
-    public void Argo_CD_deletes_fields_with_an_apply_on_the_server(ClusterKind cluster) => DeleteWithArgo(cluster, onServer: true);
+    public void Argo_CD_deletes_fields_with_an_apply_on_the_server(ClusterKind cluster) =>
+        DeleteWithArgo(cluster, onServer: true);
 
     [Scenario(ClusterKind.Real, NeedsArgoCD = true, NeedsRealCluster = true)]
-    public void Argo_CD_deletes_fields_with_an_apply_on_the_client(ClusterKind cluster) => DeleteWithArgo(cluster, onServer: false);
+    public void Argo_CD_deletes_fields_with_an_apply_on_the_client(ClusterKind cluster) =>
+        DeleteWithArgo(cluster, onServer: false);
 
     // As with version 0.4, nothing runs between the adoption and the commit.
     [Scenario(ClusterKind.Real, NeedsKubectl = true, NeedsRealCluster = true)]
@@ -26,8 +29,15 @@ public sealed partial class HandoverScenario
         FluxScenario.Reconcile(ns, runbook);
         DeleteFields(runbook);
         FluxScenario.Reconcile(ns, runbook);
-        Assert.Contains("nodeSelector", ns.Api.Get("statefulsets", "consul").At("spec").GetRawText(), StringComparison.Ordinal);
-        Assert.Matches(@"not\s+in\s+Git:[\s\S]*resources[\s\S]*nodeSelector", shell.Show("Update-ConsulPetSet consul -WhatIf"));
+        Assert.Contains(
+            "nodeSelector",
+            ns.Api.Get("statefulsets", "consul").At("spec").GetRawText(),
+            StringComparison.Ordinal
+        );
+        Assert.Matches(
+            @"not\s+in\s+Git:[\s\S]*resources[\s\S]*nodeSelector",
+            shell.Show("Update-ConsulPetSet consul -WhatIf")
+        );
 
         runbook.Follow(GitOpsStep.RollOutWithFlux);
 
@@ -65,12 +75,18 @@ public sealed partial class HandoverScenario
 
     private static void DeleteFields(GitOpsRunbook runbook)
     {
-        File.WriteAllText(runbook.Manifest, LimitOrSelector().Replace(File.ReadAllText(runbook.Manifest), string.Empty));
+        File.WriteAllText(
+            runbook.Manifest,
+            LimitOrSelector().Replace(File.ReadAllText(runbook.Manifest), string.Empty)
+        );
         runbook.Push();
     }
 
     private static void AssertGone(TestNamespace ns) =>
-        Assert.DoesNotMatch("limits|nodeSelector", $"{ns.Api.Get("statefulsets", "consul").At("spec")}{ns.Api.Get("pods", "consul-0").At("spec")}");
+        Assert.DoesNotMatch(
+            "limits|nodeSelector",
+            $"{ns.Api.Get("statefulsets", "consul").At("spec")}{ns.Api.Get("pods", "consul-0").At("spec")}"
+        );
 
     [GeneratedRegex(" *(limits|nodeSelector):\n.*\n", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
     private static partial Regex LimitOrSelector();

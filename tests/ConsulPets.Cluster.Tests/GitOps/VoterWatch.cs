@@ -1,6 +1,8 @@
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Asks all servers at once, every 200 ms, whether they vote, and remembers the smallest number that did.</summary>
+/// <summary>
+/// Asks all servers at once, every 200 ms, whether they vote, and remembers the smallest number that did.
+/// </summary>
 internal sealed class VoterWatch : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
@@ -36,7 +38,13 @@ internal sealed class VoterWatch : IDisposable
     {
         do
         {
-            fewest = Math.Min(fewest, servers.AsParallel().WithDegreeOfParallelism(servers.Length).Count(server => ns.Api.IsVoter(server, Timeout)));
+            fewest = Math.Min(
+                fewest,
+                servers
+                    .AsParallel()
+                    .WithDegreeOfParallelism(servers.Length)
+                    .Count(server => ns.Api.IsVoter(server, Timeout))
+            );
         } while (!ending.Token.WaitHandle.WaitOne(Pause));
     }
 }

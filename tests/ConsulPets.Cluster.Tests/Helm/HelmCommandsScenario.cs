@@ -1,6 +1,8 @@
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Commands work on the servers of HashiCorp's Helm chart without an import, and need only the name of the set.</summary>
+/// <summary>
+/// Commands work on the servers of HashiCorp's Helm chart without an import, and need only the name of the set.
+/// </summary>
 public sealed class HelmCommandsScenario
 {
     private static readonly string[] Commands =
@@ -52,8 +54,15 @@ public sealed class HelmCommandsScenario
         string file = shell.One($"Save-ConsulSnapshot consul-server '{ns.Folder}' @kube").Text("Path");
         ns.Api.PutKey(HelmRelease.Servers[0], "app/new");
         shell.Ok($"Restore-ConsulSnapshot '{file}' -PetSet consul-server @kube -PreviousPath '{ns.Folder}'");
-        Assert.Equal("True", shell.One("Enable-ConsulBackup consul-server @kube -StorageSize 1Gi -RunNow").Text("IsTested"));
-        Assert.Contains("server.updatePartition=0", shell.Show("Reset-ConsulPet consul-server-1 @kube"), StringComparison.Ordinal);
+        Assert.Equal(
+            "True",
+            shell.One("Enable-ConsulBackup consul-server @kube -StorageSize 1Gi -RunNow").Text("IsTested")
+        );
+        Assert.Contains(
+            "server.updatePartition=0",
+            shell.Show("Reset-ConsulPet consul-server-1 @kube"),
+            StringComparison.Ordinal
+        );
         shell.Ok("Update-ConsulPetSet consul-server @kube -StorageSize 2Gi");
         data.AssertOnEveryServer(HelmRelease.Set);
         Assert.Equal(["app/kept"], ns.Api.Keys(HelmRelease.Servers[1], "app/"));
@@ -70,7 +79,10 @@ public sealed class HelmCommandsScenario
         ns.Api.PutKey(HelmRelease.Servers[0], "app/kept");
         ns.LoseVolumes(HelmRelease.Servers[1..]);
         shell.WaitUntilRepairIsSuggested(HelmRelease.Set);
-        Assert.Equal("Healthy", shell.One($"Repair-ConsulQuorum consul-server @kube -Path '{ns.Folder}' -PassThru").Text("Status"));
+        Assert.Equal(
+            "Healthy",
+            shell.One($"Repair-ConsulQuorum consul-server @kube -Path '{ns.Folder}' -PassThru").Text("Status")
+        );
         data.AssertOnEveryServer(HelmRelease.Set);
         Assert.Equal("Healthy", shell.One("Wait-ConsulPetSet consul-server @kube -For Stable").Text("Status"));
         Assert.Equal(["app/kept"], ns.Api.Keys(HelmRelease.Servers[1], "app/"));

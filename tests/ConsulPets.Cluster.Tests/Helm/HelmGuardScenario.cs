@@ -13,17 +13,31 @@ public sealed class HelmGuardScenario
     {
         using var ns = new TestNamespace(cluster, "chartguard");
         using Shell shell = ns.OperatorShell();
-        shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig });
+        shell.Set(
+            "PSDefaultParameterValues",
+            new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig }
+        );
         new HelmRelease(ns, isSecured, program).Install(shell);
         var data = new UserData(ns, HelmRelease.Set);
 
         Assert.Empty(shell.Ok(Assert.Single(RunbookScenario.Blocks("../start-guard.md"))).Warnings);
-        Assert.Equal("Passed", shell.One("Test-ConsulPetSet consul-server | Where-Object Name -eq Source").Text("Result"));
+        Assert.Equal(
+            "Passed",
+            shell.One("Test-ConsulPetSet consul-server | Where-Object Name -eq Source").Text("Result")
+        );
 
-        ns.Api.Create($"apiVersion: v1\nkind: Secret\nmetadata: {{ name: slow }}\nstringData: {{ slow.hcl: 'pid_file = \"{SlowStart.Folder}/pid\"' }}");
-        new Helm(ns, program).Run($"upgrade consul {HelmRelease.Chart} --reuse-values --set server.updatePartition=99,server.extraVolumes[0].name=slow");
+        ns.Api.Create(
+            "apiVersion: v1\nkind: Secret\nmetadata: { name: slow }\n"
+                + $"stringData: {{ slow.hcl: 'pid_file = \"{SlowStart.Folder}/pid\"' }}"
+        );
+        new Helm(ns, program).Run(
+            $"upgrade consul {HelmRelease.Chart} --reuse-values --set "
+                + "server.updatePartition=99,server.extraVolumes[0].name=slow"
+        );
         shell.Ok("Update-ConsulPetSet consul-server");
-        Assert.All(HelmRelease.Servers, server => Assert.StartsWith(StartGuardScenario.Guarded, ns.StartOf(server), StringComparison.Ordinal));
+        Assert.All(HelmRelease.Servers, server =>
+            Assert.StartsWith(StartGuardScenario.Guarded, ns.StartOf(server), StringComparison.Ordinal)
+        );
         data.AssertOnEveryServer(HelmRelease.Set);
         if (isSecured)
         {

@@ -6,8 +6,9 @@ using System.Text;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// Servers as HashiCorp's Helm chart installs them, with the release name "consul". Its jobs need an image that the test cluster does not have, so this class does
-/// their work (hashicorp/consul-k8s, control-plane/subcommand: tls-init, gossip-encryption-autogenerate, server-acl-init).
+/// Servers as HashiCorp's Helm chart installs them, with the release name "consul". Its jobs need an image that the
+/// test cluster does not have, so this class does their work (hashicorp/consul-k8s, control-plane/subcommand: tls-init,
+/// gossip-encryption-autogenerate, server-acl-init).
 /// </summary>
 public sealed class HelmRelease(TestNamespace ns, bool isSecured, string? program = null)
 {
@@ -69,28 +70,59 @@ public sealed class HelmRelease(TestNamespace ns, bool isSecured, string? progra
     private void CreateCA()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=Consul Agent CA, O=HashiCorp Inc., C=US", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: false, 0, critical: true));
+        var request = new CertificateRequest(
+            "CN=Consul Agent CA, O=HashiCorp Inc., C=US",
+            key,
+            HashAlgorithmName.SHA256
+        );
+        request.CertificateExtensions.Add(
+            new X509BasicConstraintsExtension(
+                certificateAuthority: true,
+                hasPathLengthConstraint: false,
+                0,
+                critical: true
+            )
+        );
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
-        using X509Certificate2 ca = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddMinutes(-1), DateTimeOffset.UtcNow.AddYears(10));
+        using X509Certificate2 ca = request.CreateSelfSigned(
+            DateTimeOffset.UtcNow.AddMinutes(-1),
+            DateTimeOffset.UtcNow.AddYears(10)
+        );
         CreateSecret("ca-cert", ("tls.crt", ca.ExportCertificatePem()));
         CreateSecret("ca-key", ("tls.key", key.ExportECPrivateKeyPem()));
     }
 
-    // The job does this before each upgrade. It takes the first certificate, and fails if the key does not belong to it.
+    // The job does this before each upgrade. It takes the first certificate, and fails if the key does not belong to
+    // it.
     private void IssueCertificate()
     {
-        using var ca = X509Certificate2.CreateFromPem(ns.Api.Secret("consul-ca-cert", "tls.crt"), ns.Api.Secret("consul-ca-key", "tls.key"));
+        using var ca = X509Certificate2.CreateFromPem(
+            ns.Api.Secret("consul-ca-cert", "tls.crt"),
+            ns.Api.Secret("consul-ca-key", "tls.key")
+        );
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=server.dc1.consul", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")], critical: false));
+        request.CertificateExtensions.Add(
+            new X509EnhancedKeyUsageExtension(
+                [new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")],
+                critical: false
+            )
+        );
         request.CertificateExtensions.Add(X509AuthorityKeyIdentifierExtension.CreateFromCertificate(ca, true, false));
         var names = new SubjectAlternativeNameBuilder();
-        Array.ForEach(["consul-server", "*.consul-server", $"consul-server.{ns.Name}.svc", "server.dc1.consul", "localhost"], names.AddDnsName);
+        Array.ForEach(
+            ["consul-server", "*.consul-server", $"consul-server.{ns.Name}.svc", "server.dc1.consul", "localhost"],
+            names.AddDnsName
+        );
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
-        using X509Certificate2 certificate = request.Create(ca, ca.NotBefore, DateTimeOffset.UtcNow.AddDays(730), RandomNumberGenerator.GetBytes(8));
+        using X509Certificate2 certificate = request.Create(
+            ca,
+            ca.NotBefore,
+            DateTimeOffset.UtcNow.AddDays(730),
+            RandomNumberGenerator.GetBytes(8)
+        );
         if (ns.Api.Names("secrets").Contains("consul-server-cert"))
         {
             ns.Api.Patch("secrets", "consul-server-cert", $"{{\"data\":{{{Data(certificate, key)}}}}}");
@@ -118,7 +150,10 @@ public sealed class HelmRelease(TestNamespace ns, bool isSecured, string? progra
     }
 
     private void CreateSecret(string name, (string Key, string Value) entry) =>
-        ns.Api.Create($"apiVersion: v1\nkind: Secret\nmetadata: {{ name: consul-{name} }}\ndata: {{ {entry.Key}: {Base64(entry.Value)} }}");
+        ns.Api.Create(
+            $"apiVersion: v1\nkind: Secret\nmetadata: {{ name: consul-{name} }}\n"
+                + $"data: {{ {entry.Key}: {Base64(entry.Value)} }}"
+        );
 
     private static string Base64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
 }

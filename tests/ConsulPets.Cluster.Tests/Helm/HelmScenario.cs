@@ -4,7 +4,9 @@ using Xunit.Abstractions;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Servers that HashiCorp's Helm chart installed with TLS, ACLs, and gossip encryption, without an import.</summary>
+/// <summary>
+/// Servers that HashiCorp's Helm chart installed with TLS, ACLs, and gossip encryption, without an import.
+/// </summary>
 public sealed class HelmScenario(ITestOutputHelper output)
 {
     [Scenario(ClusterKind.Sandbox, NeedsHelm = true)]
@@ -31,7 +33,17 @@ public sealed class HelmScenario(ITestOutputHelper output)
         ];
         output.WriteLine($"killed after {string.Join(", ", killed)}");
         Assert.Equal(
-            ["Save", "Trust", "Reload", "Promote", "CertificateIssue", "CertificateReload", "CertificateFinish", "Drop", "Complete"],
+            [
+                "Save",
+                "Trust",
+                "Reload",
+                "Promote",
+                "CertificateIssue",
+                "CertificateReload",
+                "CertificateFinish",
+                "Drop",
+                "Complete",
+            ],
             killed.Distinct()
         );
         output.WriteLine($"{writer.AssertNothingLost()} writes, longest gap {writer.LongestGap.TotalSeconds:0.0} s");
@@ -47,9 +59,15 @@ public sealed class HelmScenario(ITestOutputHelper output)
         shell.Ok("Restart-ConsulPet consul-server-2 @kube -Wait");
         Assert.Equal(3, shell.Ok("Get-ConsulRaftPeer -PetSet consul-server @kube").Output.Count);
         Assert.Equal(newKey, ns.Api.Secret("consul-gossip-encryption-key", "key"));
-        ShellResult refused = shell.Run("Update-ConsulPetSet consul-server @kube -ServerConfig @{ log_level = 'DEBUG' }");
+        ShellResult refused = shell.Run(
+            "Update-ConsulPetSet consul-server @kube -ServerConfig @{ log_level = 'DEBUG' }"
+        );
         Assert.Equal("ServerConfigNotManaged", refused.ErrorId);
-        Assert.Contains("extraConfig: |\n    {\n      \"performance\"", refused.Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+        Assert.Contains(
+            "extraConfig: |\n    {\n      \"performance\"",
+            refused.Errors[0].ErrorDetails.RecommendedAction,
+            StringComparison.Ordinal
+        );
     }
 
     private static void AssertReaderNeedsCredentials(TestNamespace ns)
@@ -69,11 +87,20 @@ public sealed class HelmScenario(ITestOutputHelper output)
         File.WriteAllText(file, ns.Api.Secret("consul-ca-cert", "tls.crt"));
         reader.Ok($"{Connect} -CACertificate '{file}'");
         Assert.Equal(3, reader.Ok("Get-ConsulMember").Output.Count);
-        Wait.Until(() => reader.One("Test-ConsulPetSet -Quiet").BaseObject is true, () => reader.Show("Test-ConsulPetSet"));
+        Wait.Until(
+            () => reader.One("Test-ConsulPetSet -Quiet").BaseObject is true,
+            () => reader.Show("Test-ConsulPetSet")
+        );
     }
 
     private static string Issuer(Shell shell) =>
-        Assert.Single(shell.Ok("Get-ConsulServerCertificate consul-server @kube").Output.Select(static found => found.Text("Issuer")).Distinct());
+        Assert.Single(
+            shell
+                .Ok("Get-ConsulServerCertificate consul-server @kube")
+                .Output.Select(static found => found.Text("Issuer"))
+                .Distinct()
+        );
 
-    private static string Generation(TestNamespace ns) => ns.Api.Get("statefulsets", HelmRelease.Set).At("metadata.generation").GetRawText();
+    private static string Generation(TestNamespace ns) =>
+        ns.Api.Get("statefulsets", HelmRelease.Set).At("metadata.generation").GetRawText();
 }

@@ -15,7 +15,10 @@ public sealed class HelmUpgradeScenario
         using Shell shell = ns.OperatorShell();
         var helm = new Helm(ns, program);
         new HelmRelease(ns, isSecured: false, program).Install(shell);
-        shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig });
+        shell.Set(
+            "PSDefaultParameterValues",
+            new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig }
+        );
         shell.Ok(
             "function global:helm { $run.Invoke($args -join ' ') }",
             ("run", (Func<string, string>)(command => helm.Run(command))),
@@ -25,12 +28,25 @@ public sealed class HelmUpgradeScenario
         string[] blocks = RunbookScenario.Blocks("helm.md");
         Assert.Equal(4, blocks.Length);
 
-        Assert.Contains("'consul-server'", $"{shell.Run("Get-ConsulPetSet consul").Errors.Single()}", StringComparison.Ordinal);
+        Assert.Contains(
+            "'consul-server'",
+            $"{shell.Run("Get-ConsulPetSet consul").Errors.Single()}",
+            StringComparison.Ordinal
+        );
         Assert.Equal(
             "PodRejected",
-            shell.Run($"Resize-ConsulPetSet consul-server 5 -WhatIf -KubeConfig '{ns.Cluster.AdminKubeConfig}' -Namespace {ns.Name}").ErrorId
+            shell
+                .Run(
+                    $"Resize-ConsulPetSet consul-server 5 -WhatIf -KubeConfig '{ns.Cluster.AdminKubeConfig}' "
+                        + $"-Namespace {ns.Name}"
+                )
+                .ErrorId
         );
-        Assert.Contains("server.replicas=0", shell.Show("Suspend-ConsulPetSet consul-server -WhatIf"), StringComparison.Ordinal);
+        Assert.Contains(
+            "server.replicas=0",
+            shell.Show("Suspend-ConsulPetSet consul-server -WhatIf"),
+            StringComparison.Ordinal
+        );
 
         using var writer = new SteadyWriter(ns, HelmRelease.Servers);
         using var pods = new PodWatch(ns, HelmRelease.Servers);
@@ -46,13 +62,19 @@ public sealed class HelmUpgradeScenario
         Assert.Empty(ns.Replaced(uids));
 
         Upgrade($"server.logLevel=trace,server.extraSetting=,global.imageK8S={ns.Cluster.OtherConsulImage}");
-        Assert.Matches(@"reload the settings of[\s\S]*log_level \w+ -> (trace|TRACE)", shell.Show("Update-ConsulPetSet consul-server -WhatIf"));
+        Assert.Matches(
+            @"reload the settings of[\s\S]*log_level \w+ -> (trace|TRACE)",
+            shell.Show("Update-ConsulPetSet consul-server -WhatIf")
+        );
         Follow("Update-ConsulPetSet consul-server");
         Assert.Empty(ns.Replaced(uids));
 
         // Helm can correct a rollout that is not complete.
         Upgrade("server.logLevel=debug,server.affinity=false");
-        Wait.Until(() => shell.Run("Restart-ConsulPetSet consul-server -WhatIf").ErrorId == "PetSetIsUpdating", "a restart is accepted during the pause");
+        Wait.Until(
+            () => shell.Run("Restart-ConsulPetSet consul-server -WhatIf").ErrorId == "PetSetIsUpdating",
+            "a restart is accepted during the pause"
+        );
         Assert.Equal("WaitTimedOut", shell.Run("Update-ConsulPetSet consul-server -TimeoutSeconds 1").ErrorId);
         Upgrade("server.logLevel=warn");
 
@@ -60,21 +82,35 @@ public sealed class HelmUpgradeScenario
         shell.Set("image", ns.Cluster.ConsulImage);
         Follow(blocks[0]);
         Follow("helm rollback consul; Update-ConsulPetSet consul-server");
-        Assert.All(shell.Servers(HelmRelease.Set).Values, server => Assert.Equal(ns.Cluster.OtherConsulImage, server.Text("Image")));
+        Assert.All(shell.Servers(HelmRelease.Set).Values, server =>
+            Assert.Equal(ns.Cluster.OtherConsulImage, server.Text("Image"))
+        );
         Follow(blocks[1]);
 
         string[] resize = blocks[2].Split('\n', 2);
-        Assert.Contains(shell.Ok(resize[0]).Warnings, static warning => warning.Contains("server.replicas=5", StringComparison.Ordinal));
+        Assert.Contains(shell.Ok(resize[0]).Warnings, static warning =>
+            warning.Contains("server.replicas=5", StringComparison.Ordinal)
+        );
         using Shell reader = ns.ReaderShell();
-        Assert.All([shell, reader], static account => Assert.Contains("server.replicas=5", Source(account), StringComparison.Ordinal));
+        Assert.All([shell, reader], static account =>
+            Assert.Contains("server.replicas=5", Source(account), StringComparison.Ordinal)
+        );
         if (!helm.Run("version --short").StartsWith("v3", StringComparison.Ordinal))
         {
-            Assert.Contains(".spec.replicas", Assert.Throws<InvalidOperationException>(() => Upgrade("server.replicas=3")).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                ".spec.replicas",
+                Assert.Throws<InvalidOperationException>(() => Upgrade("server.replicas=3")).Message,
+                StringComparison.Ordinal
+            );
         }
 
         Follow(resize[1]);
         shell.Ok(blocks[3]);
-        Assert.DoesNotContain("99", ns.Api.Get("statefulsets", HelmRelease.Set).At("spec.updateStrategy").GetRawText(), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "99",
+            ns.Api.Get("statefulsets", HelmRelease.Set).At("spec.updateStrategy").GetRawText(),
+            StringComparison.Ordinal
+        );
         pods.AssertNeverTwoDown();
         writer.AssertNothingLost();
 
@@ -84,9 +120,13 @@ public sealed class HelmUpgradeScenario
         {
             shell.Ok(commands);
             Assert.Equal("The set has the values of the Helm release 'consul'.", Source(shell));
-            Assert.Equal(99, ns.Api.Get("statefulsets", HelmRelease.Set).At("spec.updateStrategy.rollingUpdate.partition").GetInt32());
+            Assert.Equal(
+                99,
+                ns.Api.Get("statefulsets", HelmRelease.Set).At("spec.updateStrategy.rollingUpdate.partition").GetInt32()
+            );
         }
     }
 
-    private static string Source(Shell shell) => shell.One("Test-ConsulPetSet consul-server @kube | Where-Object Name -eq Source").Text("Detail");
+    private static string Source(Shell shell) =>
+        shell.One("Test-ConsulPetSet consul-server @kube | Where-Object Name -eq Source").Text("Detail");
 }

@@ -17,7 +17,14 @@ public sealed class KilledRotationScenario(ITestOutputHelper output)
         Dictionary<string, string> secrets = [];
 
         // A later run does not write a Secret again that exists, but all other objects.
-        while (KilledProcess.Run(ns, Command, writes.Select(static write => write.Split(' ')[0]).Where(static kind => kind != "Secret")) is { } write)
+        while (
+            KilledProcess.Run(
+                ns,
+                Command,
+                writes.Select(static write => write.Split(' ')[0]).Where(static kind => kind != "Secret")
+            )
+                is { } write
+        )
         {
             writes.Add(write);
             Dictionary<string, string> stored = SecretsOfSet(ns);
@@ -26,9 +33,13 @@ public sealed class KilledRotationScenario(ITestOutputHelper output)
         }
 
         output.WriteLine($"killed after {string.Join(", ", writes)}");
-        Assert.Equal(["Secret", "Secret", "Secret", "ConfigMap"], writes[..4].Select(static write => write.Split(' ')[0]));
+        Assert.Equal(
+            ["Secret", "Secret", "Secret", "ConfigMap"],
+            writes[..4].Select(static write => write.Split(' ')[0])
+        );
 
-        // On a busy machine, a process can write the StatefulSet before it is killed. Then the last run has nothing to write.
+        // On a busy machine, a process can write the StatefulSet before it is killed. Then the last run has nothing to
+        // write.
         Assert.Equal(["consul"], ns.Api.Names("statefulsets"));
         shell.Ok("Wait-ConsulPetSet consul @kube -TimeoutSeconds 300");
         Assert.Equal(secrets, SecretsOfSet(ns));
@@ -59,7 +70,9 @@ public sealed class KilledRotationScenario(ITestOutputHelper output)
         IReadOnlyList<PSObject> before = shell.Ok("Get-ConsulServerCertificate consul @kube").Output;
         Assert.Equal(
             Enum.GetNames<CertificateStep>(),
-            KilledProcess.RunToEnd(ns, "Update-ConsulServerCertificate consul", Enum.GetNames<CertificateStep>()[^1]).Distinct()
+            KilledProcess
+                .RunToEnd(ns, "Update-ConsulServerCertificate consul", Enum.GetNames<CertificateStep>()[^1])
+                .Distinct()
         );
         IReadOnlyList<PSObject> after = shell.Ok("Get-ConsulServerCertificate consul @kube").Output;
         Assert.Equal(["consul-0", "consul-1", "consul-2"], after.Select(static certificate => certificate.Text("Pet")));
@@ -68,7 +81,10 @@ public sealed class KilledRotationScenario(ITestOutputHelper output)
             Assert.Equal("True", certificate.Text("IsCurrent"));
             Assert.InRange((int)certificate.Properties["DaysLeft"].Value, 700, 730);
             Assert.Contains("server.dc1.consul", (IList<string>)certificate.Properties["Names"].Value);
-            Assert.DoesNotContain(certificate.Text("SerialNumber"), before.Select(static old => old.Text("SerialNumber")));
+            Assert.DoesNotContain(
+                certificate.Text("SerialNumber"),
+                before.Select(static old => old.Text("SerialNumber"))
+            );
         });
         Assert.Equal(token, ns.Api.ConsulToken("consul"));
         Assert.Equal(uids, ns.Api.PodUids());
@@ -82,7 +98,12 @@ public sealed class KilledRotationScenario(ITestOutputHelper output)
     private static Dictionary<string, string> SecretsOfSet(TestNamespace ns) =>
         ns
             .Api.List("secrets")
-            .Select(static secret => (Name: secret.GetProperty("metadata").GetProperty("name").GetString()!, Data: secret.GetProperty("data").GetRawText()))
+            .Select(static secret =>
+                (
+                    Name: secret.GetProperty("metadata").GetProperty("name").GetString()!,
+                    Data: secret.GetProperty("data").GetRawText()
+                )
+            )
             .Where(static secret => secret.Name.StartsWith("consul-", StringComparison.Ordinal))
             .ToDictionary(static secret => secret.Name, static secret => secret.Data);
 }

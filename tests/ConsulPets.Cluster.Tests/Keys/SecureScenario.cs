@@ -13,7 +13,9 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class SecureScenario
 {
     [Scenario(ClusterKind.Real)]
-    public void Secured_set_rejects_clients_without_credentials_and_needs_only_its_name_from_an_operator(ClusterKind cluster)
+    public void Secured_set_rejects_clients_without_credentials_and_needs_only_its_name_from_an_operator(
+        ClusterKind cluster
+    )
     {
         using var ns = new TestNamespace(cluster, "secure");
         using Shell shell = ns.OperatorShell();
@@ -47,7 +49,10 @@ public sealed class SecureScenario
         using Shell shell = ns.OperatorShell();
         WriteCa(ns, "ca", isIntermediate: true);
         WriteCa(ns, "wrong", isIntermediate: false);
-        shell.Bootstrap("consul", $"-Secure -Replicas 1 -CACertificate '{ns.Folder}/ca.pem' -CAKey '{ns.Folder}/ca.key' {QuickServersWithWan}");
+        shell.Bootstrap(
+            "consul",
+            $"-Secure -Replicas 1 -CACertificate '{ns.Folder}/ca.pem' -CAKey '{ns.Folder}/ca.key' {QuickServersWithWan}"
+        );
 
         // A reader cannot read the Secret with the token.
         using Shell reader = ns.ReaderShell();
@@ -68,8 +73,15 @@ public sealed class SecureScenario
         shell.Ok($"Connect-ConsulPetSet consul @kube -Via PortForward -CACertificate '{ns.Folder}/ca.pem'");
         foreach (string via in (string[])["PortForward", "Direct"])
         {
-            Assert.Equal("ConsulUnreachable", shell.Run($"Connect-ConsulPetSet consul @kube -Via {via} -CACertificate '{wrong}'").ErrorId);
-            Assert.NotEmpty(shell.Ok($"Connect-ConsulPetSet consul @kube -Via {via} -CACertificate '{wrong}' -SkipCertificateCheck").Warnings);
+            Assert.Equal(
+                "ConsulUnreachable",
+                shell.Run($"Connect-ConsulPetSet consul @kube -Via {via} -CACertificate '{wrong}'").ErrorId
+            );
+            Assert.NotEmpty(
+                shell
+                    .Ok($"Connect-ConsulPetSet consul @kube -Via {via} -CACertificate '{wrong}' -SkipCertificateCheck")
+                    .Warnings
+            );
             Assert.Equal("ConsulUnreachable", shell.Run("Get-ConsulMember").ErrorId);
             shell.Ok("Disconnect-ConsulPetSet");
         }
@@ -82,11 +94,17 @@ public sealed class SecureScenario
     private static void WriteCa(TestNamespace ns, string name, bool isIntermediate)
     {
         using var rootKey = RSA.Create(2048);
-        using X509Certificate2 root = CaRequest("root", rootKey).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-2), DateTimeOffset.UtcNow.AddYears(2));
+        using X509Certificate2 root = CaRequest("root", rootKey)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-2), DateTimeOffset.UtcNow.AddYears(2));
         using var key = RSA.Create(2048);
         CertificateRequest request = CaRequest(name, key);
         using X509Certificate2 certificate = isIntermediate
-            ? request.Create(root, DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddYears(1), RandomNumberGenerator.GetBytes(8))
+            ? request.Create(
+                root,
+                DateTimeOffset.UtcNow.AddDays(-1),
+                DateTimeOffset.UtcNow.AddYears(1),
+                RandomNumberGenerator.GetBytes(8)
+            )
             : request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddYears(1));
         File.WriteAllText(Path.Combine(ns.Folder, $"{name}.pem"), certificate.ExportCertificatePem());
         File.WriteAllText(Path.Combine(ns.Folder, $"{name}.key"), key.ExportPkcs8PrivateKeyPem());
@@ -95,7 +113,14 @@ public sealed class SecureScenario
     private static CertificateRequest CaRequest(string name, RSA key)
     {
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: false, 0, critical: true));
+        request.CertificateExtensions.Add(
+            new X509BasicConstraintsExtension(
+                certificateAuthority: true,
+                hasPathLengthConstraint: false,
+                0,
+                critical: true
+            )
+        );
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, critical: true));
         request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
         return request;
@@ -105,7 +130,10 @@ public sealed class SecureScenario
     {
         Assert.Equal(403, ns.Api.ConsulStatus("consul-1", "operator/raft/configuration", string.Empty));
         shell.Set("wrong", new NetworkCredential(string.Empty, $"{Guid.NewGuid()}").SecurePassword);
-        Assert.Equal("ConsulPermissionDenied", shell.Run("Get-ConsulRaftPeer -PetSet consul @kube -Token $wrong").ErrorId);
+        Assert.Equal(
+            "ConsulPermissionDenied",
+            shell.Run("Get-ConsulRaftPeer -PetSet consul @kube -Token $wrong").ErrorId
+        );
 
         // Requests without TLS: the HTTP port is closed, and the HTTPS port does not answer them.
         const string Request = "GET /v1/status/leader HTTP/1.0\r\n\r\n";
@@ -114,10 +142,11 @@ public sealed class SecureScenario
 
         // The port for servers, with a certificate of another CA and without one.
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using X509Certificate2 certificate = new CertificateRequest("CN=server.dc1.consul", key, HashAlgorithmName.SHA256).CreateSelfSigned(
-            DateTimeOffset.UtcNow.AddDays(-1),
-            DateTimeOffset.UtcNow.AddDays(1)
-        );
+        using X509Certificate2 certificate = new CertificateRequest(
+            "CN=server.dc1.consul",
+            key,
+            HashAlgorithmName.SHA256
+        ).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
         Assert.False(AcceptsRpc(address, certificate));
         Assert.False(AcceptsRpc(address, null));
     }
@@ -131,9 +160,16 @@ public sealed class SecureScenario
             using var connection = new TcpClient(address, 8300) { ReceiveTimeout = 10_000 };
             connection.GetStream().WriteByte(RpcTls);
 #pragma warning disable CA5359 // The test checks whether the server verifies the client, not the reverse.
-            using var secure = new SslStream(connection.GetStream(), leaveInnerStreamOpen: false, static (_, _, _, _) => true);
+            using var secure = new SslStream(connection.GetStream(), leaveInnerStreamOpen: false, static (_, _, _, _) =>
+                true
+            );
 #pragma warning restore CA5359
-            secure.AuthenticateAsClient("server.dc1.consul", certificate is null ? null : [certificate], SslProtocols.None, checkCertificateRevocation: false);
+            secure.AuthenticateAsClient(
+                "server.dc1.consul",
+                certificate is null ? null : [certificate],
+                SslProtocols.None,
+                checkCertificateRevocation: false
+            );
             secure.WriteByte(0);
             return secure.ReadByte() >= 0;
         }
@@ -176,17 +212,29 @@ public sealed class SecureScenario
         );
 
         // The agent ends if it cannot join.
-        Wait.Until(() => ns.Api.Get("pods", "stranger").At("status.phase").GetString() is "Failed" or "Succeeded", "the stranger does not give up");
-        Assert.DoesNotContain("stranger", shell.Ok("Get-ConsulMember -PetSet consul @kube").Output.Select(static member => member.Text("Name")));
+        Wait.Until(
+            () => ns.Api.Get("pods", "stranger").At("status.phase").GetString() is "Failed" or "Succeeded",
+            "the stranger does not give up"
+        );
+        Assert.DoesNotContain(
+            "stranger",
+            shell.Ok("Get-ConsulMember -PetSet consul @kube").Output.Select(static member => member.Text("Name"))
+        );
         ns.Api.KillPods("stranger");
     }
 
     // The commands print as much as they can. The values that the test reads here are also searched for when it ends.
     private static void AssertHidesSecrets(TestNamespace ns, Shell shell)
     {
-        foreach (JsonElement secret in ns.Api.List("secrets").Where(static secret => secret.GetProperty("type").GetString() == "Opaque"))
+        foreach (
+            JsonElement secret in ns
+                .Api.List("secrets")
+                .Where(static secret => secret.GetProperty("type").GetString() == "Opaque")
+        )
         {
-            Assert.All(secret.GetProperty("data").EnumerateObject(), entry => Assert.NotEmpty(ns.Api.Secret(ClusterApi.NameOf(secret), entry.Name)));
+            Assert.All(secret.GetProperty("data").EnumerateObject(), entry =>
+                Assert.NotEmpty(ns.Api.Secret(ClusterApi.NameOf(secret), entry.Name))
+            );
         }
 
         shell.Ok(
@@ -208,10 +256,15 @@ public sealed class SecureScenario
         string token = ns.Api.Secret("consul-token", "token");
         shell.Ok("Remove-ConsulPetSet consul @kube -Wait");
         Assert.Equal(token, ns.Api.Secret("consul-token", "token"));
-        Assert.Equal("Healthy", shell.Bootstrap("consul", $"-Secure -AdoptVolumes {QuickServersWithWan}").Text("Status"));
+        Assert.Equal(
+            "Healthy",
+            shell.Bootstrap("consul", $"-Secure -AdoptVolumes {QuickServersWithWan}").Text("Status")
+        );
         Assert.Equal(3, shell.Ok("Get-ConsulRaftPeer -PetSet consul @kube").Output.Count);
         data.AssertOnEveryServer();
         shell.Ok("Remove-ConsulPetSet consul @kube -PurgeVolumes -Wait");
-        Assert.DoesNotContain(ns.Api.Names("secrets"), static name => name.StartsWith("consul-", StringComparison.Ordinal));
+        Assert.DoesNotContain(ns.Api.Names("secrets"), static name =>
+            name.StartsWith("consul-", StringComparison.Ordinal)
+        );
     }
 }

@@ -4,7 +4,9 @@ using System.Management.Automation;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Credentials that a real API server accepts, besides the tokens and the client certificate of other scenarios.</summary>
+/// <summary>
+/// Credentials that a real API server accepts, besides the tokens and the client certificate of other scenarios.
+/// </summary>
 public sealed class AccountScenario
 {
     [Scenario(ClusterKind.Real)]
@@ -26,8 +28,11 @@ public sealed class AccountScenario
         File.WriteAllText(Path.Combine(files, "ca.crt"), ns.Cluster.CaCertificate);
         File.WriteAllText(Path.Combine(files, "namespace"), ns.Name);
         const string AsInPod =
-            "mount -t tmpfs tmpfs /run && mkdir -p /run/secrets/kubernetes.io && cp -r \"$0\" /run/secrets/kubernetes.io/serviceaccount && exec dotnet \"$@\"";
-        const string InPod = "(Get-ConsulPetSet).Name; (Get-ConsulMember).Name; try { Get-ConsulPetSet -Context staging } catch { $_.FullyQualifiedErrorId }";
+            "mount -t tmpfs tmpfs /run && mkdir -p /run/secrets/kubernetes.io && cp -r \"$0\" "
+            + "/run/secrets/kubernetes.io/serviceaccount && exec dotnet \"$@\"";
+        const string InPod =
+            "(Get-ConsulPetSet).Name; (Get-ConsulMember).Name; "
+            + "try { Get-ConsulPetSet -Context staging } catch { $_.FullyQualifiedErrorId }";
         string output = Run(
             "unshare",
             ["--mount", "--map-root-user", "sh", "-ec", AsInPod, files, FreshProcess, Script(InPod)],
@@ -59,7 +64,10 @@ public sealed class AccountScenario
         WaitForTwoObservations();
         ns.Api.Delete("secrets", "operator-token");
         using Shell old = ns.OperatorShell();
-        Wait.Until(() => old.Run("Get-ConsulPetSet consul @kube").ErrorId == "KubernetesUnauthorized", "the old token is still valid");
+        Wait.Until(
+            () => old.Run("Get-ConsulPetSet consul @kube").ErrorId == "KubernetesUnauthorized",
+            "the old token is still valid"
+        );
         Assert.False(running.IsCompleted, $"{wait.InvocationStateInfo.Reason}");
 
         shell.Ok("New-ConsulPetSet consul @kube -Image $image -Replicas 1 -Ephemeral");
@@ -76,7 +84,9 @@ public sealed class AccountScenario
                     (
                         observations += wait
                             .Streams.Debug.ReadAll()
-                            .Count(static request => request.Message.Contains("/statefulsets/consul", StringComparison.Ordinal))
+                            .Count(static request =>
+                                request.Message.Contains("/statefulsets/consul", StringComparison.Ordinal)
+                            )
                     ) >= 2,
                 "the command does not observe the set"
             );
@@ -122,9 +132,17 @@ public sealed class AccountScenario
     private static void UseSeveralFiles(TestNamespace ns)
     {
         string first = Path.Combine(ns.Folder, "first");
-        File.WriteAllText(first, $"current-context: mine\ncontexts: [{{ name: mine, context: {{ cluster: test, user: account, namespace: {ns.Name} }} }}]\n");
+        File.WriteAllText(
+            first,
+            "current-context: mine\ncontexts: [{ name: mine, context: { cluster: test, user: account, "
+                + $"namespace: {ns.Name} }} }}]\n"
+        );
         string files = string.Join(Path.PathSeparator, first, Path.Combine(ns.Folder, "missing"), ns.KubeConfig);
-        string output = Run("dotnet", [FreshProcess, Script("(Get-ConsulPetSet).Name; (Get-ConsulPetSet).Context")], ("KUBECONFIG", files));
+        string output = Run(
+            "dotnet",
+            [FreshProcess, Script("(Get-ConsulPetSet).Name; (Get-ConsulPetSet).Context")],
+            ("KUBECONFIG", files)
+        );
         Assert.StartsWith("consul\nmine\n", output, StringComparison.Ordinal);
     }
 
@@ -132,7 +150,11 @@ public sealed class AccountScenario
 
     private static string Run(string program, string[] arguments, params (string Name, string? Value)[] environment)
     {
-        var start = new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(program, arguments)
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
         foreach ((string name, string? value) in environment)
         {
             start.Environment[name] = value;

@@ -23,14 +23,19 @@ public sealed class CredentialPluginScenario
             """
         );
         using Shell renewing = ns.NewShell(
-            ns.WriteKubeConfig("renewing", $"{{ exec: {{ apiVersion: client.authentication.k8s.io/v1, command: sh, args: ['{plugin}'] }} }}")
+            ns.WriteKubeConfig(
+                "renewing",
+                $"{{ exec: {{ apiVersion: client.authentication.k8s.io/v1, command: sh, args: ['{plugin}'] }} }}"
+            )
         );
         renewing.Ok("Connect-ConsulPetSet consul @kube -Via PortForward");
 
         // This session keeps the first certificate and its connection.
         var first = JsonElement.Parse(File.ReadLines(Path.Combine(ns.Folder, "issued")).First());
         Write("first.pem", $"{first.At("status.clientCertificateData")}\n{first.At("status.clientKeyData")}");
-        using Shell keeping = ns.NewShell(ns.WriteKubeConfig("keeping", "{ client-certificate: first.pem, client-key: first.pem }"));
+        using Shell keeping = ns.NewShell(
+            ns.WriteKubeConfig("keeping", "{ client-certificate: first.pem, client-key: first.pem }")
+        );
         keeping.Run("Get-ConsulPetSet consul @kube");
 
         // One restart can take less than a minute.

@@ -20,7 +20,10 @@ public sealed partial class KubectlScenario
 
         Assert.Equal("statefulset.apps/consul scaled", kubectl.Run("scale statefulset consul --replicas=2"));
         kubectl.Run("wait --for=delete pod/consul-2 --timeout=240s");
-        Assert.Equal("statefulset.apps/consul scaled", kubectl.Run("scale statefulset consul --replicas=3 --current-replicas=2"));
+        Assert.Equal(
+            "statefulset.apps/consul scaled",
+            kubectl.Run("scale statefulset consul --replicas=3 --current-replicas=2")
+        );
         kubectl.Run("rollout status statefulset/consul --timeout=240s");
         Assert.Equal(["consul-0", "consul-1", "consul-2"], ns.Api.Names("pods"));
 
@@ -31,7 +34,11 @@ public sealed partial class KubectlScenario
         Assert.Equal(2, Regex.Count(kubectl.Run("rollout history statefulset/consul"), @"(?m)^\d+\s"));
 
         Assert.Contains("Consul agent running!", kubectl.Run("logs consul-0"), StringComparison.Ordinal);
-        Assert.Contains("SuccessfulCreate", kubectl.Run("get events --field-selector involvedObject.name=consul"), StringComparison.Ordinal);
+        Assert.Contains(
+            "SuccessfulCreate",
+            kubectl.Run("get events --field-selector involvedObject.name=consul"),
+            StringComparison.Ordinal
+        );
         Assert.Contains("Service Account", kubectl.Run("describe pod consul-0"), StringComparison.Ordinal);
 
         kubectl.Run("delete -f - --timeout=240s", manifest);
@@ -39,7 +46,9 @@ public sealed partial class KubectlScenario
         Assert.Empty(ns.Api.Names("statefulsets", "services", "pods"));
     }
 
-    /// <summary>The ClusterRole has its real name and ends with the test, so this must not run on a cluster that others use.</summary>
+    /// <summary>
+    /// The ClusterRole has its real name and ends with the test, so this must not run on a cluster that others use.
+    /// </summary>
     [SandboxFact(NeedsKubectl = true)]
     public void Documented_commands_give_an_account_the_rights_of_an_operator()
     {
@@ -71,7 +80,9 @@ public sealed partial class KubectlScenario
         using var ns = new TestNamespace(ClusterKind.Sandbox, "kubectl");
         var kubectl = new Kubectl(ns);
         string[] commands = File.ReadLines(Repository.PathOf("docs", "sandbox.md"))
-            .Single(static line => line.StartsWith("kubectl create namespace", StringComparison.Ordinal))["kubectl ".Length..]
+            .Single(static line => line.StartsWith("kubectl create namespace", StringComparison.Ordinal))[
+                "kubectl ".Length..
+            ]
             .Split(" | kubectl ");
 
         kubectl.Run(commands[1], kubectl.Run(commands[0]));

@@ -18,7 +18,9 @@ public sealed class NginxScenario
         shell.Ok($"Save-ConsulSnapshot consul '{file}' @kube");
         Assert.InRange(new FileInfo(file).Length, 2_000_000, long.MaxValue);
         shell.Ok("Invoke-ConsulApi kv/large?recurse consul @kube -Method Delete");
-        shell.Ok($"Get-ConsulSnapshot '{file}' | Restore-ConsulSnapshot -PetSet consul @kube -PreviousPath '{ns.Folder}'");
+        shell.Ok(
+            $"Get-ConsulSnapshot '{file}' | Restore-ConsulSnapshot -PetSet consul @kube -PreviousPath '{ns.Folder}'"
+        );
         Assert.Equal(5, shell.Ok("Invoke-ConsulApi kv/large?keys consul @kube").Output.Count);
     }
 

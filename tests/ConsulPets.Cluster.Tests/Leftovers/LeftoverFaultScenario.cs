@@ -28,12 +28,16 @@ public sealed class LeftoverFaultScenario
         mesh.CreatePod("replaced");
         mesh.Register("replaced", mesh.Api.PodUids()["replaced"]);
         string[] kept = mesh.Instances();
-        Assert.Equal(["MemberNotStale", "MemberNotStale"], Remove().Errors.Select(static error => error.FullyQualifiedErrorId.Split(',')[0]));
+        Assert.Equal(
+            ["MemberNotStale", "MemberNotStale"],
+            Remove().Errors.Select(static error => error.FullyQualifiedErrorId.Split(',')[0])
+        );
 
         using var churn = new PodChurn(mesh);
         foreach (string effect in Effects)
         {
-            // Each round fails a later list: of the set's Pods, of all Pods in an observation, or of one Pod before its removal.
+            // Each round fails a later list: of the set's Pods, of all Pods in an observation, or of one Pod before its
+            // removal.
             foreach (int skip in (int[])[0, 1, 2, 3])
             {
                 Assert.Empty(WithFault("pods", effect, skip, Remove).Output);
@@ -42,7 +46,9 @@ public sealed class LeftoverFaultScenario
             Assert.NotEmpty(WithFault("nodes", effect, 0, () => mesh.Clean("-Kind All -SingleCluster")).Errors);
             foreach (int skip in (int[])[1, 3, 7])
             {
-                Assert.NotEmpty(WithFault("pods", effect, skip, () => mesh.Clean("-Kind Service, Node -SingleCluster")).Errors);
+                Assert.NotEmpty(
+                    WithFault("pods", effect, skip, () => mesh.Clean("-Kind Service, Node -SingleCluster")).Errors
+                );
             }
         }
 

@@ -25,7 +25,10 @@ public sealed class LeftoverScenario
         string[] hidden = mesh.Register("gone", "old", service: "hidden");
         string[] east = mesh.Register("in-east", "east", node: "east-1");
         string[] kept = [agent, RegisterAsCatalogSync(mesh)];
-        Wait.Until(() => mesh.Instances() is var all && all.Contains(agent) && all.Contains(lostAgent), "the clients do not register their services");
+        Wait.Until(
+            () => mesh.Instances() is var all && all.Contains(agent) && all.Contains(lostAgent),
+            "the clients do not register their services"
+        );
         mesh.Api.KillPods(lostAgent);
 
         MissingPermissionsAreNamed(mesh);
@@ -37,12 +40,17 @@ public sealed class LeftoverScenario
             mesh.Api.Delete("pods", "ending");
             using var churn = new PodChurn(mesh);
             int removed = 0;
-            Wait.Until(() => (removed += Removed(mesh.Clean("-Kind All", hiding)).Length) >= 6 && churn.HasDeleted(12), "the loop removes nothing");
+            Wait.Until(
+                () => (removed += Removed(mesh.Clean("-Kind All", hiding)).Length) >= 6 && churn.HasDeleted(12),
+                "the loop removes nothing"
+            );
             kept = [.. kept, .. churn.Stop()];
 
             ShellResult last = mesh.Clean("-Kind All", hiding);
             Assert.Empty(last.Errors);
-            Assert.Contains(last.Warnings, static warning => warning.Contains("-SingleCluster", StringComparison.Ordinal));
+            Assert.Contains(last.Warnings, static warning =>
+                warning.Contains("-SingleCluster", StringComparison.Ordinal)
+            );
             Assert.Equal(kept.Concat([lostAgent, .. hidden, .. east]).Order(), mesh.Instances());
 
             Assert.Empty(mesh.Find(string.Empty).Output);
@@ -51,9 +59,15 @@ public sealed class LeftoverScenario
             // The second cluster ends. Its node stays while it has an instance that the token cannot see.
             hidden = mesh.Register("in-east", "east", node: "east-1", service: "hidden");
             Wait.Until(() => mesh.StatusOf(lostAgent) == Failed, "the client does not fail");
-            Assert.Equal([$"Service {east[0]}", $"Client {lostAgent}"], Removed(mesh.Clean("-Kind All -SingleCluster", hiding)));
+            Assert.Equal(
+                [$"Service {east[0]}", $"Client {lostAgent}"],
+                Removed(mesh.Clean("-Kind All -SingleCluster", hiding))
+            );
             Assert.Empty(hidden.Except(mesh.Instances()));
-            Assert.Equal([$"Service {hidden[0]}", "Node east-1-virtual"], Removed(mesh.Clean("-Kind All -SingleCluster")));
+            Assert.Equal(
+                [$"Service {hidden[0]}", "Node east-1-virtual"],
+                Removed(mesh.Clean("-Kind All -SingleCluster"))
+            );
 
             Wait.Until(() => !mesh.Nodes().Contains(lostAgent), "the client's node stays");
             Assert.Equal(kept.Order(), mesh.Instances());
@@ -89,7 +103,13 @@ public sealed class LeftoverScenario
         string reader = mesh.CreateToken(MeshSet.Policy.Replace("write", "read", StringComparison.Ordinal));
 
         IReadOnlyList<PSObject> found = [];
-        Wait.Until(() => (found = mesh.Find("-Kind Token -SingleCluster", reader).Output).Any(item => item.Text("Name") == reused), "no token is stale");
+        Wait.Until(
+            () =>
+                (found = mesh.Find("-Kind Token -SingleCluster", reader).Output).Any(item =>
+                    item.Text("Name") == reused
+                ),
+            "no token is stale"
+        );
         Assert.Equal(dead.Append(reused).Order(), found.Select(static item => item.Text("Name")).Order());
         mesh.LogIn("k8s", "gone");
         mesh.CreatePod("db-0");
@@ -98,7 +118,9 @@ public sealed class LeftoverScenario
         const string Remove = "$found | Remove-StalePet @acl -PassThru";
         Assert.Contains(
             "acl:write",
-            mesh.Run(Remove, reader, ("found", found)).Errors.Select(Advice).First(text => text.Contains("-Token", StringComparison.Ordinal)),
+            mesh.Run(Remove, reader, ("found", found))
+                .Errors.Select(Advice)
+                .First(text => text.Contains("-Token", StringComparison.Ordinal)),
             StringComparison.Ordinal
         );
         ShellResult result = mesh.Run(Remove, cleaner, ("found", found));
@@ -117,16 +139,29 @@ public sealed class LeftoverScenario
 
         // Without the right for tokens, the other kinds are still found.
         string reading = MeshSet.Policy.Replace("write", "read", StringComparison.Ordinal);
-        ShellResult found = mesh.Find("-Kind All", mesh.CreateToken(reading.Replace("acl = \"read\"", string.Empty, StringComparison.Ordinal)));
+        ShellResult found = mesh.Find(
+            "-Kind All",
+            mesh.CreateToken(reading.Replace("acl = \"read\"", string.Empty, StringComparison.Ordinal))
+        );
         Assert.Contains("acl:read", Advice(Assert.Single(found.Errors)), StringComparison.Ordinal);
-        ShellResult denied = mesh.Run("$found | Remove-StalePet @acl", mesh.CreateToken(reading), ("found", Assert.Single(found.Output)));
+        ShellResult denied = mesh.Run(
+            "$found | Remove-StalePet @acl",
+            mesh.CreateToken(reading),
+            ("found", Assert.Single(found.Output))
+        );
         Assert.Contains("service:write", Advice(Assert.Single(denied.Errors)), StringComparison.Ordinal);
     }
 
     // A Pod can return between the search and the removal.
     private static string[] Removed(ShellResult result)
     {
-        Assert.Empty(result.Errors.Where(static error => !error.FullyQualifiedErrorId.StartsWith("MemberNotStale", StringComparison.Ordinal)).Select(Advice));
+        Assert.Empty(
+            result
+                .Errors.Where(static error =>
+                    !error.FullyQualifiedErrorId.StartsWith("MemberNotStale", StringComparison.Ordinal)
+                )
+                .Select(Advice)
+        );
         return [.. result.Output.Select(static item => $"{item.Text("Kind")} {item.Text("Name")}")];
     }
 
@@ -164,10 +199,11 @@ public sealed class LeftoverScenario
     private static string OtherCA()
     {
         using var key = ECDsa.Create();
-        using X509Certificate2 certificate = new CertificateRequest("CN=west", key, HashAlgorithmName.SHA256).CreateSelfSigned(
-            DateTimeOffset.UtcNow,
-            DateTimeOffset.UtcNow.AddDays(1)
-        );
+        using X509Certificate2 certificate = new CertificateRequest(
+            "CN=west",
+            key,
+            HashAlgorithmName.SHA256
+        ).CreateSelfSigned(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1));
         return certificate.ExportCertificatePem();
     }
 }

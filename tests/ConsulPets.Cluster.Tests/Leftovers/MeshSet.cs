@@ -4,7 +4,10 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>One server with ACLs, the entries that consul-k8s would write to it, and an operator with the role and the policy for a cleanup.</summary>
+/// <summary>
+/// One server with ACLs, the entries that consul-k8s would write to it, and an operator with the role and the policy
+/// for a cleanup.
+/// </summary>
 public sealed partial class MeshSet : IDisposable
 {
     private const string Server = "consul-0";
@@ -17,7 +20,10 @@ public sealed partial class MeshSet : IDisposable
         Namespace = new TestNamespace(cluster, purpose);
         Shell = Namespace.OperatorShell();
         SetMode.AllowUnsecuredSets(Shell);
-        Shell.Ok($"New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Replicas 1 -Acl -Wait -TimeoutSeconds 300 {QuickServers}");
+        Shell.Ok(
+            "New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi -Replicas 1 -Acl -Wait "
+                + $"-TimeoutSeconds 300 {QuickServers}"
+        );
         Node = Api.Get("pods", Server).At("spec.nodeName").ToString();
 
         // TestNamespace searches these streams for secrets too.
@@ -26,7 +32,11 @@ public sealed partial class MeshSet : IDisposable
     }
 
     /// <summary>The policy for the removal, from the documentation.</summary>
-    public static string Policy { get; } = PolicyBlock().Match(File.ReadAllText(Repository.PathOf("docs", "about_ConsulPets_Connections.md"))).Groups[1].Value;
+    public static string Policy { get; } =
+        PolicyBlock()
+            .Match(File.ReadAllText(Repository.PathOf("docs", "about_ConsulPets_Connections.md")))
+            .Groups[1]
+            .Value;
 
     public TestNamespace Namespace { get; }
 
@@ -41,12 +51,19 @@ public sealed partial class MeshSet : IDisposable
     public void AllowCleaning()
     {
         string role = $"{Namespace.Name}-cleaner";
-        Api.Create(new ClusterRoleFile("module", "rights", "cleaner.yaml").Text.Replace("name: consulpets-cleaner", $"name: {role}", StringComparison.Ordinal));
+        Api.Create(
+            new ClusterRoleFile("module", "rights", "cleaner.yaml").Text.Replace(
+                "name: consulpets-cleaner",
+                $"name: {role}",
+                StringComparison.Ordinal
+            )
+        );
         Bind(role, TestNamespace.Account);
     }
 
     /// <summary>Runs Find-StalePet, by default with the management token from the set's Secret.</summary>
-    public ShellResult Find(string parameters, string? token = null) => Run($"Find-StalePet consul @kube @acl -IntervalSeconds 2 {parameters}", token);
+    public ShellResult Find(string parameters, string? token = null) =>
+        Run($"Find-StalePet consul @kube @acl -IntervalSeconds 2 {parameters}", token);
 
     /// <summary>Finds and removes, and returns what was removed.</summary>
     public ShellResult Clean(string parameters, string? token = null) =>
@@ -70,18 +87,30 @@ public sealed partial class MeshSet : IDisposable
         return KeepSecret(Put("acl/token", new { Policies = (object[])[new { Name = name }] }));
     }
 
-    /// <summary>Registers an instance and its sidecar, and returns their IDs. Without a UID, they are those of consul-k8s 1.0.</summary>
-    public string[] Register(string pod, string? uid, string? node = null, string service = "web", string address = "10.1.0.1")
+    /// <summary>
+    /// Registers an instance and its sidecar, and returns their IDs. Without a UID, they are those of consul-k8s 1.0.
+    /// </summary>
+    public string[] Register(
+        string pod,
+        string? uid,
+        string? node = null,
+        string service = "web",
+        string address = "10.1.0.1"
+    )
     {
         foreach (bool isSidecar in (bool[])[false, true])
         {
-            Put("catalog/register", ConsulK8s.Registration(node ?? Node, Namespace.Name, pod, uid, address, service, isSidecar));
+            Put(
+                "catalog/register",
+                ConsulK8s.Registration(node ?? Node, Namespace.Name, pod, uid, address, service, isSidecar)
+            );
         }
 
         return [$"{pod}-{service}", $"{pod}-{service}-sidecar-proxy"];
     }
 
-    public string[] Nodes() => [.. Api.GetConsul(Server, "catalog/nodes").EnumerateArray().Select(static node => node.At("Node").ToString())];
+    public string[] Nodes() =>
+        [.. Api.GetConsul(Server, "catalog/nodes").EnumerateArray().Select(static node => node.At("Node").ToString())];
 
     /// <summary>The IDs of all instances, in order, without Consul's own.</summary>
     public string[] Instances() =>
@@ -94,7 +123,12 @@ public sealed partial class MeshSet : IDisposable
                 .Order(),
         ];
 
-    public string[] Accessors() => [.. Api.GetConsul(Server, "acl/tokens").EnumerateArray().Select(static token => token.At("AccessorID").ToString())];
+    public string[] Accessors() =>
+        [
+            .. Api.GetConsul(Server, "acl/tokens")
+                .EnumerateArray()
+                .Select(static token => token.At("AccessorID").ToString()),
+        ];
 
     /// <summary>The status of a member in gossip: 1 for alive, 4 for failed, and null if it is not listed.</summary>
     public int? StatusOf(string member) =>
@@ -117,7 +151,10 @@ public sealed partial class MeshSet : IDisposable
             """
         );
 
-    /// <summary>Starts a client agent that does not leave. Its service names a dead Pod, as after a registration by consul-k8s before 1.0.</summary>
+    /// <summary>
+    /// Starts a client agent that does not leave. Its service names a dead Pod, as after a registration by consul-k8s
+    /// before 1.0.
+    /// </summary>
     public void CreateClient(string name) =>
         Api.Create(
             $$"""
@@ -142,11 +179,15 @@ public sealed partial class MeshSet : IDisposable
             """
         );
 
-    /// <summary>Creates or changes an auth method. By default, it is for this cluster, as HashiCorp's chart creates it.</summary>
+    /// <summary>
+    /// Creates or changes an auth method. By default, it is for this cluster, as HashiCorp's chart creates it.
+    /// </summary>
     public void PutAuthMethod(string name, string host = "https://kubernetes.default.svc", string? ca = null)
     {
         reviewer ??= CreateReviewer();
-        bool isNew = !Api.GetConsul(Server, "acl/auth-methods").EnumerateArray().Any(method => method.At("Name").ToString() == name);
+        bool isNew = !Api.GetConsul(Server, "acl/auth-methods")
+            .EnumerateArray()
+            .Any(method => method.At("Name").ToString() == name);
         var config = new
         {
             Host = host,
@@ -198,7 +239,8 @@ public sealed partial class MeshSet : IDisposable
         return token.At("AccessorID").ToString();
     }
 
-    public JsonElement Put(string path, object body) => JsonSerializer.Deserialize<JsonElement>(Api.PutConsul(Server, path, JsonSerializer.Serialize(body)));
+    public JsonElement Put(string path, object body) =>
+        JsonSerializer.Deserialize<JsonElement>(Api.PutConsul(Server, path, JsonSerializer.Serialize(body)));
 
     public void Dispose()
     {
@@ -243,10 +285,16 @@ public sealed partial class MeshSet : IDisposable
     private string KeepSecret(JsonElement token)
     {
         string secret = token.At("SecretID").ToString();
-        Api.Create($"apiVersion: v1\nkind: Secret\nmetadata: {{ name: t-{token.At("AccessorID")} }}\ntype: Opaque\nstringData: {{ token: '{secret}' }}");
+        Api.Create(
+            $"apiVersion: v1\nkind: Secret\nmetadata: {{ name: t-{token.At("AccessorID")} }}\ntype: Opaque\n"
+                + $"stringData: {{ token: '{secret}' }}"
+        );
         return secret;
     }
 
-    [GeneratedRegex("To remove what dead Pods leave.*?```hcl\n(.*?)```", RegexOptions.Singleline | RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        "To remove what dead Pods leave.*?```hcl\n(.*?)```",
+        RegexOptions.Singleline | RegexOptions.CultureInvariant
+    )]
     private static partial Regex PolicyBlock();
 }

@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// Creates and deletes Pods all the time, and registers each one, but never deregisters it. Before it deletes a Pod, it checks that its entries are
-/// still there.
+/// Creates and deletes Pods all the time, and registers each one, but never deregisters it. Before it deletes a Pod, it
+/// checks that its entries are still there.
 /// </summary>
 public sealed class PodChurn : IDisposable
 {
@@ -22,7 +22,12 @@ public sealed class PodChurn : IDisposable
     public PodChurn(MeshSet mesh)
     {
         this.mesh = mesh;
-        work = Task.Factory.StartNew(Run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        work = Task.Factory.StartNew(
+            Run,
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
     }
 
     /// <summary>Whether this many Pods were deleted, or the work has failed.</summary>
@@ -58,8 +63,20 @@ public sealed class PodChurn : IDisposable
 
             mesh.CreatePod(pod);
             JsonElement address = default;
-            Wait.Until(() => mesh.Api.Get("pods", pod).At("status").TryGetProperty("podIP", out address), $"{pod} gets no address");
-            live.Add((pod, mesh.Register(pod, number % 2 == 0 ? mesh.Api.Get("pods", pod).At("metadata.uid").ToString() : null, address: address.ToString())));
+            Wait.Until(
+                () => mesh.Api.Get("pods", pod).At("status").TryGetProperty("podIP", out address),
+                $"{pod} gets no address"
+            );
+            live.Add(
+                (
+                    pod,
+                    mesh.Register(
+                        pod,
+                        number % 2 == 0 ? mesh.Api.Get("pods", pod).At("metadata.uid").ToString() : null,
+                        address: address.ToString()
+                    )
+                )
+            );
             Thread.Sleep(Pause);
         }
     }

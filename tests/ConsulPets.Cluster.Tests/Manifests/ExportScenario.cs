@@ -14,9 +14,13 @@ public sealed class ExportScenario
         using Shell copy = elsewhere.OperatorShell();
         var kubectl = new Kubectl(elsewhere);
 
-        // A complete export of a secured set would write its secrets into the test's files. EveryCmdletScenario exports one.
+        // A complete export of a secured set would write its secrets into the test's files. EveryCmdletScenario exports
+        // one.
         SetMode.AllowUnsecuredSets(shell);
-        shell.Bootstrap("consul", $"{QuickServers} -Label @{{ team = 'a' }} -Resources @{{ requests = @{{ cpu = '50m' }} }}");
+        shell.Bootstrap(
+            "consul",
+            $"{QuickServers} -Label @{{ team = 'a' }} -Resources @{{ requests = @{{ cpu = '50m' }} }}"
+        );
         shell.None("Compare-ConsulPetSet consul @kube");
 
         string file = Path.Combine(ns.Folder, "consul.yaml");
@@ -34,7 +38,8 @@ public sealed class ExportScenario
         AssertSameSpecifications(ns, elsewhere);
 
         // They are two clusters: each knows only its own servers.
-        string[] NodeIds(Shell from) => [.. from.Ok("Get-ConsulMember -PetSet consul @kube").Output.Select(static member => member.Text("NodeId"))];
+        string[] NodeIds(Shell from) =>
+            [.. from.Ok("Get-ConsulMember -PetSet consul @kube").Output.Select(static member => member.Text("NodeId"))];
         Assert.Equal(3, NodeIds(copy).Length);
         Assert.Empty(NodeIds(copy).Intersect(NodeIds(shell)));
 
@@ -45,7 +50,9 @@ public sealed class ExportScenario
         (string, string, string, string)[] differences =
         [
             .. copy.Ok("Compare-ConsulPetSet consul $file @kube")
-                .Output.Select(static found => (found.Text("Kind"), found.Text("Path"), found.Text("Live"), found.Text("Desired"))),
+                .Output.Select(static found =>
+                    (found.Text("Kind"), found.Text("Path"), found.Text("Live"), found.Text("Desired"))
+                ),
         ];
         Assert.Contains(("Service", "spec.publishNotReadyAddresses", string.Empty, "true"), differences);
         Assert.Contains(("StatefulSet", "spec.replicas", "1", "3"), differences);
@@ -57,15 +64,25 @@ public sealed class ExportScenario
     {
         foreach (
             (string resource, string part) in ((string, string)[])
-                [("statefulsets", "spec"), ("configmaps", "data"), ("poddisruptionbudgets", "spec"), ("services", "spec")]
+                [
+                    ("statefulsets", "spec"),
+                    ("configmaps", "data"),
+                    ("poddisruptionbudgets", "spec"),
+                    ("services", "spec"),
+                ]
         )
         {
-            foreach (string name in first.Api.Names(resource).Where(static name => name.StartsWith("consul", StringComparison.Ordinal)))
+            foreach (
+                string name in first
+                    .Api.Names(resource)
+                    .Where(static name => name.StartsWith("consul", StringComparison.Ordinal))
+            )
             {
                 JsonElement copy = second.Api.Get(resource, name).GetProperty(part);
                 Assert.All(first.Api.Get(resource, name).GetProperty(part).EnumerateObject(), field =>
                     Assert.True(
-                        field.Name.StartsWith("clusterIP", StringComparison.Ordinal) || JsonElement.DeepEquals(field.Value, copy.GetProperty(field.Name)),
+                        field.Name.StartsWith("clusterIP", StringComparison.Ordinal)
+                            || JsonElement.DeepEquals(field.Value, copy.GetProperty(field.Name)),
                         $"{resource}/{name} {field}"
                     )
                 );

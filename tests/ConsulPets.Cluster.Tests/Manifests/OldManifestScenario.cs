@@ -17,9 +17,14 @@ public sealed class OldManifestScenario
         shell.Ok($"{command} -WhatIf");
         Assert.Empty(ns.Api.Names("statefulsets", "services"));
         ShellResult created = shell.Ok($"{command} -Wait -TimeoutSeconds 300 -Verbose");
-        Assert.Equal(("Healthy", "3"), (created.Output.Single().Text("Status"), created.Output.Single().Text("HealthyVoters")));
+        Assert.Equal(
+            ("Healthy", "3"),
+            (created.Output.Single().Text("Status"), created.Output.Single().Text("HealthyVoters"))
+        );
         Assert.Contains(created.Verbose, static message => message.Contains("spec.selector", StringComparison.Ordinal));
-        Assert.Contains(created.Warnings, static warning => warning.Contains("data", StringComparison.OrdinalIgnoreCase));
+        Assert.Contains(created.Warnings, static warning =>
+            warning.Contains("data", StringComparison.OrdinalIgnoreCase)
+        );
 
         // The same command again changes nothing.
         Dictionary<string, string> uids = ns.Api.PodUids();
@@ -29,13 +34,18 @@ public sealed class OldManifestScenario
         Dictionary<string, PSObject> before = shell.Servers();
         string lost = shell.LastFollower();
         ns.Api.Delete("pods", lost);
-        Wait.Until(() => ns.Api.PodUids().GetValueOrDefault(lost, uids[lost]) != uids[lost], "the server does not return");
+        Wait.Until(
+            () => ns.Api.PodUids().GetValueOrDefault(lost, uids[lost]) != uids[lost],
+            "the server does not return"
+        );
         shell.WaitUntilStable();
         Dictionary<string, PSObject> after = shell.Servers();
         Assert.Equal(before.Keys.Order(), after.Keys.Order());
         Assert.NotEqual(before[lost].Text("PodIP"), after[lost].Text("PodIP"));
         Assert.Equal(3, shell.Ok("Get-ConsulMember -PetSet consul @kube -Status Alive").Output.Count);
-        Assert.DoesNotContain(shell.Ok("Find-StalePet consul @kube -IntervalSeconds 2").Output, static stale => stale.Text("Kind") == "Member");
+        Assert.DoesNotContain(shell.Ok("Find-StalePet consul @kube -IntervalSeconds 2").Output, static stale =>
+            stale.Text("Kind") == "Member"
+        );
 
         // Labels mark everything that was created with the set, and is deleted with it.
         shell.Ok("Remove-ConsulPetSet consul @kube -Wait");
@@ -49,7 +59,8 @@ public sealed class OldManifestScenario
         using Shell shell = ns.OperatorShell();
         SetMode.AllowUnsecuredSets(shell);
         PSObject set = shell.One(
-            $"ConvertFrom-PetSetManifest {Manifest("daemonset")} | New-ConsulPetSet -Name cattle @kube -Image $image -Wait -TimeoutSeconds 300"
+            $"ConvertFrom-PetSetManifest {Manifest("daemonset")} | New-ConsulPetSet -Name cattle @kube -Image "
+                + "$image -Wait -TimeoutSeconds 300"
         );
         Assert.Equal(("cattle", "DaemonSet", "Healthy"), (set.Text("Name"), set.Text("Kind"), set.Text("Status")));
         string lost = shell.Servers("cattle").Keys.First(server => server != set.Text("Leader"));
@@ -58,7 +69,9 @@ public sealed class OldManifestScenario
         shell.Ok("Wait-ConsulPetSet cattle @kube -For Stable -TimeoutSeconds 300");
         Assert.Contains(
             ("Member", lost),
-            shell.Ok("Find-StalePet cattle @kube -IntervalSeconds 2").Output.Select(static stale => (stale.Text("Kind"), stale.Text("Name")))
+            shell
+                .Ok("Find-StalePet cattle @kube -IntervalSeconds 2")
+                .Output.Select(static stale => (stale.Text("Kind"), stale.Text("Name")))
         );
 
         ns.WaitForWanFailure(lost, shell.Servers("cattle").Keys);

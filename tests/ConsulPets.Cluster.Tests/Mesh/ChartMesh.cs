@@ -4,7 +4,10 @@ using Xunit.Abstractions;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>HashiCorp's own chart with its control plane, and applications in a second namespace. It owns the CRDs, so only one can exist.</summary>
+/// <summary>
+/// HashiCorp's own chart with its control plane, and applications in a second namespace. It owns the CRDs, so only one
+/// can exist.
+/// </summary>
 internal sealed partial class ChartMesh : IDisposable
 {
     private static readonly string? Chart = Environment.GetEnvironmentVariable("CONSULPETS_TEST_CHART");
@@ -34,7 +37,9 @@ internal sealed partial class ChartMesh : IDisposable
     }
 
     public static string? SkipReason =>
-        string.IsNullOrEmpty(Chart) || string.IsNullOrEmpty(Image) ? "needs consul-k8s: see CONSULPETS_TEST_CHART in CONTRIBUTING.md" : Helm.SkipReason;
+        string.IsNullOrEmpty(Chart) || string.IsNullOrEmpty(Image)
+            ? "needs consul-k8s: see CONSULPETS_TEST_CHART in CONTRIBUTING.md"
+            : Helm.SkipReason;
 
     public Shell Shell { get; }
 
@@ -52,7 +57,10 @@ internal sealed partial class ChartMesh : IDisposable
         kubectl.Run($"create namespace {Apps}");
         kubectl.Run("rollout status deployment");
         InApps($"apply -f {FileOf("resources.yaml")} -f {FileOf("apps.yaml")}");
-        Wait.Until(() => InApps("get deployment edge --ignore-not-found").Length > 0, "the API gateway gets no Deployment");
+        Wait.Until(
+            () => InApps("get deployment edge --ignore-not-found").Length > 0,
+            "the API gateway gets no Deployment"
+        );
         InApps("rollout status deployment");
         Shell.Ok("Wait-ConsulPetSet consul-server -For Stable");
     }
@@ -74,8 +82,15 @@ internal sealed partial class ChartMesh : IDisposable
         string script = line.Replace("kubectl ", $"kubectl {place} ", StringComparison.Ordinal)
             .Replace("helm upgrade", $"& '{Helm.Programs[0]}' upgrade", StringComparison.Ordinal);
         output.WriteLine($"{DateTime.UtcNow:T} > {line}");
-        ShellResult result = Shell.Ok(script == line ? $"& {{ {line} }} 6>&1" : $"$text = {script} 2>&1; if ($LASTEXITCODE) {{ throw \"$text\" }}");
-        string[] lines = [.. result.Output.Where(static one => one.BaseObject is InformationRecord).SelectMany(static one => $"{one}".Split('\n'))];
+        ShellResult result = Shell.Ok(
+            script == line ? $"& {{ {line} }} 6>&1" : $"$text = {script} 2>&1; if ($LASTEXITCODE) {{ throw \"$text\" }}"
+        );
+        string[] lines =
+        [
+            .. result
+                .Output.Where(static one => one.BaseObject is InformationRecord)
+                .SelectMany(static one => $"{one}".Split('\n')),
+        ];
         output.WriteLine(string.Join('\n', lines));
         return lines;
     }
@@ -96,11 +111,14 @@ internal sealed partial class ChartMesh : IDisposable
 
     public void SetAction(string action)
     {
-        InApps($$"""patch serviceintentions api --type=json -p [{"op":"add","path":"/spec/sources/0/action","value":"{{action}}"}]""");
+        InApps(
+            $$"""patch serviceintentions api --type=json -p [{"op":"add","path":"/spec/sources/0/action","value":"{{action}}"}]"""
+        );
         Wait.Until(() => Action() == action, "the intention does not sync");
     }
 
-    public string Action() => $"{Shell.One("(Invoke-ConsulApi config/service-intentions/api consul-server).Sources[0].Action")}";
+    public string Action() =>
+        $"{Shell.One("(Invoke-ConsulApi config/service-intentions/api consul-server).Sources[0].Action")}";
 
     /// <summary>Checks that a new Pod registers, that a changed resource syncs, and that -Deep passes.</summary>
     public void AssertWorks()
@@ -108,19 +126,34 @@ internal sealed partial class ChartMesh : IDisposable
         ReplaceWeb();
         InApps($$$"""patch servicedefaults db --type=merge -p {"spec":{"maxInboundConnections":{{{++changes}}}}}""");
         Wait.Until(
-            () => Shell.One($"(Invoke-ConsulApi config/service-defaults/db consul-server).MaxInboundConnections -eq {changes}").BaseObject is true,
+            () =>
+                Shell
+                    .One(
+                        "(Invoke-ConsulApi config/service-defaults/db consul-server).MaxInboundConnections -eq "
+                            + $"{changes}"
+                    )
+                    .BaseObject
+                    is true,
             "the resource does not sync"
         );
         IReadOnlyList<PSObject> checks = Shell.Ok("Test-ConsulPetSet consul-server -Deep").Output;
-        Assert.All(checks, static check => Assert.False(check.Text("Result") is "Failed" or "Unknown", check.Text("Detail")));
-        Assert.Matches(@"^Found no fault .* custom resources\.$", checks.Single(static check => check.Text("Name") == "Mesh").Text("Detail"));
+        Assert.All(checks, static check =>
+            Assert.False(check.Text("Result") is "Failed" or "Unknown", check.Text("Detail"))
+        );
+        Assert.Matches(
+            @"^Found no fault .* custom resources\.$",
+            checks.Single(static check => check.Text("Name") == "Mesh").Text("Detail")
+        );
     }
 
     /// <summary>Deletes the release with its data, its Secrets, and the applications.</summary>
     public void Remove()
     {
         // A broken injector neither removes its finalizers, nor admits their removal.
-        kubectl.Run("delete deployment,mutatingwebhookconfiguration,validatingwebhookconfiguration consul-connect-injector --ignore-not-found");
+        kubectl.Run(
+            "delete deployment,mutatingwebhookconfiguration,validatingwebhookconfiguration "
+                + "consul-connect-injector --ignore-not-found"
+        );
         kubectl.Run($"delete namespace {Apps} --ignore-not-found --wait=false");
         kubectl.Run("delete pod -l component=connect-injector");
         string kinds = kubectl.Run("get crd -l release=consul -o jsonpath={.items[*].metadata.name}").Replace(' ', ',');
@@ -128,7 +161,9 @@ internal sealed partial class ChartMesh : IDisposable
         {
             if (kubectl.Run($"--namespace {space} get {kinds} -o name") is [_, ..] names)
             {
-                kubectl.Run($$$"""--namespace {{{space}}} patch {{{names.Replace('\n', ' ')}}} --type=merge -p {"metadata":{"finalizers":null}}""");
+                kubectl.Run(
+                    $$$"""--namespace {{{space}}} patch {{{names.Replace('\n', ' ')}}} --type=merge -p {"metadata":{"finalizers":null}}"""
+                );
             }
         }
 

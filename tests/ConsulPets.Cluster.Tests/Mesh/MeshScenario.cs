@@ -3,7 +3,9 @@ using Xunit.Abstractions;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>The real control plane of consul-k8s. After each change, only the printed or documented commands heal the mesh.</summary>
+/// <summary>
+/// The real control plane of consul-k8s. After each change, only the printed or documented commands heal the mesh.
+/// </summary>
 public sealed class MeshScenario(ITestOutputHelper output)
 {
     private const string Save = "Save-ConsulSnapshot consul-server $file -Force";
@@ -64,7 +66,10 @@ public sealed class MeshScenario(ITestOutputHelper output)
         mesh.SetAction("deny");
         mesh.InApps("delete serviceintentions to-db");
         mesh.Follow(
-            mesh.Run("Compare-ConsulSnapshot $file -PetSet consul-server | Where-Object Kind -eq Intention | Restore-ConsulSnapshot -IncludeConfigEntry")
+            mesh.Run(
+                "Compare-ConsulSnapshot $file -PetSet consul-server | Where-Object Kind -eq Intention | "
+                    + "Restore-ConsulSnapshot -IncludeConfigEntry"
+            )
         );
         mesh.AssertWorks();
         Assert.Equal("allow", mesh.InApps("get serviceintentions api -o jsonpath={.spec.sources[0].action}"));
@@ -80,17 +85,28 @@ public sealed class MeshScenario(ITestOutputHelper output)
                 .Select(line => line.Replace("shop", mesh.Apps, StringComparison.Ordinal)),
         ];
         mesh.Run(example[0]);
-        Assert.Matches("lack the new CA: .*connect-injector.*mesh-gateway", $"{Assert.Single(mesh.Shell.Run(Rotate).Errors)}");
+        Assert.Matches(
+            "lack the new CA: .*connect-injector.*mesh-gateway",
+            $"{Assert.Single(mesh.Shell.Run(Rotate).Errors)}"
+        );
         Array.ForEach(example[1..], line => mesh.Run(line));
         mesh.Run(Rotate);
         mesh.Run("Restart-ConsulPetSet consul-server -InPlace");
         mesh.AssertWorks();
-        Assert.All(["api", "edge"], name => Assert.DoesNotContain("x509", mesh.InApps($"logs deployment/{name} --all-containers"), StringComparison.Ordinal));
+        Assert.All(["api", "edge"], name =>
+            Assert.DoesNotContain(
+                "x509",
+                mesh.InApps($"logs deployment/{name} --all-containers"),
+                StringComparison.Ordinal
+            )
+        );
     }
 
     private static void RestoreAll(ChartMesh mesh, TestNamespace ns)
     {
-        using Shell limited = ns.NewShell(ns.KubeConfigOf("released", new ClusterRoleFile("tests", "released", "0.6", "operator.yaml")));
+        using Shell limited = ns.NewShell(
+            ns.KubeConfigOf("released", new ClusterRoleFile("tests", "released", "0.6", "operator.yaml"))
+        );
         AssertCheck(limited, "Passed", "Not checked: Pods in other namespaces");
         mesh.SetAction("deny");
         Assert.Matches("connect-injector has no valid token.*no token for 5 Pods.*ServiceIntentions", Plan(mesh));
@@ -102,7 +118,10 @@ public sealed class MeshScenario(ITestOutputHelper output)
     }
 
     private static string Plan(ChartMesh mesh) =>
-        string.Join(' ', mesh.Shell.Show($"{Restore} -WhatIf").Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries));
+        string.Join(
+            ' ',
+            mesh.Shell.Show($"{Restore} -WhatIf").Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries)
+        );
 
     private static void AssertCheck(Shell shell, string result, string detail)
     {

@@ -22,16 +22,30 @@ public sealed class MonitoringScenario
         shell.Ok(Step(0).Replace("'1m'", "'15s'", StringComparison.Ordinal));
         string token = CreateToken(ns, shell, "consul");
         Assert.Equal(403, ns.Api.ConsulStatus("consul-0", "kv/a", token));
-        prometheus.Start(ns, (ns.Api.Get("configmaps", "consul-ca").At("data").GetProperty("ca.crt").GetString()!, token));
+        prometheus.Start(
+            ns,
+            (ns.Api.Get("configmaps", "consul-ca").At("data").GetProperty("ca.crt").GetString()!, token)
+        );
         prometheus.WaitForServers(Servers);
-        Wait.Until(() => prometheus.Query("consul_autopilot_failure_tolerance == 1", "pod").Length > 0, "the leader reports no failure tolerance");
+        Wait.Until(
+            () => prometheus.Query("consul_autopilot_failure_tolerance == 1", "pod").Length > 0,
+            "the leader reports no failure tolerance"
+        );
 
         shell.Ok("Update-ConsulPetSet consul -Image $other -ReplacePods");
-        Assert.Empty(prometheus.Query("""max_over_time(ALERTS{alertstate="firing", alertname=~"Consul.*"}[1h])""", "alertname"));
+        Assert.Empty(
+            prometheus.Query("""max_over_time(ALERTS{alertstate="firing", alertname=~"Consul.*"}[1h])""", "alertname")
+        );
         WaitUntilQuiet(prometheus);
 
         // A frozen server stays in Raft, and keeps its Pod.
-        int[] followers = [.. shell.Servers().Where(static server => server.Value.Text("RaftRole") == "Voter").Select(static server => server.Key[^1] - '0')];
+        int[] followers =
+        [
+            .. shell
+                .Servers()
+                .Where(static server => server.Value.Text("RaftRole") == "Voter")
+                .Select(static server => server.Key[^1] - '0'),
+        ];
         shell.Ok("Set-ConsulAutopilot consul -CleanupDeadServers:$false");
         WhileFrozen(ns, followers[0], () =>
         {
@@ -90,21 +104,37 @@ public sealed class MonitoringScenario
                 .Select(static parts => parts[1]),
         ];
         Assert.InRange(alerts.Length, 1, 8);
-        Assert.All(alerts, alert => Assert.Contains($"alertname=\"{alert}\"", File.ReadAllText(tests), StringComparison.Ordinal));
+        Assert.All(alerts, alert =>
+            Assert.Contains($"alertname=\"{alert}\"", File.ReadAllText(tests), StringComparison.Ordinal)
+        );
     }
 
     [Fact]
     [Trait(Tier.Trait, Tier.Quick)]
     public void PodMonitor_asks_what_the_job_asks() =>
         Assert.All(
-            ["/v1/agent/metrics", "format: [prometheus]", "scheme: https", "server.dc1.consul", "15s", "[__meta_kubernetes_pod_controller_name]", "pet_set"],
-            static text => Assert.All(Prometheus.Examples[1..], example => Assert.Contains(text, example, StringComparison.Ordinal))
+            [
+                "/v1/agent/metrics",
+                "format: [prometheus]",
+                "scheme: https",
+                "server.dc1.consul",
+                "15s",
+                "[__meta_kubernetes_pod_controller_name]",
+                "pet_set",
+            ],
+            static text =>
+                Assert.All(Prometheus.Examples[1..], example =>
+                    Assert.Contains(text, example, StringComparison.Ordinal)
+                )
         );
 
     private static Shell Open(TestNamespace ns)
     {
         Shell shell = ns.OperatorShell();
-        shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig });
+        shell.Set(
+            "PSDefaultParameterValues",
+            new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig }
+        );
         return shell;
     }
 
@@ -123,11 +153,20 @@ public sealed class MonitoringScenario
     }
 
     private static void WhileFrozen(TestNamespace ns, int ordinal, Action work) =>
-        new StormFaults(ns, new Timeline(file: null)).Cause(new StormFault(FaultKind.FreezeServer, 0, default, default, ordinal), work);
+        new StormFaults(ns, new Timeline(file: null)).Cause(
+            new StormFault(FaultKind.FreezeServer, 0, default, default, ordinal),
+            work
+        );
 
     private static void WaitFor(Prometheus prometheus, string alert) =>
-        Assert.True(Wait.IsTrueWithin(2 * Wait.Limit, () => prometheus.Firing().Contains(Prefix + alert)), $"{alert} does not fire");
+        Assert.True(
+            Wait.IsTrueWithin(2 * Wait.Limit, () => prometheus.Firing().Contains(Prefix + alert)),
+            $"{alert} does not fire"
+        );
 
     private static void WaitUntilQuiet(Prometheus prometheus) =>
-        Wait.Until(() => prometheus.Query("ALERTS", "alertname") is [], () => string.Join(", ", prometheus.Query("ALERTS", "alertname")));
+        Wait.Until(
+            () => prometheus.Query("ALERTS", "alertname") is [],
+            () => string.Join(", ", prometheus.Query("ALERTS", "alertname"))
+        );
 }

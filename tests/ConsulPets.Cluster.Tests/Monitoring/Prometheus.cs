@@ -10,7 +10,9 @@ internal sealed partial class Prometheus : IDisposable
     /// <summary>The start of the names of a second copy of the alerts, which fire without their delay.</summary>
     public const string Quick = "Quick";
 
-    private static readonly string[] Programs = (Environment.GetEnvironmentVariable("CONSULPETS_TEST_PROMETHEUS") ?? string.Empty).Split(Path.PathSeparator);
+    private static readonly string[] Programs = (
+        Environment.GetEnvironmentVariable("CONSULPETS_TEST_PROMETHEUS") ?? string.Empty
+    ).Split(Path.PathSeparator);
 
     private readonly string folder = Directory.CreateTempSubdirectory("consulpets-prometheus-").FullName;
     private readonly int port = Background.FreePort();
@@ -26,7 +28,11 @@ internal sealed partial class Prometheus : IDisposable
 
     /// <summary>The YAML examples of the runbook: the values of the chart, the job, and the PodMonitor.</summary>
     public static string[] Examples =>
-        [.. YamlBlock().Matches(File.ReadAllText(Repository.PathOf("docs", "runbooks", "monitoring.md"))).Select(static block => block.Groups[1].Value)];
+        [
+            .. YamlBlock()
+                .Matches(File.ReadAllText(Repository.PathOf("docs", "runbooks", "monitoring.md")))
+                .Select(static block => block.Groups[1].Value),
+        ];
 
     public static string Promtool(params string[] arguments) => AdminProgram.Start(Programs[1], arguments);
 
@@ -41,24 +47,42 @@ internal sealed partial class Prometheus : IDisposable
                 $"names: [{ns.Name}] }}\n        kubeconfig_file: {Path.GetFullPath(ns.Cluster.AdminKubeConfig)}",
                 StringComparison.Ordinal
             );
-        job = credentials is null ? Secured().Replace(job, string.Empty).Replace("regex: https", "regex: http", StringComparison.Ordinal) : job;
+        job = credentials is null
+            ? Secured().Replace(job, string.Empty).Replace("regex: https", "regex: http", StringComparison.Ordinal)
+            : job;
         Write("ca.crt", credentials?.CA);
         Write("token", credentials?.Token);
-        Write("quick.yaml", Delay().Replace(File.ReadAllText(Alerts), string.Empty).Replace("alert: Consul", $"alert: {Quick}", StringComparison.Ordinal));
+        Write(
+            "quick.yaml",
+            Delay()
+                .Replace(File.ReadAllText(Alerts), string.Empty)
+                .Replace("alert: Consul", $"alert: {Quick}", StringComparison.Ordinal)
+        );
         Write("prometheus.yaml", $"global: {{ evaluation_interval: 2s }}\nrule_files: [{Alerts}, quick.yaml]\n{job}");
         process = Process.Start(
-            Background.Program("prometheus", folder, [Programs[0], "--config.file=prometheus.yaml", $"--web.listen-address=127.0.0.1:{port}"])
+            Background.Program(
+                "prometheus",
+                folder,
+                [Programs[0], "--config.file=prometheus.yaml", $"--web.listen-address=127.0.0.1:{port}"]
+            )
         );
         Wait.Until(() => Log.Contains("Server is ready", StringComparison.Ordinal), () => Log);
     }
 
     /// <summary>Returns a label of each series that a query finds.</summary>
     public string[] Query(string query, string label) =>
-        [.. Get($"query?query={Uri.EscapeDataString(query)}").At("data.result").EnumerateArray().Select(one => $"{one.At($"metric.{label}")}").Order()];
+        [
+            .. Get($"query?query={Uri.EscapeDataString(query)}")
+                .At("data.result")
+                .EnumerateArray()
+                .Select(one => $"{one.At($"metric.{label}")}")
+                .Order(),
+        ];
 
     public string[] Firing() => Query("""ALERTS{alertstate="firing"}""", "alertname");
 
-    public void WaitForServers(params string[] pods) => Wait.Until(() => Query("up == 1", "pod").SequenceEqual(pods), () => $"{Get("targets?state=active")}");
+    public void WaitForServers(params string[] pods) =>
+        Wait.Until(() => Query("up == 1", "pod").SequenceEqual(pods), () => $"{Get("targets?state=active")}");
 
     public void Dispose()
     {
@@ -74,12 +98,17 @@ internal sealed partial class Prometheus : IDisposable
     private void Write(string name, string? content) => File.WriteAllText(Path.Combine(folder, name), content);
 
     private JsonElement Get(string path) =>
-        JsonSerializer.Deserialize<JsonElement>(client.GetStringAsync(new Uri($"http://127.0.0.1:{port}/api/v1/{path}")).GetAwaiter().GetResult());
+        JsonSerializer.Deserialize<JsonElement>(
+            client.GetStringAsync(new Uri($"http://127.0.0.1:{port}/api/v1/{path}")).GetAwaiter().GetResult()
+        );
 
     [GeneratedRegex("```yaml\\n([\\s\\S]*?)```", RegexOptions.CultureInvariant)]
     private static partial Regex YamlBlock();
 
-    [GeneratedRegex(" +(scheme|tls_config|authorization): .*\\n", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        " +(scheme|tls_config|authorization): .*\\n",
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
+    )]
     private static partial Regex Secured();
 
     [GeneratedRegex(" +for: .*\\n", RegexOptions.CultureInvariant)]

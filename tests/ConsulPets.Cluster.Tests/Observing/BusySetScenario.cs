@@ -10,7 +10,9 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     private const string DataCheck = "Test-ConsulPetSet consul @kube -Deep | Where-Object Name -eq Data";
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
-    public async Task Large_mesh_near_its_limit_survives_previews_and_checks_and_is_compared_with_the_suggested_limit(ClusterKind cluster)
+    public async Task Large_mesh_near_its_limit_survives_previews_and_checks_and_is_compared_with_the_suggested_limit(
+        ClusterKind cluster
+    )
     {
         using var ns = new TestNamespace(cluster, "mesh");
         using Shell shell = ns.Shell();
@@ -20,13 +22,18 @@ public sealed class BusySetScenario(ITestOutputHelper output)
 
         await WhileBusyAsync(production, 10_000, () =>
         {
-            shell.Ok("Restart-ConsulPetSet consul @kube -WhatIf; Update-ConsulPetSet consul @kube -Image $other -WhatIf");
+            shell.Ok(
+                "Restart-ConsulPetSet consul @kube -WhatIf; Update-ConsulPetSet consul @kube -Image $other -WhatIf"
+            );
             PSObject check = shell.One(DataCheck);
             output.WriteLine(check.Text("Detail"));
             AssertNoRestart(ns);
             Assert.Equal("Unknown", check.Text("Result"));
 
-            shell.Ok($"Update-ConsulPetSet consul @kube {Limit(Regex.Match(check.Text("Detail"), @"(?<=at least )\d+Mi").Value)}");
+            shell.Ok(
+                "Update-ConsulPetSet consul @kube "
+                    + $"{Limit(Regex.Match(check.Text("Detail"), @"(?<=at least )\d+Mi").Value)}"
+            );
             output.WriteLine(SameDataScenario.AssertSameData(shell));
         });
 
@@ -59,17 +66,41 @@ public sealed class BusySetScenario(ITestOutputHelper output)
         using Shell shell = ns.Shell();
         shell.Bootstrap("consul", $"{Limit("200Mi")} {QuickServers}");
         using ProductionData production = Production(ns);
-        string[] folders = ["app/.", "app/a b", "app/?#", "app/100%-", "app/%2F", "app/ü😀", "app/\\;+", "@", ".", "app//"];
-        await production.AddKeysAsync(from folder in folders from key in Enumerable.Range(0, 60) select $"{folder}{key}x", 10);
+        string[] folders =
+        [
+            "app/.",
+            "app/a b",
+            "app/?#",
+            "app/100%-",
+            "app/%2F",
+            "app/ü😀",
+            "app/\\;+",
+            "@",
+            ".",
+            "app//",
+        ];
+        await production.AddKeysAsync(
+            from folder in folders
+            from key in Enumerable.Range(0, 60)
+            select $"{folder}{key}x",
+            10
+        );
         await Parallel.ForAsync(0, 200, async (pod, _) => await production.RegisterAsync(pod));
-        ns.Api.PutConsul("consul-0", "catalog/register", """{"Node":"odd `(.ü","Address":"127.0.0.1","Service":{"Service":"odd"}}""");
+        ns.Api.PutConsul(
+            "consul-0",
+            "catalog/register",
+            """{"Node":"odd `(.ü","Address":"127.0.0.1","Service":{"Service":"odd"}}"""
+        );
 
         string detail = SameDataScenario.AssertSameData(shell);
 
         // 600 keys, 101 nodes, 401 instances, and 400 checks. The rest describes the servers and the mesh CA.
         output.WriteLine(detail);
         Assert.Matches(@"same 1,?51\d items\. For \d\d keys, only the name was compared", detail);
-        Assert.Equal("Passed", shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Memory").Text("Result"));
+        Assert.Equal(
+            "Passed",
+            shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Memory").Text("Result")
+        );
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
@@ -83,9 +114,13 @@ public sealed class BusySetScenario(ITestOutputHelper output)
         await production.AddMeshAsync(1000);
         using var slow = new SlowStart(ns);
 
-        await WhileBusyAsync(production, 1000, () => shell.Ok($"Update-ConsulPetSet consul @kube -ServerConfig @{{ {SlowStart.Setting} }}"));
+        await WhileBusyAsync(production, 1000, () =>
+            shell.Ok($"Update-ConsulPetSet consul @kube -ServerConfig @{{ {SlowStart.Setting} }}")
+        );
 
-        IEnumerable<int> critical = UserData.CurrentServers(ns).Select(server => ns.Api.GetConsul(server, "health/state/critical?stale").GetArrayLength());
+        IEnumerable<int> critical = UserData
+            .CurrentServers(ns)
+            .Select(server => ns.Api.GetConsul(server, "health/state/critical?stale").GetArrayLength());
         Assert.NotEqual(0, Assert.Single(critical.Distinct()));
         data.AssertOnEveryServer();
     }
@@ -105,7 +140,9 @@ public sealed class BusySetScenario(ITestOutputHelper output)
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
-    public async Task Full_servers_that_do_not_leave_get_a_higher_limit_in_new_Pods_and_keep_their_data(ClusterKind cluster)
+    public async Task Full_servers_that_do_not_leave_get_a_higher_limit_in_new_Pods_and_keep_their_data(
+        ClusterKind cluster
+    )
     {
         using var ns = new TestNamespace(cluster, "full");
         using Shell shell = ns.Shell();
@@ -122,11 +159,15 @@ public sealed class BusySetScenario(ITestOutputHelper output)
         output.WriteLine(SameDataScenario.AssertSameData(shell));
     }
 
-    private static ProductionData Production(TestNamespace ns) => new(ns.Api.Get("services", "consul-client").At("spec.clusterIP").GetString()!);
+    private static ProductionData Production(TestNamespace ns) =>
+        new(ns.Api.Get("services", "consul-client").At("spec.clusterIP").GetString()!);
 
     private static void AssertNoRestart(TestNamespace ns) =>
-        Assert.All(Enumerable.Range(0, 3).Select(server => ns.Api.Get("pods", $"consul-{server}").At("status.containerStatuses").GetRawText()), static status =>
-            Assert.False(status.Contains("terminated", StringComparison.Ordinal), status)
+        Assert.All(
+            Enumerable
+                .Range(0, 3)
+                .Select(server => ns.Api.Get("pods", $"consul-{server}").At("status.containerStatuses").GetRawText()),
+            static status => Assert.False(status.Contains("terminated", StringComparison.Ordinal), status)
         );
 
     private static async Task WhileBusyAsync(ProductionData production, int pods, Action act)

@@ -28,7 +28,9 @@ public sealed class HandWrittenScenario
         PSObject restarted = shell.One("Restart-ConsulPet consul-2 @kube -Wait -PassThru");
         Assert.NotEqual(servers["consul-2"].Text("NodeId"), restarted.Text("NodeId"));
         Assert.Equal("Alive", restarted.Text("MemberStatus"));
-        Assert.DoesNotContain(shell.Ok("Find-StalePet consul @kube -IntervalSeconds 2").Output, static stale => stale.Text("Kind") == "Member");
+        Assert.DoesNotContain(shell.Ok("Find-StalePet consul @kube -IntervalSeconds 2").Output, static stale =>
+            stale.Text("Kind") == "Member"
+        );
 
         // The module did not create the Service, and leaves it.
         shell.Ok("Remove-ConsulPetSet consul @kube -Wait");
@@ -44,7 +46,14 @@ public sealed class HandWrittenScenario
         string[] pods = ["behind-0", "behind-1", "behind-2"];
         Array.ForEach(pods, pod => ns.Api.Create(ns.Fixture("one-pet-service.yaml", ("POD_NAME", pod))));
         string[] addresses = [.. pods.Select(pod => ns.Api.Get("services", pod).At("spec.clusterIP").GetString()!)];
-        ns.Api.Create(ns.Fixture("advertised-address.yaml", ("ADDRESS_0", addresses[0]), ("ADDRESS_1", addresses[1]), ("ADDRESS_2", addresses[2])));
+        ns.Api.Create(
+            ns.Fixture(
+                "advertised-address.yaml",
+                ("ADDRESS_0", addresses[0]),
+                ("ADDRESS_1", addresses[1]),
+                ("ADDRESS_2", addresses[2])
+            )
+        );
         shell.Ok("Wait-ConsulPetSet behind @kube -TimeoutSeconds 300");
 
         Dictionary<string, PSObject> servers = shell.Servers("behind");
@@ -55,7 +64,10 @@ public sealed class HandWrittenScenario
             Assert.Equal(ns.Api.Run(pods[ordinal], "cat", "/consul/data/node-id"), server.Text("NodeId"));
             Assert.Contains(server.Text("RaftRole"), new[] { "Leader", "Voter" });
             PSObject member = shell.One($"Get-ConsulMember server-{ordinal}-of-east @kube");
-            Assert.Equal((addresses[ordinal], pods[ordinal], server.Text("NodeId")), (member.Text("Address"), member.Text("Pod"), member.Text("NodeId")));
+            Assert.Equal(
+                (addresses[ordinal], pods[ordinal], server.Text("NodeId")),
+                (member.Text("Address"), member.Text("Pod"), member.Text("NodeId"))
+            );
         }
 
         Assert.Single(servers.Values, static server => server.Text("RaftRole") == "Leader");

@@ -12,7 +12,10 @@ public sealed class ManagedClusterScenario
         shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Secure -Wait {QuickServers}");
         shell.Ok("Invoke-ConsulApi kv/a consul @kube -Method Put -Body 1");
         shell.Ok("Restart-ConsulPet consul-1 -PetSet consul @kube -Wait");
-        Assert.Equal("a", shell.One($"Save-ConsulSnapshot consul '{ns.Folder}' @kube | Get-ConsulSnapshotKey").Text("Key"));
+        Assert.Equal(
+            "a",
+            shell.One($"Save-ConsulSnapshot consul '{ns.Folder}' @kube | Get-ConsulSnapshotKey").Text("Key")
+        );
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
@@ -30,16 +33,29 @@ public sealed class ManagedClusterScenario
     {
         using var ns = new TestNamespace(cluster, "user");
         using Shell shell = ns.OperatorShell();
-        ns.Api.Patch("namespaces", ns.Name, """{"metadata":{"annotations":{"openshift.io/sa.scc.uid-range":"1000680000/10000"}}}""");
+        ns.Api.Patch(
+            "namespaces",
+            ns.Name,
+            """{"metadata":{"annotations":{"openshift.io/sa.scc.uid-range":"1000680000/10000"}}}"""
+        );
         using var roles = new AppliedRoles(ns);
         using (Shell creator = roles.Shell("operator"))
         {
-            creator.Ok($"New-ConsulPetSet consul @kube -Image $image -Secure -Replicas 1 -StorageSize 1Gi {QuickServers}");
+            creator.Ok(
+                $"New-ConsulPetSet consul @kube -Image $image -Secure -Replicas 1 -StorageSize 1Gi {QuickServers}"
+            );
         }
 
-        Assert.DoesNotMatch("runAsUser|runAsGroup|fsGroup", ns.Api.Get("statefulsets", "consul").At("spec.template").GetRawText());
+        Assert.DoesNotMatch(
+            "runAsUser|runAsGroup|fsGroup",
+            ns.Api.Get("statefulsets", "consul").At("spec.template").GetRawText()
+        );
         shell.None("Compare-ConsulPetSet consul @kube");
-        ns.Api.Patch("statefulsets", "consul", """{"spec":{"template":{"spec":{"securityContext":{"runAsUser":1000680000,"fsGroup":1000680000}}}}}""");
+        ns.Api.Patch(
+            "statefulsets",
+            "consul",
+            """{"spec":{"template":{"spec":{"securityContext":{"runAsUser":1000680000,"fsGroup":1000680000}}}}}"""
+        );
         ns.Api.KillPods(ns.Api.Names("pods"));
         Use(shell);
         Assert.Equal("1000680000", ns.Api.Run("consul-0", "id", "-u").Trim());
@@ -52,18 +68,36 @@ public sealed class ManagedClusterScenario
         using var ns = new TestNamespace(cluster, "proxy");
         using Shell shell = ns.OperatorShell();
         string[] names = ["http_proxy", "https_proxy", "HTTP_PROXY", "HTTPS_PROXY"];
-        string variables = string.Join(',', names.Select(static name => $$"""{"name":"{{name}}","value":"http://127.0.0.1:9"}"""));
-        string Template(string container) => $$$"""{"template":{"spec":{"containers":[{"name":"{{{container}}}","env":[{{{variables}}}]}]} } }""";
+        string variables = string.Join(
+            ',',
+            names.Select(static name => $$"""{"name":"{{name}}","value":"http://127.0.0.1:9"}""")
+        );
+        string Template(string container) =>
+            $$$"""{"template":{"spec":{"containers":[{"name":"{{{container}}}","env":[{{{variables}}}]}]} } }""";
         shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Secure -Replicas 1 -StorageSize 1Gi {QuickServers}");
         ns.Api.Patch("statefulsets", "consul", $$"""{"spec":{{Template("consul")}}}""");
         ns.Api.KillPods(ns.Api.Names("pods"));
         shell.Ok(
-            "Wait-ConsulPetSet consul @kube -For Updated -TimeoutSeconds 120; Wait-ConsulPetSet consul @kube; Enable-ConsulBackup consul @kube -StorageSize 1Gi"
+            "Wait-ConsulPetSet consul @kube -For Updated -TimeoutSeconds 120; Wait-ConsulPetSet consul @kube; "
+                + "Enable-ConsulBackup consul @kube -StorageSize 1Gi"
         );
-        ns.Api.Patch("cronjobs", "consul-backup", $$$"""{"spec":{"jobTemplate":{"spec":{{{Template("backup")}}} } } }""");
+        ns.Api.Patch(
+            "cronjobs",
+            "consul-backup",
+            $$$"""{"spec":{"jobTemplate":{"spec":{{{Template("backup")}}} } } }"""
+        );
 
-        Assert.Equal("True", shell.One("Enable-ConsulBackup consul @kube -RunNow -TimeoutSeconds 100").Text("IsTested"));
-        Assert.Equal(2, ns.Api.List("pods").Count(static pod => pod.At("spec").GetRawText().Contains("\"name\":\"https_proxy\"", StringComparison.Ordinal)));
+        Assert.Equal(
+            "True",
+            shell.One("Enable-ConsulBackup consul @kube -RunNow -TimeoutSeconds 100").Text("IsTested")
+        );
+        Assert.Equal(
+            2,
+            ns.Api.List("pods")
+                .Count(static pod =>
+                    pod.At("spec").GetRawText().Contains("\"name\":\"https_proxy\"", StringComparison.Ordinal)
+                )
+        );
     }
 
     private static void Use(Shell shell)

@@ -13,7 +13,8 @@ public sealed class ApiFaultScenario
         """ "effect": "drop" """,
     ];
 
-    // The calls of every operation. The Lease is renewed once between its two series of faults, because it would expire during both.
+    // The calls of every operation. The Lease is renewed once between its two series of faults, because it would expire
+    // during both.
     private static readonly string[] Calls =
     [
         """ "verb": "get", "resource": "statefulsets.apps" """,
@@ -45,7 +46,12 @@ public sealed class ApiFaultScenario
         Dictionary<string, PSObject> before = shell.Servers();
         using var writer = new SteadyWriter(ns, [.. before.Keys]);
 
-        RunWithFaults(ns, shell, "Restart-ConsulPetSet consul", """ "verb": "create", "resource": "pods", "subresource": "eviction" """);
+        RunWithFaults(
+            ns,
+            shell,
+            "Restart-ConsulPetSet consul",
+            """ "verb": "create", "resource": "pods", "subresource": "eviction" """
+        );
         Dictionary<string, PSObject> restarted = shell.Servers();
         Assert.All(before, server => Assert.Equal(server.Value.Text("NodeId"), restarted[server.Key].Text("NodeId")));
         Assert.All(before, server => Assert.NotEqual(server.Value.Text("PodIP"), restarted[server.Key].Text("PodIP")));
@@ -61,17 +67,27 @@ public sealed class ApiFaultScenario
         writer.AssertNothingLost();
     }
 
-    // The faults begin with the first write. Until then, a command reports an error at once, because it has changed nothing.
+    // The faults begin with the first write. Until then, a command reports an error at once, because it has changed
+    // nothing.
     private static void RunWithFaults(TestNamespace ns, Shell shell, string command, params string[] ownCalls)
     {
-        // After a failed call of the Pod proxy, the module can switch to a port-forward, and would then miss the remaining faults of the proxy.
-        ns.Api.AddFault($$"""{ "resource": "pods", "subresource": "portforward", "effect": "status", "code": 403, "namespace": "{{ns.Name}}" }""");
+        // After a failed call of the Pod proxy, the module can switch to a port-forward, and would then miss the
+        // remaining faults of the proxy.
+        ns.Api.AddFault(
+            $$"""{ "resource": "pods", "subresource": "portforward", "effect": "status", "code": 403, "namespace": "{{ns.Name}}" }"""
+        );
         shell.WaitUntilStable();
-        Queue<string> faults = new([.. ownCalls.Concat(Calls).SelectMany(static _ => Effects, static (call, effect) => $"{call}, {effect}"), .. EndedWatches]);
+        Queue<string> faults = new([
+            .. ownCalls.Concat(Calls).SelectMany(static _ => Effects, static (call, effect) => $"{call}, {effect}"),
+            .. EndedWatches,
+        ]);
         using PowerShell run = shell.Create($"{command} @kube -Verbose");
         run.Streams.Verbose.DataAdding += (_, added) =>
         {
-            while ($"{added.ItemAdded}".Contains(": written: ", StringComparison.Ordinal) && faults.TryDequeue(out string? fault))
+            while (
+                $"{added.ItemAdded}".Contains(": written: ", StringComparison.Ordinal)
+                && faults.TryDequeue(out string? fault)
+            )
             {
                 ns.Api.AddFault($$"""{ {{fault}}, "namespace": "{{ns.Name}}", "times": 1 }""");
             }
@@ -82,7 +98,9 @@ public sealed class ApiFaultScenario
             run.Invoke();
             Assert.Empty(run.Streams.Error);
             Assert.Empty(faults);
-            Assert.DoesNotContain(ns.Api.PendingFaults(), static fault => !fault.Contains("portforward", StringComparison.Ordinal));
+            Assert.DoesNotContain(ns.Api.PendingFaults(), static fault =>
+                !fault.Contains("portforward", StringComparison.Ordinal)
+            );
         }
         finally
         {

@@ -12,7 +12,11 @@ public sealed class CanaryScenario
         var data = new UserData(ns);
 
         RunTwice($"{Update} -Canary", updated: 1);
-        Assert.Contains("paused after consul-", shell.One("Get-ConsulPetSet consul @kube").Text("Message"), StringComparison.Ordinal);
+        Assert.Contains(
+            "paused after consul-",
+            shell.One("Get-ConsulPetSet consul @kube").Text("Message"),
+            StringComparison.Ordinal
+        );
         RunTwice("Undo-ConsulPetSet consul @kube -Canary", updated: 0);
         shell.Ok("Undo-ConsulPetSet consul @kube");
         Assert.Equal((0, false), (Updated(), ns.HasOperation()));

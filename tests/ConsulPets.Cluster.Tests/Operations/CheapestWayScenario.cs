@@ -4,10 +4,17 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Settings and resources reach running servers. The tests ask what a server does, because it reports settings that it has not applied.</summary>
+/// <summary>
+/// Settings and resources reach running servers. The tests ask what a server does, because it reports settings that it
+/// has not applied.
+/// </summary>
 public sealed class CheapestWayScenario
 {
-    internal static readonly OperationStepKind[] Writes = [OperationStepKind.UpdateRunning, OperationStepKind.PrepareRestart];
+    internal static readonly OperationStepKind[] Writes =
+    [
+        OperationStepKind.UpdateRunning,
+        OperationStepKind.PrepareRestart,
+    ];
 
     private const string Reload = "Update-ConsulPetSet consul -ServerConfig @{ node_meta = @{ round = 'a' } }";
 
@@ -20,24 +27,41 @@ public sealed class CheapestWayScenario
         string[] containers = Containers(ns);
         var data = new UserData(ns);
 
-        Assert.Contains("reload the settings of consul-2", shell.Show($"{Reload} @kube -WhatIf"), StringComparison.Ordinal);
-        Assert.Equal("ServerConfigInvalid", shell.Run("Update-ConsulPetSet consul @kube -ServerConfig @{ node_meta = @{ 'consul-x' = 'a' } }").ErrorId);
+        Assert.Contains(
+            "reload the settings of consul-2",
+            shell.Show($"{Reload} @kube -WhatIf"),
+            StringComparison.Ordinal
+        );
+        Assert.Equal(
+            "ServerConfigInvalid",
+            shell.Run("Update-ConsulPetSet consul @kube -ServerConfig @{ node_meta = @{ 'consul-x' = 'a' } }").ErrorId
+        );
         shell.Ok($"{Reload} @kube -Canary");
         Assert.Equal("- - a", Rounds(ns));
         shell.Ok("Undo-ConsulPetSet consul @kube");
         Assert.Equal("- - -", Rounds(ns));
 
-        Assert.Contains(nameof(OperationStepKind.UpdateRunning), KilledProcess.RunToEnd(ns, Reload, "ReleaseOperation"));
+        Assert.Contains(
+            nameof(OperationStepKind.UpdateRunning),
+            KilledProcess.RunToEnd(ns, Reload, "ReleaseOperation")
+        );
         Assert.Equal("a a a", Rounds(ns));
 
-        const string Resize = "Update-ConsulPetSet consul @kube -Resources @{ requests = @{ cpu = '110m'; memory = '160Mi' } }";
-        using (Shell earlier = ns.NewShell(ns.KubeConfigOf("earlier", new ClusterRoleFile("tests", "released", "0.4", "operator.yaml"))))
+        const string Resize =
+            "Update-ConsulPetSet consul @kube -Resources @{ requests = @{ cpu = '110m'; memory = '160Mi' } }";
+        using (
+            Shell earlier = ns.NewShell(
+                ns.KubeConfigOf("earlier", new ClusterRoleFile("tests", "released", "0.4", "operator.yaml"))
+            )
+        )
         {
             Assert.Matches(@"with a new Pod, because[\s\S]*resize", earlier.Show($"{Resize} -WhatIf"));
         }
 
         shell.Ok(Resize);
-        Assert.All(ns.Api.List("pods"), static pod => Assert.Equal("160Mi", $"{pod.At("status.containerStatuses")[0].At("resources.requests.memory")}"));
+        Assert.All(ns.Api.List("pods"), static pod =>
+            Assert.Equal("160Mi", $"{pod.At("status.containerStatuses")[0].At("resources.requests.memory")}")
+        );
         Assert.Equal(containers, Containers(ns));
         Assert.Empty(shell.Ok("Compare-ConsulPetSet consul @kube").Output);
 
@@ -67,14 +91,19 @@ public sealed class CheapestWayScenario
         {
             bool isResized = false;
             relay.Fails = request =>
-                isResized && request.IsWrite && request.Path.Contains("/pods/", StringComparison.Ordinal) ? ApiFailure.Refused : ApiFailure.None;
+                isResized && request.IsWrite && request.Path.Contains("/pods/", StringComparison.Ordinal)
+                    ? ApiFailure.Refused
+                    : ApiFailure.None;
             relay.OnRequest = request =>
             {
                 isResized |= request.IsWrite && request.Path.EndsWith("/resize", StringComparison.Ordinal);
                 return null;
             };
             Assert.NotNull(
-                cut.Run("Update-ConsulPetSet consul @kube -Resources @{ requests = @{ cpu = '110m'; memory = '160Mi' } } -TimeoutSeconds 10").ErrorId
+                cut.Run(
+                    "Update-ConsulPetSet consul @kube -Resources @{ requests = @{ cpu = '110m'; "
+                        + "memory = '160Mi' } } -TimeoutSeconds 10"
+                ).ErrorId
             );
         }
 
@@ -84,7 +113,13 @@ public sealed class CheapestWayScenario
         Assert.Equal(["128Mi", "128Mi", "128Mi"], Memory());
         Assert.Equal(containers, Containers(ns));
 
-        string[] Memory() => [.. ns.Api.List("pods").Select(static pod => $"{pod.At("spec.containers")[0].At("resources.requests.memory")}").Order()];
+        string[] Memory() =>
+            [
+                .. ns
+                    .Api.List("pods")
+                    .Select(static pod => $"{pod.At("spec.containers")[0].At("resources.requests.memory")}")
+                    .Order(),
+            ];
     }
 
     [Scenario(ClusterKind.Real)]
@@ -100,12 +135,15 @@ public sealed class CheapestWayScenario
         const string Update = "Update-ConsulPetSet consul -ServerConfig @{ limits = @{ kv_max_value_size = 10 } }";
 
         // The command is killed when the first Pod has the new file, and its server has not read it yet.
-        IEnumerable<string> others = Enum.GetNames<OperationStepKind>().Except([nameof(OperationStepKind.PrepareRestart)]);
+        IEnumerable<string> others = Enum.GetNames<OperationStepKind>()
+            .Except([nameof(OperationStepKind.PrepareRestart)]);
         Assert.NotNull(KilledProcess.Run(ns, Update, others));
         shell.Ok($"{Update} @kube");
 
         Assert.Equal(replaced, ns.Replaced(uids));
-        Assert.All(uids.Keys, server => Assert.Null(ns.Api.TryAskConsul(HttpMethod.Put, server, "kv/large", Wait.Limit, "more than ten bytes")));
+        Assert.All(uids.Keys, server =>
+            Assert.Null(ns.Api.TryAskConsul(HttpMethod.Put, server, "kv/large", Wait.Limit, "more than ten bytes"))
+        );
         ns.Api.PutConsul("consul-0", "kv/small", "1");
         data.AssertOnEveryServer();
     }
@@ -132,7 +170,9 @@ public sealed class CheapestWayScenario
         shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Replicas 1 {QuickServers} -Wait");
         var data = new UserData(ns);
         Dictionary<string, string> uids = ns.Api.PodUids();
-        string arguments = JsonSerializer.Serialize(ns.Api.Get("pods", "consul-0").At("spec.containers")[0].At("args").EnumerateArray().SkipLast(1));
+        string arguments = JsonSerializer.Serialize(
+            ns.Api.Get("pods", "consul-0").At("spec.containers")[0].At("args").EnumerateArray().SkipLast(1)
+        );
         ns.Api.Patch(
             "statefulsets",
             "consul",
@@ -166,6 +206,11 @@ public sealed class CheapestWayScenario
         string.Join(
             ' ',
             from ordinal in Enumerable.Range(0, 3)
-            select ns.Api.GetConsul($"consul-{ordinal}", "agent/self").At("Meta").TryGetProperty("round", out JsonElement round) ? $"{round}" : "-"
+            select ns
+                .Api.GetConsul($"consul-{ordinal}", "agent/self")
+                .At("Meta")
+                .TryGetProperty("round", out JsonElement round)
+                ? $"{round}"
+                : "-"
         );
 }

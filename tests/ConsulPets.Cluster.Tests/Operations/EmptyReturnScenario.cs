@@ -2,7 +2,10 @@ using ConsulPets.Cluster.Tests.Diagnostics;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>A start script empties the volume (hashicorp/consul#4549), or the Pod cannot start without its pull Secret (hashicorp/consul-k8s#959).</summary>
+/// <summary>
+/// A start script empties the volume (hashicorp/consul#4549), or the Pod cannot start without its pull Secret
+/// (hashicorp/consul-k8s#959).
+/// </summary>
 public sealed class EmptyReturnScenario
 {
     // The module cannot tell from the template what this deletes, as with a script inside the image.
@@ -66,16 +69,24 @@ public sealed class EmptyReturnScenario
     {
         const string Missing = "he pull Secret 'mirror-login' does not exist in this namespace";
         using var set = new BrokenSet(TestCluster.Of(cluster), "pull", "-Replicas 1");
-        set.Ns.Api.Patch("statefulsets", "consul", """{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}""");
+        set.Ns.Api.Patch(
+            "statefulsets",
+            "consul",
+            """{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}"""
+        );
         Patch(set, "imagePullSecrets", """[{"name":"mirror-login"}]""");
         Patch(set, "containers/0/image", "\"localhost/mirror/consul:1\"");
         set.Ns.Api.Delete("pods", "consul-0");
 
         set.First("Image", Missing);
-        Assert.Matches(Missing, $"{set.Shell.One("Test-ConsulPetSet consul @kube -ColdStart | Where-Object Name -eq ColdStart")}");
+        Assert.Matches(
+            Missing,
+            $"{set.Shell.One("Test-ConsulPetSet consul @kube -ColdStart | Where-Object Name -eq ColdStart")}"
+        );
     }
 
-    private static string Command(string first) => $"""["sh", "-c", "{first}; exec consul \"$@\" -data-dir=/consul/data -config-dir=/consul/config", "--"]""";
+    private static string Command(string first) =>
+        $"""["sh", "-c", "{first}; exec consul \"$@\" -data-dir=/consul/data -config-dir=/consul/config", "--"]""";
 
     private static void Patch(BrokenSet set, string field, string value) =>
         new Kubectl(set.Ns).Run([

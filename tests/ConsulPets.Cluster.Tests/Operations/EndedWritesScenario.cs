@@ -68,7 +68,8 @@ public sealed class EndedWritesScenario
         using var ns = new TestNamespace(cluster, "denied");
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", "-Replicas 1 -Acl");
-        const string Rules = """operator = "write" agent_prefix "" { policy = "write" } node_prefix "" { policy = "read" }""";
+        const string Rules =
+            """operator = "write" agent_prefix "" { policy = "write" } node_prefix "" { policy = "read" }""";
         shell.Set("token", new NetworkCredential(string.Empty, ns.Token("no-keys", Rules)).SecurePassword);
         const string Limited = $"{Update} -Token $token";
         const string Block = "-ServerConfig @{ http_config = @{ block_endpoints = '/v1/txn', '/v1/session' } }";
@@ -101,7 +102,8 @@ public sealed class EndedWritesScenario
         Assert.Equal(before, $"{shell.One(Index)}");
     }
 
-    private static string WriteRate(string rate) => $"-ServerConfig @{{ limits = @{{ request_limits = @{{ mode = 'enforcing'; write_rate = {rate} }} }} }}";
+    private static string WriteRate(string rate) =>
+        $"-ServerConfig @{{ limits = @{{ request_limits = @{{ mode = 'enforcing'; write_rate = {rate} }} }} }}";
 
     private static string[] Refusing(TestNamespace ns)
     {

@@ -9,7 +9,8 @@ public sealed class GuardScriptScenario
     private const string Annotation = "consulpets.io/start-guard";
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
-    public void Guard_ends_if_an_argument_moves_the_HTTP_port(ClusterKind cluster) => AssertGuardEnds(cluster, new PlainSet { Arguments = "-http-port=8080" });
+    public void Guard_ends_if_an_argument_moves_the_HTTP_port(ClusterKind cluster) =>
+        AssertGuardEnds(cluster, new PlainSet { Arguments = "-http-port=8080" });
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     public void Guard_ends_if_a_file_moves_the_HTTP_port(ClusterKind cluster)
@@ -60,7 +61,10 @@ public sealed class GuardScriptScenario
 
         string response = ns.Api.Run("consul-0", "curl", "-si", "127.0.0.1:8080/v1/status/leader");
         Assert.Contains(StartGuardScenario.Guarded, response, StringComparison.Ordinal);
-        Wait.Until(() => !ns.Api.Run("consul-0", "ps").Contains("-node=guard", StringComparison.Ordinal), "the agent of the guard does not end");
+        Wait.Until(
+            () => !ns.Api.Run("consul-0", "ps").Contains("-node=guard", StringComparison.Ordinal),
+            "the agent of the guard does not end"
+        );
         Assert.Equal(0, ns.Restarts("consul-0"));
     }
 
@@ -72,5 +76,6 @@ public sealed class GuardScriptScenario
         return ScriptOf(objects.Single(item => item.At("kind").ValueEquals("StatefulSet")).At("spec.template"));
     }
 
-    private static string ScriptOf(JsonElement pod) => pod.At("metadata.annotations").GetProperty(Annotation).GetString()!;
+    private static string ScriptOf(JsonElement pod) =>
+        pod.At("metadata.annotations").GetProperty(Annotation).GetString()!;
 }

@@ -16,7 +16,10 @@ public sealed class GuardedCrashScenario
         {
             ShellResult update = shell.Ok("Update-ConsulPetSet consul @kube -Image $other -Verbose");
             Assert.Equal((3, 0), (update.Written("RestartInPlace"), update.Written("Rejoin")));
-            Assert.Equal("0", ns.Api.GetConsul("consul-0", "agent/self").At("Stats.raft.last_snapshot_index").GetString());
+            Assert.Equal(
+                "0",
+                ns.Api.GetConsul("consul-0", "agent/self").At("Stats.raft.last_snapshot_index").GetString()
+            );
             writer.AssertNothingLost();
         }
 
@@ -56,7 +59,9 @@ public sealed class GuardedCrashScenario
             shell.WaitUntilRepairIsSuggested(set);
             using var folder = new SavedData();
             shell.Ok($"Repair-ConsulQuorum {set} @kube -Path '{folder.Path}'");
-            Assert.DoesNotContain(ns.Api.List("events"), static one => one.GetRawText().Contains("log-replay", StringComparison.Ordinal));
+            Assert.DoesNotContain(ns.Api.List("events"), static one =>
+                one.GetRawText().Contains("log-replay", StringComparison.Ordinal)
+            );
         }
     }
 }
@@ -85,7 +90,10 @@ public sealed class SingleCrashScenario
 
         ns.Crash(follower);
         Assert.Equal([follower], data.Missing(ns).Select(static item => item.Server).Distinct());
-        Wait.Until(() => Pods().Contains($"{follower} restarted without the start guard", StringComparison.Ordinal), Pods);
+        Wait.Until(
+            () => Pods().Contains($"{follower} restarted without the start guard", StringComparison.Ordinal),
+            Pods
+        );
 
         ns.Crash(UserData.CurrentServers(ns));
         Assert.Contains(data.Missing(ns), item => item.Server != follower);

@@ -7,8 +7,10 @@ public sealed class HarmfulChangeScenario
 {
     private const string Update = "Update-ConsulPetSet consul @kube -TimeoutSeconds 60";
     private const string AllReads = "'/v1/kv', '/v1/health', '/v1/catalog'";
-    private const string Limited = "-Resources @{ requests = @{ cpu = '100m'; memory = '128Mi' }; limits = @{ memory = '512Mi' } }";
-    private const string Mistyped = "-Resources @{ requests = @{ cpu = '100m'; memory = '12Mi' }; limits = @{ memory = '12Mi' } }";
+    private const string Limited =
+        "-Resources @{ requests = @{ cpu = '100m'; memory = '128Mi' }; limits = @{ memory = '512Mi' } }";
+    private const string Mistyped =
+        "-Resources @{ requests = @{ cpu = '100m'; memory = '12Mi' }; limits = @{ memory = '12Mi' } }";
 
     private static readonly string[] Servers = ["consul-0", "consul-1", "consul-2"];
 
@@ -26,7 +28,11 @@ public sealed class HarmfulChangeScenario
         AssertFails("ChangeRejected", "below current usage", shell.Run($"{Update} {Mistyped} -Force"));
         Assert.Equal(before, Untouched(ns));
 
-        AssertFails("ChangeRejected", "capacity", shell.Run($"{Update} {Limited.Replace("'100m'", "900", StringComparison.Ordinal)}"));
+        AssertFails(
+            "ChangeRejected",
+            "capacity",
+            shell.Run($"{Update} {Limited.Replace("'100m'", "900", StringComparison.Ordinal)}")
+        );
         Assert.Equal(before, Untouched(ns));
         AssertOneChanged(versions, Generations(ns));
         shell.Ok("Assert-ConsulPetSet consul @kube");
@@ -59,7 +65,9 @@ public sealed class HarmfulChangeScenario
         shell.Ok($"{Update} -ServerConfig @{{ node_meta = @{{ team = 'a' }} }}");
         string before = Untouched(ns);
 
-        ShellResult result = shell.Run($"{Update} -ServerConfig @{{ checks = @(@{{ name = 'x'; args = @('true'); interval = '10s' }}) }}");
+        ShellResult result = shell.Run(
+            $"{Update} -ServerConfig @{{ checks = @(@{{ name = 'x'; args = @('true'); interval = '10s' }}) }}"
+        );
 
         AssertFails("ChangeRejected", "Scripts are disabled", result);
         Assert.Equal(before, Untouched(ns));
@@ -82,10 +90,16 @@ public sealed class HarmfulChangeScenario
 
         // Consul 1.8 ignores a rate of 0. The only request of this burst is used up before the Pod is ready.
         string limit = ns.Cluster.HasConsul(1, 15) ? ReadRate(0) : "rpc_rate = 0.001; rpc_max_burst = 1";
-        ShellResult result = shell.Run($"{Update} -ServerConfig @{{ limits = @{{ kv_max_value_size = 1000000; {limit} }} }}");
+        ShellResult result = shell.Run(
+            $"{Update} -ServerConfig @{{ limits = @{{ kv_max_value_size = 1000000; {limit} }} }}"
+        );
 
         AssertFails("ServerNotServing", "status 429", result);
-        Assert.Contains("Undo-ConsulPetSet consul", Assert.Single(result.Errors).ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+        Assert.Contains(
+            "Undo-ConsulPetSet consul",
+            Assert.Single(result.Errors).ErrorDetails.RecommendedAction,
+            StringComparison.Ordinal
+        );
         Assert.Single(Refusing(ns));
         shell.Ok("Undo-ConsulPetSet consul @kube");
         Assert.Empty(Refusing(ns));
@@ -103,8 +117,16 @@ public sealed class HarmfulChangeScenario
         foreach (string endpoints in (string[])["'/v1/kv'", AllReads])
         {
             // The second run continues the stored operation.
-            AssertFails("ServerNotServing", "block_endpoints", shell.Run($"Update-ConsulPetSet consul @kube {Block(endpoints)}"));
-            AssertFails("ServerNotServing", "/v1/kv", shell.Run($"Update-ConsulPetSet consul @kube {Block(endpoints)}"));
+            AssertFails(
+                "ServerNotServing",
+                "block_endpoints",
+                shell.Run($"Update-ConsulPetSet consul @kube {Block(endpoints)}")
+            );
+            AssertFails(
+                "ServerNotServing",
+                "/v1/kv",
+                shell.Run($"Update-ConsulPetSet consul @kube {Block(endpoints)}")
+            );
             Assert.Single(Servers, server => ns.Api.ConsulStatus(server, "kv/a", string.Empty) == 403);
             shell.Ok("Undo-ConsulPetSet consul @kube");
         }
@@ -168,9 +190,15 @@ public sealed class HarmfulChangeScenario
         var data = new UserData(ns);
         bool reloads = ns.Cluster.HasConsul(1, 15);
 
-        AssertFails("ServerNotServing", "new connection", shell.Run($"{Update} -ServerConfig @{{ limits = @{{ rpc_max_conns_per_client = 1 }} }}"));
+        AssertFails(
+            "ServerNotServing",
+            "new connection",
+            shell.Run($"{Update} -ServerConfig @{{ limits = @{{ rpc_max_conns_per_client = 1 }} }}")
+        );
 
-        int limited = Servers.Count(server => ns.Api.GetConsul(server, "agent/self").At("DebugConfig.RPCMaxConnsPerClient").GetInt32() == 1);
+        int limited = Servers.Count(server =>
+            ns.Api.GetConsul(server, "agent/self").At("DebugConfig.RPCMaxConnsPerClient").GetInt32() == 1
+        );
         Assert.Equal(reloads ? 0 : 1, limited);
         shell.Ok($"{Update} -ServerConfig @{{ limits = @{{ rpc_max_conns_per_client = 20 }} }} -UnhealthyFirst");
         data.AssertOnEveryServer();
@@ -191,8 +219,14 @@ public sealed class HarmfulChangeScenario
         ShellResult result = shell.Run(Roll);
 
         AssertFails("ChangeRejected", "capacity", result);
-        Assert.Contains("upgrade the Helm release", Assert.Single(result.Errors).ErrorDetails.RecommendedAction, StringComparison.Ordinal);
-        Assert.All(ns.Api.List("pods"), static pod => Assert.Equal("100m", $"{pod.At("spec.containers")[0].At("resources.requests.cpu")}"));
+        Assert.Contains(
+            "upgrade the Helm release",
+            Assert.Single(result.Errors).ErrorDetails.RecommendedAction,
+            StringComparison.Ordinal
+        );
+        Assert.All(ns.Api.List("pods"), static pod =>
+            Assert.Equal("100m", $"{pod.At("spec.containers")[0].At("resources.requests.cpu")}")
+        );
         Upgrade("100m");
         shell.Ok(Roll);
         Assert.Empty(ns.Replaced(uids));
@@ -200,7 +234,8 @@ public sealed class HarmfulChangeScenario
 
         void Upgrade(string cpu) =>
             new Helm(ns, Helm.Programs[0]).Run(
-                $"upgrade consul {HelmRelease.Chart} --reuse-values --set server.updatePartition=99,server.resources.requests.cpu={cpu}"
+                $"upgrade consul {HelmRelease.Chart} --reuse-values --set "
+                    + $"server.updatePartition=99,server.resources.requests.cpu={cpu}"
             );
     }
 
@@ -228,18 +263,23 @@ public sealed class HarmfulChangeScenario
         Assert.Contains(quote, string.Concat(result.Errors), StringComparison.Ordinal);
     }
 
-    private static void AssertOneChanged(string[] before, string[] after) => Assert.Single(before.Zip(after), static pair => pair.First != pair.Second);
+    private static void AssertOneChanged(string[] before, string[] after) =>
+        Assert.Single(before.Zip(after), static pair => pair.First != pair.Second);
 
-    private static string Block(string endpoints) => $"-ServerConfig @{{ http_config = @{{ block_endpoints = @({endpoints}) }} }}";
+    private static string Block(string endpoints) =>
+        $"-ServerConfig @{{ http_config = @{{ block_endpoints = @({endpoints}) }} }}";
 
     private static string ReadRate(int rate) => $"request_limits = @{{ mode = 'enforcing'; read_rate = {rate} }}";
 
-    private static string[] Refusing(TestNamespace ns) => [.. Servers.Where(server => ns.Api.ConsulStatus(server, "catalog/nodes?stale", string.Empty) != 200)];
+    private static string[] Refusing(TestNamespace ns) =>
+        [.. Servers.Where(server => ns.Api.ConsulStatus(server, "catalog/nodes?stale", string.Empty) != 200)];
 
     // The generation of a Pod counts the changes of its specification.
-    private static string[] Generations(TestNamespace ns) => [.. ns.Api.List("pods").Select(static pod => $"{pod.At("metadata.generation")}")];
+    private static string[] Generations(TestNamespace ns) =>
+        [.. ns.Api.List("pods").Select(static pod => $"{pod.At("metadata.generation")}")];
 
-    private static string[] Records(TestNamespace ns) => [.. ns.Api.List("pods").Select(static pod => Annotation(pod, "changed-in-place"))];
+    private static string[] Records(TestNamespace ns) =>
+        [.. ns.Api.List("pods").Select(static pod => Annotation(pod, "changed-in-place"))];
 
     // What must be the same after a change that was taken back.
     private static string Untouched(TestNamespace ns)
@@ -247,14 +287,18 @@ public sealed class HarmfulChangeScenario
         JsonElement set = ns.Api.Get("statefulsets", "consul");
         IEnumerable<string> pods =
             from pod in ns.Api.List("pods")
-            let container = pod.At("status").TryGetProperty("containerStatuses", out JsonElement statuses) ? statuses[0] : pod
+            let container = pod.At("status").TryGetProperty("containerStatuses", out JsonElement statuses)
+                ? statuses[0]
+                : pod
             let id = container.TryGetProperty("containerID", out JsonElement found) ? $"{found}" : null
-            select $"{id} {pod.At("metadata.labels")} {pod.At("spec.containers")[0].At("resources")} {Annotation(pod, "settings")}";
+            select $"{id} {pod.At("metadata.labels")} {pod.At("spec.containers")[0].At("resources")} "
+                + $"{Annotation(pod, "settings")}";
         return string.Join('\n', [$"{set.At("spec.template")}", Annotation(set, "operation"), .. pods]);
     }
 
     private static string Annotation(JsonElement item, string name) =>
-        item.At("metadata").TryGetProperty("annotations", out JsonElement all) && all.TryGetProperty($"consulpets.io/{name}", out JsonElement value)
+        item.At("metadata").TryGetProperty("annotations", out JsonElement all)
+        && all.TryGetProperty($"consulpets.io/{name}", out JsonElement value)
             ? $"{value}"
             : string.Empty;
 }

@@ -19,7 +19,8 @@ public sealed class InPlaceScenario(ITestOutputHelper output) : MeasuredScenario
 
     // Consul keeps its default time to drain.
     internal const string Settings =
-        "-ServerConfig @{ ports = @{ serf_wan = -1 }; autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' } }";
+        "-ServerConfig @{ ports = @{ serf_wan = -1 }; autopilot = @{ server_stabilization_time = '1s'; "
+        + "last_contact_threshold = '2s' } }";
 
     [Scenario(ClusterKind.Real)]
     public void Image_changes_inside_the_Pods_although_the_command_is_killed(ClusterKind cluster)
@@ -32,17 +33,36 @@ public sealed class InPlaceScenario(ITestOutputHelper output) : MeasuredScenario
         shell.MakeFollower("consul-2");
 
         const string Update = "Update-ConsulPetSet consul -Image $other";
-        Assert.Contains("change the image inside consul-2", shell.Show($"{Update} @kube -WhatIf"), StringComparison.Ordinal);
-        using (Shell earlier = ns.NewShell(ns.KubeConfigOf("earlier", new ClusterRoleFile("tests", "released", "0.2", "operator.yaml"))))
+        Assert.Contains(
+            "change the image inside consul-2",
+            shell.Show($"{Update} @kube -WhatIf"),
+            StringComparison.Ordinal
+        );
+        using (
+            Shell earlier = ns.NewShell(
+                ns.KubeConfigOf("earlier", new ClusterRoleFile("tests", "released", "0.2", "operator.yaml"))
+            )
+        )
         {
-            Assert.Matches(@"replace consul-2 .*in a new Pod because[\s\S]*patch", earlier.Show($"{Update} @kube -WhatIf"));
+            Assert.Matches(
+                @"replace consul-2 .*in a new Pod because[\s\S]*patch",
+                earlier.Show($"{Update} @kube -WhatIf")
+            );
         }
 
         Roll(ns, shell, "update in place", () =>
-            Assert.Empty(Writes.Select(static kind => kind.ToString()).Except(KilledProcess.RunToEnd(ns, Update, nameof(OperationStepKind.ReleaseOperation))))
+            Assert.Empty(
+                Writes
+                    .Select(static kind => kind.ToString())
+                    .Except(KilledProcess.RunToEnd(ns, Update, nameof(OperationStepKind.ReleaseOperation)))
+            )
         );
         Assert.All(ns.Api.List("pods"), pod =>
-            Assert.EndsWith(ns.Cluster.OtherConsulImage, pod.At("status.containerStatuses")[0].At("image").GetString(), StringComparison.Ordinal)
+            Assert.EndsWith(
+                ns.Cluster.OtherConsulImage,
+                pod.At("status.containerStatuses")[0].At("image").GetString(),
+                StringComparison.Ordinal
+            )
         );
         Wait.Until(
             () =>
@@ -71,7 +91,9 @@ public sealed class InPlaceScenario(ITestOutputHelper output) : MeasuredScenario
         Measure(ns, title, 3, act);
         pods.AssertNeverTwoDown();
         Assert.Equal(replaced, ns.Replaced(uids));
-        Assert.All(shell.Servers().ExceptBy(replaced, static server => server.Key), static server => Assert.NotEqual("0", server.Value.Text("Restarts")));
+        Assert.All(shell.Servers().ExceptBy(replaced, static server => server.Key), static server =>
+            Assert.NotEqual("0", server.Value.Text("Restarts"))
+        );
         Assert.Equal("True", shell.One("Get-ConsulAutopilot consul @kube").Text("CleanupDeadServers"));
         ns.AssertOperationDone(shell, before);
     }

@@ -8,7 +8,8 @@ public sealed class KilledOperationScenario(ITestOutputHelper output)
     private static readonly Dictionary<OperationStepKind, string> NotTested = new()
     {
         [OperationStepKind.RestoreSelector] = "needs the loss of a Pod that is outside its Service",
-        [OperationStepKind.JoinGossip] = "changes nothing in Kubernetes, and needs a server that is reported as leaving: see LeavingScenario",
+        [OperationStepKind.JoinGossip] =
+            "changes nothing in Kubernetes, and needs a server that is reported as leaving: see LeavingScenario",
         [OperationStepKind.AcceptVolumes] = "needs servers that stopped hours ago: see SuspendScenario",
         [OperationStepKind.SetUpgradeMigration] = "needs Consul Enterprise: see UpgradeScenario",
         [OperationStepKind.Rejoin] = "needs a Consul that drops writes while it starts: see SlowStartScenario",
@@ -33,8 +34,8 @@ public sealed class KilledOperationScenario(ITestOutputHelper output)
             pods.AssertReplaced(replacements);
         }
 
-        // The leader comes last. Only if that breaks the order of the StatefulSet, the operation makes all kinds of writes. A leader that can transfer
-        // leadership never breaks the order.
+        // The leader comes last. Only if that breaks the order of the StatefulSet, the operation makes all kinds of
+        // writes. A leader that can transfer leadership never breaks the order.
         bool keepsOrder = ns.Cluster.TransfersLeadership;
         shell.MakeFollower("consul-0");
         RunAndKill("Update-ConsulPetSet consul -ReplacePods -Image $other", 3, 1);

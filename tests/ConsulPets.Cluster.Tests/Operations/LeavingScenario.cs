@@ -16,7 +16,8 @@ public sealed class LeavingScenario
         Dictionary<string, string> uids = ns.Api.PodUids();
         string server = shell.LastFollower();
 
-        // A modern Autopilot counts a leaving server as alive. Then only the view of the contacted agent holds up the operation.
+        // A modern Autopilot counts a leaving server as alive. Then only the view of the contacted agent holds up the
+        // operation.
         bool isModern = ns.Cluster.HasConsul(1, 9);
         foreach (string deceived in isModern ? servers.Keys.Except([server]) : [shell.Leader()])
         {
@@ -24,19 +25,31 @@ public sealed class LeavingScenario
         }
 
         shell.WaitForCheck("Members", "Failed", targets: [server]);
-        bool isUnhealthy = !isModern || shell.One($"Get-ConsulMember -PetSet consul @kube | Where-Object Name -eq {server}").Text("Status") == "Leaving";
+        bool isUnhealthy =
+            !isModern
+            || shell.One($"Get-ConsulMember -PetSet consul @kube | Where-Object Name -eq {server}").Text("Status")
+                == "Leaving";
         Wait.Until(
-            () => shell.Run("Wait-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 2").ErrorId == (isUnhealthy ? "WaitTimedOut" : null),
+            () =>
+                shell.Run("Wait-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 2").ErrorId
+                == (isUnhealthy ? "WaitTimedOut" : null),
             "Autopilot does not report the expected health"
         );
         if (isUnhealthy)
         {
             ErrorRecord timeout = Assert.Single(shell.Run("Wait-ConsulPetSet consul @kube -TimeoutSeconds 10").Errors);
-            Assert.Contains("Repair-ConsulQuorum consul", timeout.ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+            Assert.Contains(
+                "Repair-ConsulQuorum consul",
+                timeout.ErrorDetails.RecommendedAction,
+                StringComparison.Ordinal
+            );
         }
 
         ShellResult restart = shell.Ok($"Restart-ConsulPetSet consul @kube -Verbose -StopAfter {server}");
-        Assert.Equal(isUnhealthy, restart.Verbose.Any(message => message.EndsWith($"JoinGossip {server}", StringComparison.Ordinal)));
+        Assert.Equal(
+            isUnhealthy,
+            restart.Verbose.Any(message => message.EndsWith($"JoinGossip {server}", StringComparison.Ordinal))
+        );
         Assert.Equal([server], ns.Replaced(uids));
         shell.WaitForCheck("Members", "Passed");
         AssertRepairNeedsNoRestart(ns, shell, isModern);
@@ -63,7 +76,10 @@ public sealed class LeavingScenario
         );
 
         shell.Ok("Repair-ConsulQuorum consul @kube -Confirm:$false");
-        Assert.Equal("Passed", shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Members").Text("Result"));
+        Assert.Equal(
+            "Passed",
+            shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Members").Text("Result")
+        );
         Assert.Empty(ns.Replaced(uids));
     }
 }

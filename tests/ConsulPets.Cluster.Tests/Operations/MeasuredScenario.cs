@@ -3,15 +3,24 @@ using Xunit.Abstractions;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Changes sets while a client writes, asserts that no acknowledged write is lost, and prints the interruptions for docs/availability.md.</summary>
+/// <summary>
+/// Changes sets while a client writes, asserts that no acknowledged write is lost, and prints the interruptions for
+/// docs/availability.md.
+/// </summary>
 public abstract class MeasuredScenario(ITestOutputHelper output)
 {
-    /// <summary>Returns the ordinal of the leader. In the weekly matrix, it makes each server the leader in turn, if Consul can do that.</summary>
+    /// <summary>
+    /// Returns the ordinal of the leader. In the weekly matrix, it makes each server the leader in turn, if Consul can
+    /// do that.
+    /// </summary>
     protected static IEnumerable<int> Leaders(TestNamespace ns, Shell shell, int size)
     {
         if (!Tier.IsMatrix || !ns.Cluster.TransfersLeadership)
         {
-            yield return int.Parse(shell.WaitUntilStable().Text("Leader")["consul-".Length..], CultureInfo.InvariantCulture);
+            yield return int.Parse(
+                shell.WaitUntilStable().Text("Leader")["consul-".Length..],
+                CultureInfo.InvariantCulture
+            );
             yield break;
         }
 
@@ -33,8 +42,8 @@ public abstract class MeasuredScenario(ITestOutputHelper output)
         act();
         int writes = writer.AssertNothingLost();
         output.WriteLine(
-            $"{ns.Kind}: {title}: {writes} writes, none lost; longest without a leader {leaders.End().TotalSeconds:0.0} s, between two writes "
-                + $"{writer.LongestGap.TotalSeconds:0.0} s"
+            $"{ns.Kind}: {title}: {writes} writes, none lost; longest without a leader "
+                + $"{leaders.End().TotalSeconds:0.0} s, between two writes {writer.LongestGap.TotalSeconds:0.0} s"
         );
     }
 }

@@ -26,6 +26,12 @@ public sealed class ModernUpgradeScenario
         ns.AssertOperationDone(shell, before);
         shell.One("Get-ConsulSnapshot $file");
 
-        string[] Versions() => [.. shell.Ok("Get-ConsulMember -PetSet consul @kube").Output.Select(static member => member.Text("Build")).Distinct()];
+        string[] Versions() =>
+            [
+                .. shell
+                    .Ok("Get-ConsulMember -PetSet consul @kube")
+                    .Output.Select(static member => member.Text("Build"))
+                    .Distinct(),
+            ];
     }
 }

@@ -95,7 +95,9 @@ public sealed class PodWebhookScenario
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
-    public void Restart_continues_after_a_mirror_has_appeared_while_a_server_was_outside_its_Service(ClusterKind cluster)
+    public void Restart_continues_after_a_mirror_has_appeared_while_a_server_was_outside_its_Service(
+        ClusterKind cluster
+    )
     {
         const string Restart = "Restart-ConsulPetSet consul @kube -InPlace";
         using var ns = new TestNamespace(cluster, "appears");
@@ -113,6 +115,7 @@ public sealed class PodWebhookScenario
         shell.Ok(Restart);
         watch.AssertReplaced(1);
 
-        static bool WasOutside(JsonNode request) => request["oldObject"]?["metadata"]!["annotations"]?["consulpets.io/outside-service"] is not null;
+        static bool WasOutside(JsonNode request) =>
+            request["oldObject"]?["metadata"]!["annotations"]?["consulpets.io/outside-service"] is not null;
     }
 }

@@ -15,14 +15,21 @@ public sealed class ReplaceSetScenario
     {
         using var ns = new TestNamespace(cluster, "replace");
         using Shell shell = ns.OperatorShell();
-        shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig });
+        shell.Set(
+            "PSDefaultParameterValues",
+            new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig }
+        );
         shell.Bootstrap("blue", isSecured ? "-Secure" : string.Empty);
         string[] blocks = RunbookScenario.Blocks("replace-set.md");
         Assert.Equal(5, blocks.Length);
         using var writer = new SteadyWriter(ns, "green-0", "green-1", "green-2", "blue-0", "blue-1", "blue-2");
 
         shell.Ok(blocks[isSecured ? 1 : 0]);
-        Assert.Contains("'green' join only through 'blue'", shell.Show("Remove-ConsulPetSet blue -WhatIf"), StringComparison.Ordinal);
+        Assert.Contains(
+            "'green' join only through 'blue'",
+            shell.Show("Remove-ConsulPetSet blue -WhatIf"),
+            StringComparison.Ordinal
+        );
         if (isSecured)
         {
             Assert.Equal("CAIsShared", shell.Run("Update-ConsulCA blue").ErrorId);
@@ -33,8 +40,9 @@ public sealed class ReplaceSetScenario
         }
 
         Array.ForEach(blocks[2..], block => shell.Ok(block));
-        Assert.DoesNotContain(ns.Api.Names("statefulsets", "services", "secrets", "persistentvolumeclaims"), static name =>
-            name.Contains("blue", StringComparison.Ordinal)
+        Assert.DoesNotContain(
+            ns.Api.Names("statefulsets", "services", "secrets", "persistentvolumeclaims"),
+            static name => name.Contains("blue", StringComparison.Ordinal)
         );
 
         // Kubernetes restarts a server without the module's help.

@@ -22,7 +22,10 @@ public sealed class ResizeFaultScenario
         writer.AssertNothingLost();
     }
 
-    /// <summary>The resize waits for a server that does not recover by itself. A restart of this server must not disturb the resize.</summary>
+    /// <summary>
+    /// The resize waits for a server that does not recover by itself. A restart of this server must not disturb the
+    /// resize.
+    /// </summary>
     [SandboxFact]
     public void Resize_continues_after_an_unhealthy_server_is_restarted()
     {
@@ -40,7 +43,11 @@ public sealed class ResizeFaultScenario
         Wait.Until(() => !ns.Api.PodUids().ContainsKey("consul-4"), "no server is removed");
         ns.Api.DisconnectPods(unhealthy);
         Assert.True(running.AsyncWaitHandle.WaitOne(Wait.Limit), "the command does not end");
-        Assert.StartsWith("WaitTimedOut,", Assert.Single(resize.Streams.Error).FullyQualifiedErrorId, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "WaitTimedOut,",
+            Assert.Single(resize.Streams.Error).FullyQualifiedErrorId,
+            StringComparison.Ordinal
+        );
 
         Assert.Equal("OperationInProgress", shell.Run($"Restart-ConsulPet {healthy} @kube -Force").ErrorId);
         shell.Ok($"Restart-ConsulPet {unhealthy} @kube -Force -Wait");

@@ -21,7 +21,8 @@ public sealed class ResizeScenario(ITestOutputHelper output) : MeasuredScenario(
                 Resize(shell, ns, 5, volumes: 5);
 
                 // The command that created the set accepts its new size, and no other.
-                string create = $"New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi {QuickServers} -Replicas";
+                string create =
+                    $"New-ConsulPetSet consul @kube -Image $image -StorageSize 1Gi {QuickServers} -Replicas";
                 shell.Ok($"{create} 5");
                 Assert.Equal("PetSetExists", shell.Run($"{create} 3").ErrorId);
                 Resize(shell, ns, 3, volumes: 3, "-VolumePolicy Delete");
@@ -33,7 +34,9 @@ public sealed class ResizeScenario(ITestOutputHelper output) : MeasuredScenario(
             });
 
             // A server that returns on its own volume is the same member.
-            Assert.All(shell.Servers(), server => Assert.Equal(before[server.Key].Text("NodeId"), server.Value.Text("NodeId")));
+            Assert.All(shell.Servers(), server =>
+                Assert.Equal(before[server.Key].Text("NodeId"), server.Value.Text("NodeId"))
+            );
         }
 
         Assert.Equal(firstId, shell.Servers()["consul-0"].Text("NodeId"));
@@ -46,17 +49,28 @@ public sealed class ResizeScenario(ITestOutputHelper output) : MeasuredScenario(
 
     private static void Resize(Shell shell, TestNamespace ns, int size, int volumes, string parameters = "")
     {
-        Assert.Equal($"{size}", shell.One($"Resize-ConsulPetSet consul {size} {parameters} @kube -PassThru").Text("Voters"));
+        Assert.Equal(
+            $"{size}",
+            shell.One($"Resize-ConsulPetSet consul {size} {parameters} @kube -PassThru").Text("Voters")
+        );
 
         // On a busy machine, Autopilot can report a healthy voter as unhealthy for a moment.
         PSObject set = shell.WaitUntilStable();
-        Assert.Equal(("Healthy", $"{size}", $"{size}", $"{size}"), (set.Text("Status"), set.Text("Ready"), set.Text("Voters"), set.Text("HealthyVoters")));
+        Assert.Equal(
+            ("Healthy", $"{size}", $"{size}", $"{size}"),
+            (set.Text("Status"), set.Text("Ready"), set.Text("Voters"), set.Text("HealthyVoters"))
+        );
         string[] servers = [.. Enumerable.Range(0, size).Select(static ordinal => $"consul-{ordinal}")];
         Assert.Equal(
             servers.Select(static server => $"{server} Alive"),
-            shell.Ok("Get-ConsulMember @kube -PetSet consul").Output.Select(static member => $"{member.Text("Name")} {member.Text("Status")}")
+            shell
+                .Ok("Get-ConsulMember @kube -PetSet consul")
+                .Output.Select(static member => $"{member.Text("Name")} {member.Text("Status")}")
         );
-        Assert.Equal(servers, shell.Ok("Get-ConsulRaftPeer @kube -PetSet consul").Output.Select(static peer => peer.Text("Name")).Order());
+        Assert.Equal(
+            servers,
+            shell.Ok("Get-ConsulRaftPeer @kube -PetSet consul").Output.Select(static peer => peer.Text("Name")).Order()
+        );
         Assert.Equal($"{(size / 2) + 1}", shell.One("Get-ConsulAutopilot consul @kube").Text("MinQuorum"));
         Assert.Equal(volumes, ns.Api.Names("persistentvolumeclaims").Length);
         Assert.False(ns.HasOperation());

@@ -14,10 +14,15 @@ public sealed class RestartFaultScenario
         shell.Bootstrap("consul", QuickServers);
         Dictionary<string, string> before = ns.Api.PodUids();
         string[] Restarted() =>
-            ns.Api.PodUids() is var now ? [.. Servers.Where(server => now.TryGetValue(server, out string? uid) && uid != before[server])] : [];
+            ns.Api.PodUids() is var now
+                ? [.. Servers.Where(server => now.TryGetValue(server, out string? uid) && uid != before[server])]
+                : [];
         string first = shell.LastFollower();
         string leader = shell.Leader();
-        string node = ns.Api.Get("pods", Servers.Single(server => server != first && server != leader)).At("spec.nodeName").GetString()!;
+        string node = ns
+            .Api.Get("pods", Servers.Single(server => server != first && server != leader))
+            .At("spec.nodeName")
+            .GetString()!;
         using var writer = new SteadyWriter(ns, Servers);
 
         using (PowerShell restart = shell.Create("Restart-ConsulPetSet consul @kube -TimeoutSeconds 20"))
@@ -26,7 +31,11 @@ public sealed class RestartFaultScenario
             Wait.Until(() => Restarted().Length > 0, $"{first} is not restarted");
             ns.Api.StopNode(node);
             Assert.True(running.AsyncWaitHandle.WaitOne(Wait.Limit), "the command does not end");
-            Assert.StartsWith("WaitTimedOut,", Assert.Single(restart.Streams.Error).FullyQualifiedErrorId, StringComparison.Ordinal);
+            Assert.StartsWith(
+                "WaitTimedOut,",
+                Assert.Single(restart.Streams.Error).FullyQualifiedErrorId,
+                StringComparison.Ordinal
+            );
             Assert.Equal([first], Restarted());
             ns.Api.StartNode(node);
         }

@@ -22,20 +22,31 @@ public sealed class RestartSetScenario(ITestOutputHelper output)
         using var pods = new PodWatch(ns, 3);
         using var leaders = new LeaderWatch(ns, [.. before.Keys]);
         using var writer = new SteadyWriter(ns, [.. before.Keys]);
-        PowerShell[] operators = [.. new[] { shell, other }.Select(static one => one.Create("Restart-ConsulPetSet consul @kube"))];
+        PowerShell[] operators =
+        [
+            .. new[] { shell, other }.Select(static one => one.Create("Restart-ConsulPetSet consul @kube")),
+        ];
         IAsyncResult[] running = [.. operators.Select(static one => one.BeginInvoke())];
-        Assert.All(running, static run => Assert.True(run.AsyncWaitHandle.WaitOne(Wait.Limit * 2), "a command does not end"));
+        Assert.All(running, static run =>
+            Assert.True(run.AsyncWaitHandle.WaitOne(Wait.Limit * 2), "a command does not end")
+        );
         ErrorRecord error = Assert.Single(operators.SelectMany(static one => one.Streams.Error));
         Assert.StartsWith("PetSetIsLocked,", error.FullyQualifiedErrorId, StringComparison.Ordinal);
         Array.ForEach(operators, static one => one.Dispose());
 
         pods.AssertReplaced(1);
-        output.WriteLine($"{cluster}: {writer.AssertNothingLost()} writes, the longest time between two was {writer.LongestGap.TotalSeconds:0.0} s");
+        output.WriteLine(
+            $"{cluster}: {writer.AssertNothingLost()} writes, "
+                + $"the longest time between two was {writer.LongestGap.TotalSeconds:0.0} s"
+        );
         Assert.Equal("Healthy", shell.WaitUntilStable().Text("Status"));
         ns.AssertOperationDone(shell, before);
 
         // The last server led when it was restarted. An election can have made it the leader after the start.
-        string last = ClusterApi.NameOf(ns.Api.List("pods").MaxBy(static pod => pod.At("metadata.creationTimestamp").GetString(), StringComparer.Ordinal));
+        string last = ClusterApi.NameOf(
+            ns.Api.List("pods")
+                .MaxBy(static pod => pod.At("metadata.creationTimestamp").GetString(), StringComparer.Ordinal)
+        );
         Assert.Contains(before[last].Text("PodIP"), leaders.Leaders);
     }
 
@@ -58,14 +69,21 @@ public sealed class RestartSetScenario(ITestOutputHelper output)
         {
             IAsyncResult running = waiting.BeginInvoke();
             Wait.Until(
-                () => shell.Host.Progress.Any(static record => record.StatusDescription.Contains("somebody@elsewhere", StringComparison.Ordinal)),
+                () =>
+                    shell.Host.Progress.Any(static record =>
+                        record.StatusDescription.Contains("somebody@elsewhere", StringComparison.Ordinal)
+                    ),
                 "the command does not report who holds the Lease"
             );
 
             // A Lease that changes has a living holder.
             ns.Api.Patch("leases", "consul-consulpets", """{"spec":{"leaseTransitions":7}}""");
             Assert.True(running.AsyncWaitHandle.WaitOne(Wait.Limit), "the command does not end");
-            Assert.StartsWith("PetSetIsLocked,", Assert.Single(waiting.Streams.Error).FullyQualifiedErrorId, StringComparison.Ordinal);
+            Assert.StartsWith(
+                "PetSetIsLocked,",
+                Assert.Single(waiting.Streams.Error).FullyQualifiedErrorId,
+                StringComparison.Ordinal
+            );
         }
 
         ns.Api.Patch("leases", "consul-consulpets", """{"spec":{"leaseDurationSeconds":2}}""");

@@ -82,7 +82,10 @@ public sealed class RestrictedWritesScenario
     {
         using var ns = new TestNamespace(cluster, "no-forward");
         string role = Path.Combine(ns.Folder, "role.yaml");
-        File.WriteAllText(role, ClusterRoleFile.Operator.Text.Replace(", pods/portforward", null, StringComparison.Ordinal));
+        File.WriteAllText(
+            role,
+            ClusterRoleFile.Operator.Text.Replace(", pods/portforward", null, StringComparison.Ordinal)
+        );
         using Shell limited = ns.NewShell(ns.KubeConfigOf("limited", new ClusterRoleFile(role)));
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", QuickServers);
@@ -103,7 +106,9 @@ public sealed class RestrictedWritesScenario
     }
 
     private static void AssertCleanupIsOn(TestNamespace ns) =>
-        Assert.True(ns.Api.GetConsul("consul-0", "operator/autopilot/configuration").At("CleanupDeadServers").GetBoolean());
+        Assert.True(
+            ns.Api.GetConsul("consul-0", "operator/autopilot/configuration").At("CleanupDeadServers").GetBoolean()
+        );
 
     private static void AssertNamesTheSetting(string errorId, ShellResult result)
     {

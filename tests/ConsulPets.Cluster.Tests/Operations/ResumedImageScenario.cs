@@ -19,6 +19,10 @@ public sealed class ResumedImageScenario
         data.AssertOnEveryServer();
 
         void SetImage(string image) =>
-            ns.Api.Patch("statefulsets", "consul", $$"""{"spec":{"template":{"spec":{"containers":[{"name":"consul","image":"{{image}}"}]} } } }""");
+            ns.Api.Patch(
+                "statefulsets",
+                "consul",
+                $$"""{"spec":{"template":{"spec":{"containers":[{"name":"consul","image":"{{image}}"}]} } } }"""
+            );
     }
 }

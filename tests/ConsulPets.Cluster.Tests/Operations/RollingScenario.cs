@@ -2,7 +2,9 @@ using Xunit.Abstractions;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Optional, since KilledOperationScenario, UpdateScenario, and RestartSetScenario replace all servers of a set too.</summary>
+/// <summary>
+/// Optional, since KilledOperationScenario, UpdateScenario, and RestartSetScenario replace all servers of a set too.
+/// </summary>
 public sealed class RollingScenario(ITestOutputHelper output) : MeasuredScenario(output)
 {
     [Scenario(ClusterKind.Sandbox)]
@@ -10,7 +12,8 @@ public sealed class RollingScenario(ITestOutputHelper output) : MeasuredScenario
         Roll(cluster, 3, "Update-ConsulPetSet consul @kube -Image $next -ReplacePods");
 
     [Scenario(ClusterKind.Sandbox)]
-    public void Restart_replaces_each_of_five_servers_once(ClusterKind cluster) => Roll(cluster, 5, "Restart-ConsulPetSet consul @kube");
+    public void Restart_replaces_each_of_five_servers_once(ClusterKind cluster) =>
+        Roll(cluster, 5, "Restart-ConsulPetSet consul @kube");
 
     private void Roll(ClusterKind cluster, int size, string command)
     {
@@ -21,7 +24,9 @@ public sealed class RollingScenario(ITestOutputHelper output) : MeasuredScenario
         {
             using var pods = new PodWatch(ns, size);
             string next = round % 2 == 0 ? ns.Cluster.OtherConsulImage : ns.Cluster.ConsulImage;
-            Measure(ns, $"{command.Split('-')[0]} of {size}, leader at {leader}", size, () => shell.Ok(command, ("next", next)));
+            Measure(ns, $"{command.Split('-')[0]} of {size}, leader at {leader}", size, () =>
+                shell.Ok(command, ("next", next))
+            );
             pods.AssertReplaced(1);
         }
     }

@@ -4,14 +4,17 @@ using Xunit.Abstractions;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// From 1.22 on, Consul drops the intentions and proxies that it applies while it starts. These servers have no start guard, so the commands must protect
-/// them.
+/// From 1.22 on, Consul drops the intentions and proxies that it applies while it starts. These servers have no start
+/// guard, so the commands must protect them.
 /// </summary>
 public sealed class SlowStartScenario(ITestOutputHelper output)
 {
     private const string Slow = $"-ServerConfig @{{ {SlowStart.Setting} }}";
 
-    private static readonly int Updates = int.Parse(Environment.GetEnvironmentVariable("CONSULPETS_TEST_UPDATES") ?? "2", CultureInfo.InvariantCulture);
+    private static readonly int Updates = int.Parse(
+        Environment.GetEnvironmentVariable("CONSULPETS_TEST_UPDATES") ?? "2",
+        CultureInfo.InvariantCulture
+    );
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
     public void Restart_in_place_cures_each_server_that_drops_intentions(ClusterKind cluster)
@@ -46,7 +49,9 @@ public sealed class SlowStartScenario(ITestOutputHelper output)
     }
 }
 
-/// <summary>No other server can show what these servers drop, so only the snapshot before their stop protects them.</summary>
+/// <summary>
+/// No other server can show what these servers drop, so only the snapshot before their stop protects them.
+/// </summary>
 public sealed class SlowColdStartScenario
 {
     private const string Slow = $"-ServerConfig @{{ {SlowStart.Setting} }}";
@@ -60,7 +65,11 @@ public sealed class SlowColdStartScenario
         using var slow = new SlowStart(ns);
         foreach (
             string command in (string[])
-                [$"Update-ConsulPetSet consul {Slow}", "Restart-ConsulPetSet consul", "Update-ConsulPetSet consul -Image $other -ReplacePods"]
+                [
+                    $"Update-ConsulPetSet consul {Slow}",
+                    "Restart-ConsulPetSet consul",
+                    "Update-ConsulPetSet consul -Image $other -ReplacePods",
+                ]
         )
         {
             var data = new UserData(ns);
@@ -75,7 +84,10 @@ public sealed class SlowColdStartScenario
         using var ns = new TestNamespace(cluster, "lostone");
         using Shell shell = ns.Shell();
         shell.Bootstrap("consul", $"-Replicas 1 -Acl {Slow} {Unguarded}");
-        shell.Set("token", new System.Net.NetworkCredential(null, ns.Token("without-snapshots", DocumentedPolicy(1))).SecurePassword);
+        shell.Set(
+            "token",
+            new System.Net.NetworkCredential(null, ns.Token("without-snapshots", DocumentedPolicy(1))).SecurePassword
+        );
         using var slow = new SlowStart(ns);
         _ = new UserData(ns);
         const string Restart = "Restart-ConsulPetSet consul @kube -InPlace -Token $token";

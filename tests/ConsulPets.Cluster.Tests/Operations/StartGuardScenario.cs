@@ -15,22 +15,43 @@ public sealed class StartGuardScenario
         using Shell shell = ns.Shell();
         shell.Bootstrap("consul", $"-Replicas 1 {Limit("200M")}");
         Assert.Matches(@"^guard=127\.0\.0\.1 memory=1(599|600)\d{5}$", ns.StartOf("consul-0"));
-        Wait.Until(() => !ns.Api.Run("consul-0", "ps").Contains("-node=guard", StringComparison.Ordinal), "the agent of the guard does not end");
+        Wait.Until(
+            () => !ns.Api.Run("consul-0", "ps").Contains("-node=guard", StringComparison.Ordinal),
+            "the agent of the guard does not end"
+        );
 
-        ns.Api.Run("consul-0", "sh", "-c", "CONSUL_HTTP_ADDR=unix:///dev/shm/consulpets-guard/api consul kv put answered 1");
+        ns.Api.Run(
+            "consul-0",
+            "sh",
+            "-c",
+            "CONSUL_HTTP_ADDR=unix:///dev/shm/consulpets-guard/api consul kv put answered 1"
+        );
         Assert.NotNull(ns.Api.FindConsul("consul-0", "kv/answered"));
 
         ns.Api.Run("consul-0", "chmod", "500", "/dev/shm/consulpets-guard");
-        const string Recovery = "cd /consul/data/raft; touch peers.json; consul agent -help 2>&1; echo $?; rm peers.json";
+        const string Recovery =
+            "cd /consul/data/raft; touch peers.json; consul agent -help 2>&1; echo $?; rm peers.json";
         Assert.Matches("^==> The guard has failed.*\n1$", ns.Api.Run("consul-0", "sh", "-c", Recovery));
         ns.Crash("consul-0");
         Assert.StartsWith("guard=none memory=1", ns.StartOf("consul-0"), StringComparison.Ordinal);
-        Assert.Equal(137, ns.Api.Get("pods", "consul-0").At("status.containerStatuses")[0].At("lastState.terminated.exitCode").GetInt32());
-        Assert.Contains("did not work on consul-0", shell.Ok("Update-ConsulPetSet consul @kube -StartGuard").Warnings.Single(), StringComparison.Ordinal);
+        Assert.Equal(
+            137,
+            ns.Api.Get("pods", "consul-0")
+                .At("status.containerStatuses")[0]
+                .At("lastState.terminated.exitCode")
+                .GetInt32()
+        );
+        Assert.Contains(
+            "did not work on consul-0",
+            shell.Ok("Update-ConsulPetSet consul @kube -StartGuard").Warnings.Single(),
+            StringComparison.Ordinal
+        );
     }
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
-    public void Script_that_bypasses_PATH_reaches_its_server_in_a_new_set_after_new_Pods_and_if_it_is_added_later(ClusterKind cluster)
+    public void Script_that_bypasses_PATH_reaches_its_server_in_a_new_set_after_new_Pods_and_if_it_is_added_later(
+        ClusterKind cluster
+    )
     {
         using var ns = new TestNamespace(cluster, "scripts");
         using Shell shell = ns.OperatorShell();
@@ -50,12 +71,16 @@ public sealed class StartGuardScenario
         AssertAnswered("guarded");
 
         static string Watch(string key, string program = "/bin/consul") =>
-            $"-ServerConfig @{{ watches = @(@{{ type = 'key'; key = '{key}'; args = '{program}', 'kv', 'put', 'answered/{key}', '1' }}) }}";
+            $"-ServerConfig @{{ watches = @(@{{ type = 'key'; key = '{key}'; args = '{program}', 'kv', 'put', "
+            + $"'answered/{key}', '1' }}) }}";
 
         void AssertAnswered(string key)
         {
             ns.Api.PutKey("consul-0", key);
-            Wait.Until(() => ns.Api.FindConsul("consul-0", $"kv/answered/{key}") is not null, $"the script '{key}' does not reach its server");
+            Wait.Until(
+                () => ns.Api.FindConsul("consul-0", $"kv/answered/{key}") is not null,
+                $"the script '{key}' does not reach its server"
+            );
         }
     }
 
@@ -66,10 +91,15 @@ public sealed class StartGuardScenario
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", "-Replicas 1");
         const string Check = "Test-ConsulPetSet consul @kube -ColdStart | Where-Object Name -eq ColdStart";
-        const string Patch = """{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null},"template":{"metadata":{"annotations":null}}}}""";
+        const string Patch =
+            """{"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null},"template":{"metadata":{"annotations":null}}}}""";
         ns.Api.Patch("statefulsets", "consul", Patch);
 
-        Assert.Contains("run: Update-ConsulPetSet consul -UnhealthyFirst", shell.One(Check).Text("Detail"), StringComparison.Ordinal);
+        Assert.Contains(
+            "run: Update-ConsulPetSet consul -UnhealthyFirst",
+            shell.One(Check).Text("Detail"),
+            StringComparison.Ordinal
+        );
         shell.Ok("Update-ConsulPetSet consul -UnhealthyFirst @kube");
         Assert.Equal("Passed", shell.One(Check).Text("Result"));
     }
@@ -91,7 +121,9 @@ public sealed class StartGuardScenario
         Assert.Empty(ns.StartOf("consul-0"));
 
         ShellResult result = shell.Ok("Update-ConsulPetSet consul @kube -Label @{ team = 'a' } -Verbose");
-        Assert.Contains(result.Verbose, static plan => plan.Contains("- start guard is added", StringComparison.Ordinal));
+        Assert.Contains(result.Verbose, static plan =>
+            plan.Contains("- start guard is added", StringComparison.Ordinal)
+        );
         Assert.StartsWith(Guarded, ns.StartOf("consul-0"), StringComparison.Ordinal);
         shell.None("Compare-ConsulPetSet consul @kube");
         data.AssertOnEveryServer();
@@ -115,12 +147,17 @@ public sealed class SoftLimitScenario
         Assert.EndsWith($"memory={60 << 20}", ns.StartOf("consul-0"), StringComparison.Ordinal);
 
         Resize("500Mi");
-        using var production = new ProductionData(ns.Api.Get("services", "consul-client").At("spec.clusterIP").GetString()!);
+        using var production = new ProductionData(
+            ns.Api.Get("services", "consul-client").At("spec.clusterIP").GetString()!
+        );
         await production.AddKeysAsync(Enumerable.Range(0, 300).Select(static key => $"large/{key}"), 300_000);
         Assert.All(UserData.CurrentServers(ns), server => Assert.Equal(1, ns.Restarts(server)));
 
         PSObject check = null!;
-        Wait.Until(() => (check = shell.One(MemoryCheck)).Text("Result") == "Warning", "the check does not notice the old soft limit");
+        Wait.Until(
+            () => (check = shell.One(MemoryCheck)).Text("Result") == "Warning",
+            "the check does not notice the old soft limit"
+        );
         shell.Ok($"{check.Text("Fix")} -Confirm:$false");
         Assert.EndsWith($"memory={400 << 20}", ns.StartOf("consul-0"), StringComparison.Ordinal);
         Assert.Equal("Passed", shell.One(MemoryCheck).Text("Result"));

@@ -13,9 +13,13 @@ public sealed class SuspendScenario(ITestOutputHelper output) : MeasuredScenario
     private const string LongAgo = """{"last_seen_unix":1}""";
 
     [Scenario(ClusterKind.Real)]
-    public void Suspended_set_resumes_with_the_same_members(ClusterKind cluster) => SuspendAndResume(cluster, "suspend and resume", QuickServers);
+    public void Suspended_set_resumes_with_the_same_members(ClusterKind cluster) =>
+        SuspendAndResume(cluster, "suspend and resume", QuickServers);
 
-    /// <summary>These servers stop together and return with other IP addresses, while their disks still have the old addresses of all.</summary>
+    /// <summary>
+    /// These servers stop together and return with other IP addresses, while their disks still have the old addresses
+    /// of all.
+    /// </summary>
     [Scenario(ClusterKind.Sandbox)]
     public void Suspended_set_resumes_if_its_servers_do_not_leave_raft(ClusterKind cluster) =>
         SuspendAndResume(cluster, "suspend and resume of servers that do not leave", QuickServersWithoutLeaving);
@@ -38,23 +42,42 @@ public sealed class SuspendScenario(ITestOutputHelper output) : MeasuredScenario
         Assert.Equal("Suspended", shell.One("Suspend-ConsulPetSet consul @kube -PassThru").Text("Status"));
         Assert.Empty(ns.Api.PodUids());
         Assert.Equal(3, ns.Api.Names("persistentvolumeclaims").Length);
-        foreach (string command in (string[])["Restart-ConsulPetSet consul", "Update-ConsulPetSet consul -Image $other", "Resize-ConsulPetSet consul 5"])
+        foreach (
+            string command in (string[])
+                [
+                    "Restart-ConsulPetSet consul",
+                    "Update-ConsulPetSet consul -Image $other",
+                    "Resize-ConsulPetSet consul 5",
+                ]
+        )
         {
             Assert.Equal((command, "PetSetIsSuspended"), (command, shell.Run($"{command} @kube").ErrorId));
         }
 
         // Without the time, the set can have been suspended for longer than Consul accepts.
-        string state = ns.Api.Get("statefulsets", "consul").At("metadata.annotations").GetProperty(Operation).GetString()!;
+        string state = ns
+            .Api.Get("statefulsets", "consul")
+            .At("metadata.annotations")
+            .GetProperty(Operation)
+            .GetString()!;
         JsonObject unknown = JsonNode.Parse(state)!.AsObject();
         Assert.True(unknown.Remove("stoppedAt"));
         var annotations = new JsonObject { [Operation] = unknown.ToJsonString() };
-        ns.Api.Patch("statefulsets", "consul", new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } }.ToJsonString());
+        ns.Api.Patch(
+            "statefulsets",
+            "consul",
+            new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } }.ToJsonString()
+        );
         Assert.Equal("WaitTimedOut", shell.Run("Wait-ConsulPetSet consul @kube -TimeoutSeconds 1").ErrorId);
         string fix = shell.One("Test-ConsulPetSet consul @kube | Where-Object Fix").Text("Fix");
         Assert.StartsWith("Resume-ConsulPetSet consul", fix, StringComparison.Ordinal);
         shell.Ok(fix);
         Dictionary<string, PSObject> after = shell.Servers();
-        Assert.DoesNotContain(LongAgo, ns.Api.Run("consul-1", "sh", "-c", $"cat {ServerMetadata} || true"), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            LongAgo,
+            ns.Api.Run("consul-1", "sh", "-c", $"cat {ServerMetadata} || true"),
+            StringComparison.Ordinal
+        );
         Assert.Equal(before.Keys.Order(), after.Keys.Order());
         Assert.All(before.Keys, server => Assert.Equal(before[server].Text("NodeId"), after[server].Text("NodeId")));
         Assert.Equal("Healthy", shell.WaitUntilStable().Text("Status"));

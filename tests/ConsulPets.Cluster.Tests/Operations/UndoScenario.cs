@@ -23,22 +23,37 @@ public sealed class UndoScenario(ITestOutputHelper output) : MeasuredScenario(ou
     private static void UpdateAndUndo(Shell shell, TestNamespace ns)
     {
         Dictionary<string, string> uids = ns.Api.PodUids();
-        ShellResult update = shell.Run($"Update-ConsulPetSet consul @kube -Image {TestCluster.MissingImage} -Force -SkipSnapshot -TimeoutSeconds 30");
+        ShellResult update = shell.Run(
+            $"Update-ConsulPetSet consul @kube -Image {TestCluster.MissingImage} -Force "
+                + "-SkipSnapshot -TimeoutSeconds 30"
+        );
         Assert.Equal("WaitTimedOut", update.ErrorId);
-        Assert.Contains("Undo-ConsulPetSet consul", update.Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+        Assert.Contains(
+            "Undo-ConsulPetSet consul",
+            update.Errors[0].ErrorDetails.RecommendedAction,
+            StringComparison.Ordinal
+        );
         string stuck = Assert.Single(Changed());
         Assert.Equal("True", shell.One("Get-ConsulAutopilot consul @kube").Text("CleanupDeadServers"));
 
         // Another missing image does not reach the healthy servers either. They still have the template to return to.
         Assert.Equal(
             "WaitTimedOut",
-            shell.Run("Update-ConsulPetSet consul @kube -Image hashicorp/consul:missing-too -UnhealthyFirst -Force -SkipSnapshot -TimeoutSeconds 20").ErrorId
+            shell
+                .Run(
+                    "Update-ConsulPetSet consul @kube -Image hashicorp/consul:missing-too -UnhealthyFirst "
+                        + "-Force -SkipSnapshot -TimeoutSeconds 20"
+                )
+                .ErrorId
         );
         Assert.Equal([stuck], ns.Replaced(uids));
         shell.Ok("Undo-ConsulPetSet consul @kube");
         Assert.Equal([stuck], ns.Replaced(uids));
 
         IEnumerable<string> Changed() =>
-            shell.Servers().Where(static server => server.Value.Text("Image") == TestCluster.MissingImage).Select(static server => server.Key);
+            shell
+                .Servers()
+                .Where(static server => server.Value.Text("Image") == TestCluster.MissingImage)
+                .Select(static server => server.Key);
     }
 }

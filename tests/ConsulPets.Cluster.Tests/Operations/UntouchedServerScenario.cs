@@ -3,7 +3,8 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class UntouchedServerScenario
 {
     // The sandbox runs no start guard, and does not enforce a limit. So a tiny one only prevents large reads.
-    private const string NoFreeMemory = "-Resources @{ requests = @{ memory = '32Mi' }; limits = @{ memory = '32Mi' } }";
+    private const string NoFreeMemory =
+        "-Resources @{ requests = @{ memory = '32Mi' }; limits = @{ memory = '32Mi' } }";
 
     [Scenario(ClusterKind.Sandbox, NeedsConsul = "1.22")]
     public void Rollback_without_a_comparison_restarts_only_the_canary(ClusterKind cluster)

@@ -19,7 +19,8 @@ public sealed class UpdateScenario(ITestOutputHelper output) : MeasuredScenario(
     private static void UpdateAndUndo(Shell shell, TestNamespace ns)
     {
         const string Update =
-            "Update-ConsulPetSet consul @kube -ServerConfig @{ disable_update_check = $true; log_level = 'DEBUG' } -Annotation @{ round = '1' }";
+            "Update-ConsulPetSet consul @kube -ServerConfig @{ disable_update_check = $true; "
+            + "log_level = 'DEBUG' } -Annotation @{ round = '1' }";
         Dictionary<string, string> uids = ns.Api.PodUids();
         shell.Ok($"{Update} -WhatIf");
         Assert.Equal(["consul-server"], ns.ConfigMaps());
@@ -43,7 +44,8 @@ public sealed class UpdateScenario(ITestOutputHelper output) : MeasuredScenario(
         Assert.True(ns.Api.GetConsul("consul-0", "agent/self").At("DebugConfig.DisableUpdateCheck").GetBoolean());
         Assert.False(ns.HasOperation());
         Assert.Contains(ns.Api.List("events"), static item =>
-            item.GetRawText().Contains("Changes: setting disable_update_check, setting log_level", StringComparison.Ordinal)
+            item.GetRawText()
+                .Contains("Changes: setting disable_update_check, setting log_level", StringComparison.Ordinal)
         );
 
         shell.Ok("Get-ConsulRevision consul @kube | Where-Object Revision -eq 1 | Undo-ConsulPetSet");

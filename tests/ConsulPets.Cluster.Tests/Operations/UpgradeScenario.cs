@@ -11,13 +11,21 @@ public sealed class UpgradeScenario
         using Shell shell = ns.OperatorShell();
         (string from, string to) = TestCluster.OldImages!.Value;
         shell.Set("image", from);
-        shell.Bootstrap("consul", "-Secure -ServerConfig @{ autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' } }");
+        shell.Bootstrap(
+            "consul",
+            "-Secure -ServerConfig @{ autopilot = @{ server_stabilization_time = '1s'; "
+                + "last_contact_threshold = '2s' } }"
+        );
         ns.Consul("consul-0", "kv", "put", "story", "before");
         string key = ns.GossipKey("consul");
         var data = new UserData(ns);
         shell.Set(
             "PSDefaultParameterValues",
-            new DefaultParameterDictionary { ["*-Consul*:KubeConfig"] = ns.KubeConfig, ["Restore-ConsulSnapshot:SkipTest"] = true }
+            new DefaultParameterDictionary
+            {
+                ["*-Consul*:KubeConfig"] = ns.KubeConfig,
+                ["Restore-ConsulSnapshot:SkipTest"] = true,
+            }
         );
         shell.Ok($"$null = $ExecutionContext.SessionState.Path.SetLocation('{ns.Folder}')");
         string[] blocks = RunbookScenario.Blocks("upgrade.md");
@@ -26,7 +34,10 @@ public sealed class UpgradeScenario
         shell.Ok(blocks[0]);
         Assert.Equal("UpgradeNotSupported", shell.Run("Update-ConsulPetSet consul -Image $new").ErrorId);
         shell.Set("new", to);
-        Assert.Matches(@"save a snapshot of consul[\s\S]*Test-ConsulUpgrade consul", shell.Show("Update-ConsulPetSet consul -Image $new -WhatIf"));
+        Assert.Matches(
+            @"save a snapshot of consul[\s\S]*Test-ConsulUpgrade consul",
+            shell.Show("Update-ConsulPetSet consul -Image $new -WhatIf")
+        );
         Assert.Matches(
             "Steps: Passed.*Configuration: Passed.*Data: Passed.* 2 keys .*Log: Passed.*Rollback: Warning",
             string.Join(' ', shell.Ok(blocks[1]).Output)
@@ -34,20 +45,40 @@ public sealed class UpgradeScenario
 
         shell.Ok(blocks[2]);
         Assert.Equal(2, Versions().Length);
-        Assert.Equal("PetSetIsUpdating", shell.Run("Update-ConsulPetSet consul -ServerConfig @{ log_level = 'debug' }").ErrorId);
-        Assert.Equal([2, 1], shell.Ok("Get-ConsulRevision consul | ForEach-Object { $_.Servers.Count }").Output.Select(static count => (int)count.BaseObject));
+        Assert.Equal(
+            "PetSetIsUpdating",
+            shell.Run("Update-ConsulPetSet consul -ServerConfig @{ log_level = 'debug' }").ErrorId
+        );
+        Assert.Equal(
+            [2, 1],
+            shell
+                .Ok("Get-ConsulRevision consul | ForEach-Object { $_.Servers.Count }")
+                .Output.Select(static count => (int)count.BaseObject)
+        );
         shell.Ok(blocks[3]);
         string old = Assert.Single(Versions());
         Assert.Matches($@"save a snapshot[\s\S]*image {from} -> {to}", shell.Show("Undo-ConsulPetSet consul -WhatIf"));
 
         shell.Ok(blocks[4]);
         ns.Consul("consul-0", "kv", "put", "story", "after");
-        Wait.Until(() => shell.Run("Undo-ConsulPetSet consul -WhatIf").Errors.Count > 0, "the new leader writes no new records");
-        ns.Api.Run("consul-0", "sh", "-c", """echo '{"Kind": "terminating-gateway", "Name": "out"}' > /tmp/entry.json""");
+        Wait.Until(
+            () => shell.Run("Undo-ConsulPetSet consul -WhatIf").Errors.Count > 0,
+            "the new leader writes no new records"
+        );
+        ns.Api.Run(
+            "consul-0",
+            "sh",
+            "-c",
+            """echo '{"Kind": "terminating-gateway", "Name": "out"}' > /tmp/entry.json"""
+        );
         ns.Consul("consul-0", "config", "write", "/tmp/entry.json");
         ShellResult refused = shell.Run("Undo-ConsulPetSet consul -Force");
         Assert.Equal("DataNotReadable", refused.ErrorId);
-        Assert.Contains(Path.Combine(ns.Folder, "before-upgrade.snap"), refused.Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+        Assert.Contains(
+            Path.Combine(ns.Folder, "before-upgrade.snap"),
+            refused.Errors[0].ErrorDetails.RecommendedAction,
+            StringComparison.Ordinal
+        );
         Assert.Contains("FederationState, terminating-gateway", refused.Errors[0].ToString(), StringComparison.Ordinal);
         Assert.False(ns.HasOperation());
 
@@ -58,7 +89,13 @@ public sealed class UpgradeScenario
         Assert.True(key == ns.GossipKey("consul"));
         data.AssertOnEveryServer();
 
-        string[] Versions() => [.. shell.Ok("Get-ConsulMember -PetSet consul").Output.Select(static member => member.Text("Build")).Distinct()];
+        string[] Versions() =>
+            [
+                .. shell
+                    .Ok("Get-ConsulMember -PetSet consul")
+                    .Output.Select(static member => member.Text("Build"))
+                    .Distinct(),
+            ];
     }
 
     // The Community Edition stores the setting too, and the sandbox accepts any suffix.

@@ -1,6 +1,8 @@
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>A webhook that is younger than a set changes the Pod template at the next write to the StatefulSet.</summary>
+/// <summary>
+/// A webhook that is younger than a set changes the Pod template at the next write to the StatefulSet.
+/// </summary>
 public sealed class WorkloadWebhookScenario
 {
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
@@ -26,14 +28,22 @@ public sealed class WorkloadWebhookScenario
         {
             ShellResult result = shell.Run($"{command} @kube");
             Assert.Equal((command, "AdmissionWouldRestart"), (command, result.ErrorId));
-            Assert.Contains("run: Update-ConsulPetSet consul", result.Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+            Assert.Contains(
+                "run: Update-ConsulPetSet consul",
+                result.Errors[0].ErrorDetails.RecommendedAction,
+                StringComparison.Ordinal
+            );
         }
 
         shell.Ok("Update-ConsulPetSet consul @kube -Image $image");
         Assert.Equal(1, ns.Api.Get("statefulsets", "consul").At("metadata.generation").GetInt32());
         Assert.Equal(containers, ns.ServerContainers());
 
-        Assert.Contains(mirror.MirroredImage, shell.Show("Update-ConsulPetSet consul @kube -WhatIf"), StringComparison.Ordinal);
+        Assert.Contains(
+            mirror.MirroredImage,
+            shell.Show("Update-ConsulPetSet consul @kube -WhatIf"),
+            StringComparison.Ordinal
+        );
         shell.Ok("Update-ConsulPetSet consul @kube -WarningAction Stop");
         AssertRolledOut(ns, mirror);
         shell.Ok("Restart-ConsulPetSet consul @kube -WhatIf");
@@ -104,7 +114,8 @@ public sealed class WorkloadWebhookScenario
         shell.Ok($"Save-ConsulSnapshot consul @kube -Path '{ns.Folder}/data.snap'");
         string[] containers = ns.ServerContainers();
         using var mirror = new RegistryMirror(ns, "statefulsets");
-        string restore = $"Restore-ConsulSnapshot '{ns.Folder}/data.snap' consul @kube -PreviousPath '{ns.Folder}' -SkipTest";
+        string restore =
+            $"Restore-ConsulSnapshot '{ns.Folder}/data.snap' consul @kube -PreviousPath '{ns.Folder}' -SkipTest";
 
         string plan = shell.Show($"{restore} -WhatIf");
         shell.Ok(restore);
@@ -120,7 +131,10 @@ public sealed class WorkloadWebhookScenario
         using var ns = new TestNamespace(cluster, "paused");
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", QuickServers);
-        using var mirror = new RegistryMirror(ns, "statefulsets") { AppliesTo = static request => !(bool)request["dryRun"]! };
+        using var mirror = new RegistryMirror(ns, "statefulsets")
+        {
+            AppliesTo = static request => !(bool)request["dryRun"]!,
+        };
 
         ShellResult result = shell.Run("Restart-ConsulPetSet consul @kube");
 
@@ -135,7 +149,9 @@ public sealed class WorkloadWebhookScenario
     {
         using var ns = new TestNamespace(cluster, "daemons");
         using Shell shell = ns.OperatorShell();
-        shell.Ok($"New-ConsulPetSet consul @kube -Kind DaemonSet -Image $image {QuickServers} -Wait -TimeoutSeconds 300");
+        shell.Ok(
+            $"New-ConsulPetSet consul @kube -Kind DaemonSet -Image $image {QuickServers} -Wait -TimeoutSeconds 300"
+        );
         ns.Api.Patch("daemonsets", "consul", """{ "spec": { "updateStrategy": { "type": "RollingUpdate" } } }""");
         shell.Ok($"Save-ConsulSnapshot consul @kube -Path '{ns.Folder}/data.snap'");
         using var mirror = new RegistryMirror(ns, "daemonsets");
@@ -158,7 +174,10 @@ public sealed class WorkloadWebhookScenario
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", QuickServers);
         shell.Ok($"{Update} -Canary");
-        using var mirror = new RegistryMirror(ns, "statefulsets") { AppliesTo = static request => !(bool)request["dryRun"]! };
+        using var mirror = new RegistryMirror(ns, "statefulsets")
+        {
+            AppliesTo = static request => !(bool)request["dryRun"]!,
+        };
 
         Assert.Equal("AdmissionCausedRestart", shell.Run(Update).ErrorId);
         Assert.Equal("OnDelete", $"{ns.Api.Get("statefulsets", "consul").At("spec.updateStrategy.type")}");
@@ -166,14 +185,19 @@ public sealed class WorkloadWebhookScenario
         shell.Ok("Undo-ConsulPetSet consul @kube");
 
         AssertRolledOut(ns, mirror);
-        Assert.All(shell.Servers().Keys, server => Assert.False(ns.Api.GetConsul(server, "agent/self").At("Meta").TryGetProperty("round", out _)));
+        Assert.All(shell.Servers().Keys, server =>
+            Assert.False(ns.Api.GetConsul(server, "agent/self").At("Meta").TryGetProperty("round", out _))
+        );
     }
 
-    private static int Partition(TestNamespace ns) => ns.Api.Get("statefulsets", "consul").At("spec.updateStrategy.rollingUpdate.partition").GetInt32();
+    private static int Partition(TestNamespace ns) =>
+        ns.Api.Get("statefulsets", "consul").At("spec.updateStrategy.rollingUpdate.partition").GetInt32();
 
     private static void AssertRolledOut(TestNamespace ns, RegistryMirror mirror)
     {
-        Assert.All(ns.ServerContainers(), container => Assert.EndsWith(mirror.MirroredImage, container, StringComparison.Ordinal));
+        Assert.All(ns.ServerContainers(), container =>
+            Assert.EndsWith(mirror.MirroredImage, container, StringComparison.Ordinal)
+        );
         Assert.False(ns.HasOperation());
         Assert.Equal(0, Partition(ns));
     }

@@ -10,7 +10,10 @@ public sealed class LostVolumesScenario
     // Empty servers that can start a cluster elect its leader within 10 seconds after they have found each other.
     private static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(25);
 
-    /// <summary>Servers that lost their volumes must join those that still have data, and never start a second cluster beside them.</summary>
+    /// <summary>
+    /// Servers that lost their volumes must join those that still have data, and never start a second cluster beside
+    /// them.
+    /// </summary>
     [SandboxFact]
     public void Three_empty_servers_start_no_second_cluster_beside_two_survivors()
     {
@@ -19,7 +22,8 @@ public sealed class LostVolumesScenario
         shell.Bootstrap("consul", QuickServers);
         if (Tier.IsAll)
         {
-            // An undo would bring back the ConfigMap that the servers read before the update. The resize must change it too.
+            // An undo would bring back the ConfigMap that the servers read before the update. The resize must change it
+            // too.
             shell.Ok("Update-ConsulPetSet consul @kube -ServerConfig @{ log_level = 'debug' }");
         }
 
@@ -34,18 +38,31 @@ public sealed class LostVolumesScenario
 
         string[] keys = [.. Enumerable.Range(10, 20).Select(static number => $"split/{number}")];
         Assert.All(keys, key => ns.Api.PutKey("consul-0", key));
-        Wait.Until(() => Survivors.All(server => StaleKeys(ns, server).SequenceEqual(keys)), "the survivors do not have all keys");
+        Wait.Until(
+            () => Survivors.All(server => StaleKeys(ns, server).SequenceEqual(keys)),
+            "the survivors do not have all keys"
+        );
 
         // To the others, a server without network is down. It keeps running, so its data can be read without a leader.
         ns.Api.DisconnectPods(Survivors);
         ns.LoseVolumes(Empty);
-        Wait.Until(() => Empty.All(server => Alive(ns, server) == Empty.Length), "the empty servers do not find each other");
+        Wait.Until(
+            () => Empty.All(server => Alive(ns, server) == Empty.Length),
+            "the empty servers do not find each other"
+        );
         AssertNoLeader(ns, "the empty servers started a second cluster");
 
         // The survivors look for the others at their previous addresses.
         ns.Api.ConnectPods(Survivors);
-        ns.Api.PutConsul(Survivors[0], $"agent/join/{ns.Api.Get("pods", Empty[0]).At("status.podIP").GetString()}", string.Empty);
-        Wait.Until(() => Empty.All(server => Alive(ns, server) == Empty.Length + Survivors.Length), "the survivors do not return");
+        ns.Api.PutConsul(
+            Survivors[0],
+            $"agent/join/{ns.Api.Get("pods", Empty[0]).At("status.podIP").GetString()}",
+            string.Empty
+        );
+        Wait.Until(
+            () => Empty.All(server => Alive(ns, server) == Empty.Length + Survivors.Length),
+            "the survivors do not return"
+        );
         AssertNoLeader(ns, "the empty servers elected a leader beside the survivors");
         Assert.All(Survivors, server => Assert.Equal(keys, StaleKeys(ns, server)));
     }
@@ -56,7 +73,9 @@ public sealed class LostVolumesScenario
         using var ns = new TestNamespace(ClusterKind.Sandbox, "recovery");
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", $"-Acl {QuickServers}");
-        JsonElement tokens = JsonDocument.Parse(ns.Api.Secret("consul-server-secrets", "secrets.json")).RootElement.At("acl.tokens");
+        JsonElement tokens = JsonDocument
+            .Parse(ns.Api.Secret("consul-server-secrets", "secrets.json"))
+            .RootElement.At("acl.tokens");
         ns.Api.DisconnectPods("consul-0");
         ns.Api.KillContainer("consul-0");
 
@@ -66,7 +85,12 @@ public sealed class LostVolumesScenario
     }
 
     private static void AssertNoLeader(TestNamespace ns, string failure) =>
-        Assert.False(Wait.IsTrueWithin(ElectionTime, () => Empty.Any(server => ns.Api.Leader(server, TimeSpan.FromSeconds(2)) is not null)), failure);
+        Assert.False(
+            Wait.IsTrueWithin(ElectionTime, () =>
+                Empty.Any(server => ns.Api.Leader(server, TimeSpan.FromSeconds(2)) is not null)
+            ),
+            failure
+        );
 
     private static IEnumerable<string?> StaleKeys(TestNamespace ns, string server) =>
         ns.Api.GetConsul(server, "kv/split/?keys&stale").EnumerateArray().Select(static key => key.GetString());
@@ -75,7 +99,10 @@ public sealed class LostVolumesScenario
     {
         try
         {
-            return ns.Api.GetConsul(server, "agent/members").EnumerateArray().Count(static member => member.GetProperty("Status").GetInt32() == 1);
+            return ns
+                .Api.GetConsul(server, "agent/members")
+                .EnumerateArray()
+                .Count(static member => member.GetProperty("Status").GetInt32() == 1);
         }
         catch (InvalidOperationException)
         {

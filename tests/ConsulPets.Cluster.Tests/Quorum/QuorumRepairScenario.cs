@@ -24,13 +24,22 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
             {
                 check = shell.Ok("Test-ConsulPetSet consul @kube | Where-Object Name -eq Leader").Output.Single();
                 return check.Text("Fix").StartsWith("Repair-ConsulQuorum consul", StringComparison.Ordinal)
-                    && check.Text("Detail").Contains($"These servers have lost their data: {lost[0]}, {lost[1]}.", StringComparison.Ordinal);
+                    && check
+                        .Text("Detail")
+                        .Contains(
+                            $"These servers have lost their data: {lost[0]}, {lost[1]}.",
+                            StringComparison.Ordinal
+                        );
             },
             () => $"the lost majority is not found: {check}"
         );
         output.WriteLine(check!.ToString());
 
-        List<string> writes = KilledProcess.RunToEnd(ns, $"Repair-ConsulQuorum consul -Path '{folder.Path}'", nameof(QuorumRepairStep.EndRepair));
+        List<string> writes = KilledProcess.RunToEnd(
+            ns,
+            $"Repair-ConsulQuorum consul -Path '{folder.Path}'",
+            nameof(QuorumRepairStep.EndRepair)
+        );
         output.WriteLine($"killed after {string.Join(", ", writes)}");
         Assert.Equal(
             [
@@ -56,16 +65,23 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
         var data = new UserData(ns);
         Dictionary<string, string> uids = ns.Api.PodUids();
         ns.Api.DisconnectPods("consul-1", "consul-2");
-        Wait.Until(() => uids.Keys.All(server => ns.Api.Leader(server, TimeSpan.FromSeconds(2)) is null), "a server still reports a leader");
+        Wait.Until(
+            () => uids.Keys.All(server => ns.Api.Leader(server, TimeSpan.FromSeconds(2)) is null),
+            "a server still reports a leader"
+        );
         Assert.Equal(nameof(ErrorId.ServersNotConnected), shell.Run("Repair-ConsulQuorum consul @kube").ErrorId);
 
         // Full volumes can be the reason for a missing leader.
         shell.Ok("Update-ConsulPetSet consul @kube -StorageSize 2Gi");
-        Assert.All(ns.Api.List("persistentvolumeclaims"), static claim => Assert.Equal("2Gi", claim.At("spec.resources.requests.storage").GetString()));
+        Assert.All(ns.Api.List("persistentvolumeclaims"), static claim =>
+            Assert.Equal("2Gi", claim.At("spec.resources.requests.storage").GetString())
+        );
         ns.Api.ConnectPods("consul-1", "consul-2");
         Repair(shell);
         Assert.Equal(uids, ns.Api.PodUids());
-        Assert.All(ns.Api.List("pods"), static pod => Assert.Equal(0, pod.At("status.containerStatuses")[0].GetProperty("restartCount").GetInt32()));
+        Assert.All(ns.Api.List("pods"), static pod =>
+            Assert.Equal(0, pod.At("status.containerStatuses")[0].GetProperty("restartCount").GetInt32())
+        );
         data.AssertOnEveryServer();
     }
 
@@ -108,14 +124,18 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
         }
     }
 
-    /// <summary>With Consul's default timing, the repaired server needs seconds to elect itself. The other survivor must wait.</summary>
+    /// <summary>
+    /// With Consul's default timing, the repaired server needs seconds to elect itself. The other survivor must wait.
+    /// </summary>
     [Scenario(ClusterKind.Sandbox)]
     public void Set_that_lost_three_of_five_volumes_returns_with_every_acknowledged_write(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "five");
         using Shell shell = ns.Shell();
         using var folder = new SavedData();
-        string leader = shell.Bootstrap("consul", "-Replicas 5 -ServerConfig @{ leave_on_terminate = $false }").Text("Leader");
+        string leader = shell
+            .Bootstrap("consul", "-Replicas 5 -ServerConfig @{ leave_on_terminate = $false }")
+            .Text("Leader");
         string[] lost = [.. shell.Servers().Keys.Where(name => name != leader).Take(3)];
         using var writer = new SteadyWriter(ns, "consul-0", "consul-1", "consul-2", "consul-3", "consul-4");
         ns.LoseVolumes(lost);
@@ -138,7 +158,11 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
         Array.ForEach(servers, server => ns.Api.Run(server, "sh", "-c", "echo '{' > /consul/data/raft/peers.json"));
         ns.Api.KillPods(servers);
         Wait.Until(
-            () => ns.Api.List("pods").Count(static pod => pod.GetProperty("status").GetRawText().Contains("CrashLoopBackOff", StringComparison.Ordinal)) == 3,
+            () =>
+                ns.Api.List("pods")
+                    .Count(static pod =>
+                        pod.GetProperty("status").GetRawText().Contains("CrashLoopBackOff", StringComparison.Ordinal)
+                    ) == 3,
             "the servers do not crash"
         );
         Repair(shell);
@@ -156,6 +180,9 @@ public sealed class QuorumRepairScenario(ITestOutputHelper output)
             ns.Api.GetConsul("consul-0", "catalog/nodes")
                 .EnumerateArray()
                 .Where(static node => node.GetProperty("Node").GetString() != UserData.Node)
-                .ToDictionary(static node => node.GetProperty("Node").GetString()!, static node => node.GetProperty("ID").GetString()!)
+                .ToDictionary(
+                    static node => node.GetProperty("Node").GetString()!,
+                    static node => node.GetProperty("ID").GetString()!
+                )
         );
 }

@@ -1,8 +1,8 @@
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// A survivor that has restarted without a leader has its newest data only in its Raft log. From 1.22 on, Consul's own recovery drops the intentions and
-/// proxies in that log.
+/// A survivor that has restarted without a leader has its newest data only in its Raft log. From 1.22 on, Consul's own
+/// recovery drops the intentions and proxies in that log.
 /// </summary>
 public sealed class RestartedSurvivorScenario
 {
@@ -22,7 +22,8 @@ public sealed class RestartedSurvivorScenario
         using Shell shell = ns.OperatorShell();
         new HelmRelease(ns, isSecured: true).Install(shell);
 
-        // The chart's servers have no recovery token. Without a leader, they accept only the tokens in their newest snapshot.
+        // The chart's servers have no recovery token. Without a leader, they accept only the tokens in their newest
+        // snapshot.
         ns.Consul(HelmRelease.Servers[0], "snapshot", "save", "-stale", "/tmp/tokens.snap");
         LoseMajorityAndRepair(ns, shell, HelmRelease.Set);
     }
@@ -34,7 +35,10 @@ public sealed class RestartedSurvivorScenario
         Dictionary<string, string> before = ns.Api.PodUids();
         ns.LoseVolumes(servers[1..]);
         ns.Api.KillPods(servers[0]);
-        Wait.Until(() => ns.Api.PodUids().GetValueOrDefault(servers[0], before[servers[0]]) != before[servers[0]], "the survivor does not restart");
+        Wait.Until(
+            () => ns.Api.PodUids().GetValueOrDefault(servers[0], before[servers[0]]) != before[servers[0]],
+            "the survivor does not restart"
+        );
         shell.WaitUntilRepairIsSuggested(set);
 
         string folder = Directory.CreateTempSubdirectory("consulpets-").FullName;

@@ -3,12 +3,16 @@ using Xunit.Abstractions;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Repairs servers that have the memory limit of HashiCorp's chart, in a namespace with the Pod Security Standard "restricted".</summary>
+/// <summary>
+/// Repairs servers that have the memory limit of HashiCorp's chart, in a namespace with the Pod Security Standard
+/// "restricted".
+/// </summary>
 public sealed class TightSurvivorScenario(ITestOutputHelper output)
 {
     private const string Survivor = "consul-0";
     private const string Servers =
-        $"{QuickServersWithoutLeaving} -Resources @{{ requests = @{{ cpu = '50m'; memory = '200Mi' }}; limits = @{{ cpu = '2'; memory = '200Mi' }} }}";
+        $"{QuickServersWithoutLeaving} -Resources @{{ requests = @{{ cpu = '50m'; memory = '200Mi' }}; "
+        + "limits = @{ cpu = '2'; memory = '200Mi' } }";
 
     [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
     public async Task Survivor_with_a_large_mesh_is_not_killed(ClusterKind cluster)
@@ -37,7 +41,14 @@ public sealed class TightSurvivorScenario(ITestOutputHelper output)
         string[] servers = UserData.CurrentServers(ns);
         loseMajority();
         shell.WaitUntilRepairIsSuggested();
-        output.WriteLine(ns.Api.Run(Survivor, "sh", "-c", "grep -shE '^(anon|rss) ' /sys/fs/cgroup/memory.stat /sys/fs/cgroup/memory/memory.stat; true"));
+        output.WriteLine(
+            ns.Api.Run(
+                Survivor,
+                "sh",
+                "-c",
+                "grep -shE '^(anon|rss) ' /sys/fs/cgroup/memory.stat /sys/fs/cgroup/memory/memory.stat; true"
+            )
+        );
 
         ShellResult result = shell.Ok($"Repair-ConsulQuorum consul @kube -Path '{folder.Path}'");
 
@@ -51,7 +62,10 @@ public sealed class TightSurvivorScenario(ITestOutputHelper output)
         foreach (string server in servers)
         {
             Assert.Equal((pods / 10) + 1, ns.Api.GetConsul(server, "config/service-intentions?stale").GetArrayLength());
-            Assert.Equal(10, ns.Api.GetConsul(server, $"catalog/connect/shop-service-{(pods / 10) - 1}?stale").GetArrayLength());
+            Assert.Equal(
+                10,
+                ns.Api.GetConsul(server, $"catalog/connect/shop-service-{(pods / 10) - 1}?stale").GetArrayLength()
+            );
             Assert.DoesNotContain("consulpets", ns.Api.Run(server, "ls", "/consul/data"), StringComparison.Ordinal);
         }
 

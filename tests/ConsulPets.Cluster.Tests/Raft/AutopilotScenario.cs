@@ -25,10 +25,23 @@ public sealed class AutopilotScenario
         Assert.Equal("MinQuorumTooLarge", shell.Run("Set-ConsulAutopilot consul @kube -MinQuorum 4").ErrorId);
         Assert.Equal(settings, Settings(ns));
 
-        PSObject after = shell.One("Set-ConsulAutopilot consul @kube -MinQuorum 3 -ServerStabilizationTime 12s -CleanupDeadServers:$false -PassThru");
-        Assert.Equal(("3", "00:00:12", "False"), (after.Text("MinQuorum"), after.Text("ServerStabilizationTime"), after.Text("CleanupDeadServers")));
+        PSObject after = shell.One(
+            "Set-ConsulAutopilot consul @kube -MinQuorum 3 -ServerStabilizationTime 12s "
+                + "-CleanupDeadServers:$false -PassThru"
+        );
+        Assert.Equal(
+            ("3", "00:00:12", "False"),
+            (after.Text("MinQuorum"), after.Text("ServerStabilizationTime"), after.Text("CleanupDeadServers"))
+        );
         string changed = Settings(ns);
-        string[] others = ["LastContactThreshold", "MaxTrailingLogs", "RedundancyZoneTag", "DisableUpgradeMigration", "UpgradeVersionTag"];
+        string[] others =
+        [
+            "LastContactThreshold",
+            "MaxTrailingLogs",
+            "RedundancyZoneTag",
+            "DisableUpgradeMigration",
+            "UpgradeVersionTag",
+        ];
         Assert.Equal(Lines(settings, others), Lines(changed, others));
         Assert.Equal(
             ["CleanupDeadServers = false", "MinQuorum = 3", "ServerStabilizationTime = 12s"],
@@ -58,7 +71,10 @@ public sealed class AutopilotScenario
             }
         });
         Assert.All(last, static value => Assert.True(value > 0));
-        Assert.Equal([$"LastContactThreshold = {last[1]}ms", $"MaxTrailingLogs = {last[0]}"], Lines(Settings(ns), "LastContactThreshold", "MaxTrailingLogs"));
+        Assert.Equal(
+            [$"LastContactThreshold = {last[1]}ms", $"MaxTrailingLogs = {last[0]}"],
+            Lines(Settings(ns), "LastContactThreshold", "MaxTrailingLogs")
+        );
     }
 
     private static void MoveLeader(Shell shell, TestNamespace ns)
@@ -80,5 +96,9 @@ public sealed class AutopilotScenario
     private static string Settings(TestNamespace ns) => ns.Consul("consul-0", "operator", "autopilot", "get-config");
 
     private static string[] Lines(string text, params string[] names) =>
-        [.. text.Split('\n').Where(line => names.Any(name => line.StartsWith($"{name} = ", StringComparison.Ordinal))).Order()];
+        [
+            .. text.Split('\n')
+                .Where(line => names.Any(name => line.StartsWith($"{name} = ", StringComparison.Ordinal)))
+                .Order(),
+        ];
 }

@@ -20,7 +20,10 @@ public sealed partial class PipelineScenario
         using Shell reader = ns.ReaderShell();
         (string from, string to) = TestCluster.OldImages!.Value;
         shell.Set("image", from);
-        shell.Bootstrap("consul", "-ServerConfig @{ autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' } }");
+        shell.Bootstrap(
+            "consul",
+            "-ServerConfig @{ autopilot = @{ server_stabilization_time = '1s'; last_contact_threshold = '2s' } }"
+        );
 
         await RunAsync("GitHub", $"{gitHub[0]}\n{gitHub[1]}", SetMode.Via is null ? reader.KubeConfig! : ns.KubeConfig);
         Assert.Equal(2, Directory.GetFiles(Path.Combine(ns.Folder, "reports")).Length);
@@ -28,7 +31,11 @@ public sealed partial class PipelineScenario
         Assert.Matches(@"Data\s+Result : Passed", await RunAsync("Azure", azure[2], ns.KubeConfig));
 
         // A second run of the first job must not skip the approval.
-        Assert.Contains("Nothing to do", (await StepAsync("Azure", azure[2], ns.KubeConfig)).Output, StringComparison.Ordinal);
+        Assert.Contains(
+            "Nothing to do",
+            (await StepAsync("Azure", azure[2], ns.KubeConfig)).Output,
+            StringComparison.Ordinal
+        );
         Assert.Equal(1, Updated());
         Assert.Single(Directory.GetFiles(ns.Folder, "*.snap"));
 
@@ -52,7 +59,10 @@ public sealed partial class PipelineScenario
         async Task<string> RunAsync(string system, string script, string kubeConfig)
         {
             JobStep step = await StepAsync(system, script, kubeConfig);
-            Assert.True(step.ExitCode == 0 && (system != "Azure" || step.Errors.Length == 0), step.Errors + step.Output);
+            Assert.True(
+                step.ExitCode == 0 && (system != "Azure" || step.Errors.Length == 0),
+                step.Errors + step.Output
+            );
             Assert.Contains($"{ns.Name}/consul: Healthy", step.Summary, StringComparison.Ordinal);
             return step.Output;
         }
@@ -84,7 +94,13 @@ public sealed partial class PipelineScenario
         string approval = File.ReadAllText(Repository.PathOf("docs", "examples", "azure", "upgrade.yml"))
             .Split("- job: ")
             .Single(static job => job.StartsWith("approval", StringComparison.Ordinal));
-        int[] minutes = [.. approval.Split("timeoutInMinutes: ").Skip(1).Select(static rest => int.Parse(rest.Split('\n')[0], CultureInfo.InvariantCulture))];
+        int[] minutes =
+        [
+            .. approval
+                .Split("timeoutInMinutes: ")
+                .Skip(1)
+                .Select(static rest => int.Parse(rest.Split('\n')[0], CultureInfo.InvariantCulture)),
+        ];
         Assert.True(minutes is [> 1440, 1440], approval);
     }
 
@@ -96,9 +112,14 @@ public sealed partial class PipelineScenario
                 .Append(Repository.PathOf("docs", "pipelines.md"))
                 .SelectMany(static file => Script().Matches(File.ReadAllText(file)))
                 .Where(script => script.Groups["key"].Value == key)
-                .Select(static script => string.Join('\n', script.Groups["line"].Captures.Select(static line => line.Value))),
+                .Select(static script =>
+                    string.Join('\n', script.Groups["line"].Captures.Select(static line => line.Value))
+                ),
         ];
 
-    [GeneratedRegex(@"(?<key>run|pwsh): \|\n(?=(?<indent> +))(\k<indent>(?<line>.*)\n)+", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        @"(?<key>run|pwsh): \|\n(?=(?<indent> +))(\k<indent>(?<line>.*)\n)+",
+        RegexOptions.CultureInvariant
+    )]
     private static partial Regex Script();
 }

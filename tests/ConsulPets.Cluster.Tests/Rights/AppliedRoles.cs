@@ -1,6 +1,9 @@
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Two accounts with the ClusterRoles of module/rights. The roles have other names here, so that those of an administrator stay.</summary>
+/// <summary>
+/// Two accounts with the ClusterRoles of module/rights. The roles have other names here, so that those of an
+/// administrator stay.
+/// </summary>
 public sealed class AppliedRoles : IDisposable
 {
     private readonly TestNamespace ns;
@@ -14,7 +17,8 @@ public sealed class AppliedRoles : IDisposable
     }
 
     /// <summary>Whether the test writes the roles from the requests of the commands.</summary>
-    public static bool IsWriting { get; } = Environment.GetEnvironmentVariable("CONSULPETS_WRITE_RIGHTS") is { Length: > 0 };
+    public static bool IsWriting { get; } =
+        Environment.GetEnvironmentVariable("CONSULPETS_WRITE_RIGHTS") is { Length: > 0 };
 
     public string TokenOf(string role) => tokens[role];
 
@@ -40,7 +44,9 @@ public sealed class AppliedRoles : IDisposable
         tokens[role] = ns.Api.CreateAccount($"cluster-{role}");
 
         // If the roles are written, they cannot limit the commands.
-        string text = IsWriting ? $"{file.Head}  - apiGroups: ['*']\n    resources: ['*']\n    verbs: ['*']\n" : file.Text;
+        string text = IsWriting
+            ? $"{file.Head}  - apiGroups: ['*']\n    resources: ['*']\n    verbs: ['*']\n"
+            : file.Text;
         ns.Api.Create(text.Replace($"name: consulpets-{role}", $"name: {NameOf(role)}", StringComparison.Ordinal));
         ns.Api.Create(
             $$"""

@@ -4,7 +4,9 @@ using k8s;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>A ClusterRole that an administrator applies as it is, from module/rights of this or an earlier version.</summary>
+/// <summary>
+/// A ClusterRole that an administrator applies as it is, from module/rights of this or an earlier version.
+/// </summary>
 public sealed class ClusterRoleFile
 {
     private static readonly string[] Verbs = ["get", "list", "watch", "create", "update", "patch", "delete"];
@@ -20,7 +22,8 @@ public sealed class ClusterRoleFile
     public static ClusterRoleFile Operator { get; } = new("module", "rights", "operator.yaml");
 
     /// <summary>The rules, in JSON.</summary>
-    public string Rules => JsonNode.Parse(KubernetesJson.Serialize(KubernetesYaml.Deserialize<object>(Text)))!["rules"]!.ToJsonString();
+    public string Rules =>
+        JsonNode.Parse(KubernetesJson.Serialize(KubernetesYaml.Deserialize<object>(Text)))!["rules"]!.ToJsonString();
 
     /// <summary>The file's text.</summary>
     public string Text => File.ReadAllText(path);
@@ -36,7 +39,10 @@ public sealed class ClusterRoleFile
             .SelectMany(static rule =>
                 Values(rule, "apiGroups")
                     .SelectMany(group =>
-                        Values(rule, "resources").SelectMany(resource => Values(rule, "verbs").Select(verb => new Right(group, resource, verb)))
+                        Values(rule, "resources")
+                            .SelectMany(resource =>
+                                Values(rule, "verbs").Select(verb => new Right(group, resource, verb))
+                            )
                     )
             )
             .ToHashSet();
@@ -53,23 +59,39 @@ public sealed class ClusterRoleFile
                 (
                     same.Key.Group,
                     same.Key.Resource,
-                    Verbs: string.Join(", ", same.Select(static right => right.Verb).Distinct().OrderBy(static verb => Array.IndexOf(Verbs, verb)))
+                    Verbs: string.Join(
+                        ", ",
+                        same.Select(static right => right.Verb)
+                            .Distinct()
+                            .OrderBy(static verb => Array.IndexOf(Verbs, verb))
+                    )
                 )
             )
             .GroupBy(static rule => (rule.Group, rule.Verbs))
             .Select(static same =>
-                (same.Key.Group, same.Key.Verbs, Resources: string.Join(", ", same.Select(static rule => rule.Resource).Order(StringComparer.Ordinal)))
+                (
+                    same.Key.Group,
+                    same.Key.Verbs,
+                    Resources: string.Join(
+                        ", ",
+                        same.Select(static rule => rule.Resource).Order(StringComparer.Ordinal)
+                    )
+                )
             )
             .OrderBy(static rule => rule.Group, StringComparer.Ordinal)
             .ThenBy(static rule => rule.Resources, StringComparer.Ordinal);
         foreach ((string group, string verbs, string resources) in rules)
         {
             string name = group.Length == 0 ? "\"\"" : group;
-            text.Append(System.Globalization.CultureInfo.InvariantCulture, $"  - apiGroups: [{name}]\n    resources: [{resources}]\n    verbs: [{verbs}]\n");
+            text.Append(
+                System.Globalization.CultureInfo.InvariantCulture,
+                $"  - apiGroups: [{name}]\n    resources: [{resources}]\n    verbs: [{verbs}]\n"
+            );
         }
 
         File.WriteAllText(path, text.ToString());
     }
 
-    private static IEnumerable<string> Values(JsonNode? rule, string field) => rule![field]!.AsArray().Select(static value => (string)value!);
+    private static IEnumerable<string> Values(JsonNode? rule, string field) =>
+        rule![field]!.AsArray().Select(static value => (string)value!);
 }

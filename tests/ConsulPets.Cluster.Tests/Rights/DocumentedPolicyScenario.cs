@@ -12,21 +12,36 @@ public sealed class DocumentedPolicyScenario
         using Shell shell = ns.OperatorShell();
         shell.Bootstrap("consul", $"-Secure {QuickServers}");
         string reader = ns.Token("reader", DocumentedPolicy(0));
-        string[] others = [ns.Token("operator", DocumentedPolicy(1)), ns.Token("auditor", DocumentedPolicy(0) + "acl = \"read\"")];
+        string[] others =
+        [
+            ns.Token("operator", DocumentedPolicy(1)),
+            ns.Token("auditor", DocumentedPolicy(0) + "acl = \"read\""),
+        ];
         shell.WaitUntilStable();
 
         // The sandbox has one version of Consul, so another one can only be planned.
         var current = new Version(ns.Cluster.ConsulVersion);
         string upgrade =
-            $"Update-ConsulPetSet consul @kube -Image hashicorp/consul:{current.Major}.{current.Minor}.{current.Build + 1} -SnapshotPath . -WhatIf";
+            "Update-ConsulPetSet consul @kube -Image "
+            + $"hashicorp/consul:{current.Major}.{current.Minor}.{current.Build + 1} -SnapshotPath . -WhatIf";
         shell.Ok(upgrade);
         foreach (string token in others)
         {
-            ShellResult refused = shell.Run($"{upgrade} -Token $token", ("token", new NetworkCredential(null, token).SecurePassword));
-            Assert.Contains("is not allowed to save a snapshot", Assert.Single(refused.Errors).ToString(), StringComparison.Ordinal);
+            ShellResult refused = shell.Run(
+                $"{upgrade} -Token $token",
+                ("token", new NetworkCredential(null, token).SecurePassword)
+            );
+            Assert.Contains(
+                "is not allowed to save a snapshot",
+                Assert.Single(refused.Errors).ToString(),
+                StringComparison.Ordinal
+            );
         }
 
         string check = "(Test-ConsulPetSet consul @kube -Token $token | Where-Object Name -eq GossipKey).ToString()";
-        Assert.Matches("^GossipKey: Skipped", shell.Ok(check, ("token", new NetworkCredential(null, reader).SecurePassword)).Output[0].ToString());
+        Assert.Matches(
+            "^GossipKey: Skipped",
+            shell.Ok(check, ("token", new NetworkCredential(null, reader).SecurePassword)).Output[0].ToString()
+        );
     }
 }

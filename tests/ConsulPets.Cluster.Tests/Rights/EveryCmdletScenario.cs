@@ -8,8 +8,9 @@ using Xunit.Abstractions;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// Runs every cmdlet on secured sets with the two ClusterRoles of module/rights, and compares the rights that the cmdlets use with the roles. With
-/// CONSULPETS_WRITE_RIGHTS, it writes the used rights into the roles. The namespaces are strict, each Pod gets a sidecar, and all requests pass through nginx.
+/// Runs every cmdlet on secured sets with the two ClusterRoles of module/rights, and compares the rights that the
+/// cmdlets use with the roles. With CONSULPETS_WRITE_RIGHTS, it writes the used rights into the roles. The namespaces
+/// are strict, each Pod gets a sidecar, and all requests pass through nginx.
 /// </summary>
 public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
 {
@@ -21,7 +22,8 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         // Kubernetes 1.21 and later, and before 1.21
         new("discovery.k8s.io", "endpointslices", "list"),
         new(string.Empty, "endpoints", "get"),
-        // Kubernetes 1.35 and later (kubernetes/kubernetes#134577), and clusters without WebSockets, which expect a POST request
+        // Kubernetes 1.35 and later (kubernetes/kubernetes#134577), and clusters without WebSockets, which expect a
+        // POST request
         new(string.Empty, "pods/portforward", "create"),
         // Sets whose volumes can be full, also those of other tests with -AllNamespaces
         new("storage.k8s.io", "storageclasses", "list"),
@@ -47,7 +49,8 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
     ];
 
     // For a run with a firewall between the API server and the Pods. See tests/cluster/README.md.
-    private static readonly bool HasNoSession = Environment.GetEnvironmentVariable("CONSULPETS_TEST_NO_SESSION") is { Length: > 0 };
+    private static readonly bool HasNoSession =
+        Environment.GetEnvironmentVariable("CONSULPETS_TEST_NO_SESSION") is { Length: > 0 };
 
     private readonly ConcurrentBag<string> used = [];
     private string via = string.Empty;
@@ -68,8 +71,11 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         ns.AssertNoSecretLeaked();
         Compare(ClusterRoleFile.Operator, recorder.Of(roles.TokenOf("operator")), OperatorOnOtherClusters);
 
-        // With -AllNamespaces, the reader also asks for the Secrets of other tests, in vain. The check 'Disk' is skipped without pods/exec.
-        IEnumerable<Right> reader = recorder.Of(roles.TokenOf("reader")).Except([new(string.Empty, "secrets", "get"), new(string.Empty, "pods/exec", "get")]);
+        // With -AllNamespaces, the reader also asks for the Secrets of other tests, in vain. The check 'Disk' is
+        // skipped without pods/exec.
+        IEnumerable<Right> reader = recorder
+            .Of(roles.TokenOf("reader"))
+            .Except([new(string.Empty, "secrets", "get"), new(string.Empty, "pods/exec", "get")]);
         Compare(ClusterRoleFile.Reader, reader, ReaderOnOtherClusters);
 
         void UseStrictly(TestNamespace target, Action<TestNamespace, Shell, Shell> use)
@@ -84,48 +90,70 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
 
     private void UseStatefulSet(TestNamespace ns, Shell owner, Shell reader)
     {
-        string storage = ClusterApi.NameOf(ns.Api.Get("/apis/storage.k8s.io/v1/storageclasses").GetProperty("items")[0]);
+        string storage = ClusterApi.NameOf(
+            ns.Api.Get("/apis/storage.k8s.io/v1/storageclasses").GetProperty("items")[0]
+        );
         string specification = $"-StorageSize 1Gi -StorageClass {storage} {Servers}";
 
         // The right image replaces Pods that wait for a missing one.
         Ok(owner, $"New-ConsulPetSet consul @kube -Image {TestCluster.MissingImage} {specification}");
         Ok(owner, $"New-ConsulPetSet consul @kube -Image $image {specification} -Wait -TimeoutSeconds 300");
-        Assert.Equal(SidecarInjector.Container, ns.Api.Get("pods", "consul-0").At("spec.containers")[0].At("name").GetString());
+        Assert.Equal(
+            SidecarInjector.Container,
+            ns.Api.Get("pods", "consul-0").At("spec.containers")[0].At("name").GetString()
+        );
         Connect(owner, "consul");
         Read(ns, owner, "consul");
         Assert.Equal(3, Ok(owner, "Get-ConsulServerCertificate consul @kube").Output.Count);
 
         // The export contains secrets, so it must not become output of the test.
-        Assert.Equal("3", One(owner, "([regex]'(?m)^kind: Secret$').Matches((Export-ConsulPetSet consul @kube -IncludeSecret)).Count").ToString());
+        Assert.Equal(
+            "3",
+            One(owner, "([regex]'(?m)^kind: Secret$').Matches((Export-ConsulPetSet consul @kube -IncludeSecret)).Count")
+                .ToString()
+        );
         Assert.Equal("consul", One(owner, "Import-ConsulPetSet consul @kube").Text("Name"));
 
         Ok(owner, $"Export-ConsulReport consul '{ns.Folder}/report.html' @kube");
         Ok(owner, "Assert-ConsulPetSet consul @kube -Deep");
         One(owner, $"Save-ConsulDiagnostic consul '{ns.Folder}' @kube");
-        Assert.Equal("True", One(owner, $"Save-ConsulSnapshot consul '{ns.Folder}' @kube | Get-ConsulSnapshot").Text("IsValid"));
+        Assert.Equal(
+            "True",
+            One(owner, $"Save-ConsulSnapshot consul '{ns.Folder}' @kube | Get-ConsulSnapshot").Text("IsValid")
+        );
         Ok(owner, $"Get-ConsulSnapshot '{ns.Folder}/*.snap' | Get-ConsulSnapshotKey");
         Ok(owner, "Measure-ConsulSnapshot -PetSet consul @kube");
         Ok(owner, $"Get-ConsulSnapshot '{ns.Folder}/*.snap' | Compare-ConsulSnapshot -PetSet consul @kube");
-        Ok(owner, $"Get-ConsulSnapshot '{ns.Folder}/*.snap' | Test-ConsulSnapshot @kube | Restore-ConsulSnapshot -PreviousPath '{ns.Folder}' -SkipTest");
+        Ok(
+            owner,
+            $"Get-ConsulSnapshot '{ns.Folder}/*.snap' | Test-ConsulSnapshot @kube | "
+                + $"Restore-ConsulSnapshot -PreviousPath '{ns.Folder}' -SkipTest"
+        );
 
         ConnectWithToken(ns, reader, "consul");
         Read(ns, reader, "consul");
 
         // This reader has no token for the sets of other tests.
-        Assert.Single(reader.Run("Get-ConsulPetSet @kube -AllNamespaces").Output, set => (set.Text("Namespace"), set.Text("Name")) == (ns.Name, "consul"));
+        Assert.Single(reader.Run("Get-ConsulPetSet @kube -AllNamespaces").Output, set =>
+            (set.Text("Namespace"), set.Text("Name")) == (ns.Name, "consul")
+        );
 
         Ok(owner, "Invoke-ConsulApi kv/rights consul @kube -Method Put -Body 1");
         Ok(owner, "Set-ConsulAutopilot consul @kube -LastContactThreshold 250ms");
         Ok(owner, $"Move-ConsulLeader consul @kube -To {owner.Leader()}");
         Ok(owner, "Restart-ConsulPet consul-2 -PetSet consul @kube");
-        Assert.Equal("Healthy", One(reader, "Wait-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 300").Text("Status"));
+        Assert.Equal(
+            "Healthy",
+            One(reader, "Wait-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 300").Text("Status")
+        );
         Ok(reader, "Watch-ConsulPetSet consul @kube -For Stable");
         Ok(owner, "Restart-ConsulPetSet consul @kube");
         Ok(owner, "Reset-ConsulPet consul-1 -PetSet consul @kube");
         using var store = new ObjectStore();
         store.Start(ns);
         store.CreateSecret(ns, "backups");
-        string backups = $"-StorageSize 1Gi -StorageClass {storage} -Destination safe:consul -DestinationSecret backups";
+        string backups =
+            $"-StorageSize 1Gi -StorageClass {storage} -Destination safe:consul -DestinationSecret backups";
         Assert.Equal("True", One(owner, $"Enable-ConsulBackup consul @kube {backups} -RunNow").Text("IsTested"));
         Ok(owner, "Repair-ConsulQuorum consul @kube");
         Assert.All(Ok(owner, "Test-ConsulUpgrade consul @kube -Image $other").Output, static check =>
@@ -135,12 +163,19 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Ok(owner, "Undo-ConsulPetSet consul @kube");
         Ok(
             owner,
-            "Update-ConsulPetSet consul @kube -Resources @{ requests = @{ cpu = '210m'; memory = '544Mi' }; limits = @{ cpu = '800m'; memory = '1Gi' } }"
+            "Update-ConsulPetSet consul @kube -Resources @{ requests = @{ cpu = '210m'; memory = '544Mi' }; "
+                + "limits = @{ cpu = '800m'; memory = '1Gi' } }"
         );
         One(reader, "Get-ConsulBackup consul @kube");
-        Assert.Equal("True", One(owner, $"Get-ConsulBackup consul @kube | Save-ConsulSnapshot -Path '{ns.Folder}'").Text("IsValid"));
+        Assert.Equal(
+            "True",
+            One(owner, $"Get-ConsulBackup consul @kube | Save-ConsulSnapshot -Path '{ns.Folder}'").Text("IsValid")
+        );
         owner.Set("uploaded", One(owner, "Get-ConsulBackup consul @kube -Destination safe:consul"));
-        Assert.Equal("True", One(owner, $"$uploaded | Save-ConsulSnapshot -Path '{ns.Folder}/downloaded.snap'").Text("IsValid"));
+        Assert.Equal(
+            "True",
+            One(owner, $"$uploaded | Save-ConsulSnapshot -Path '{ns.Folder}/downloaded.snap'").Text("IsValid")
+        );
         Ok(owner, "Disable-ConsulBackup consul @kube");
         Ok(owner, "Disable-ConsulBackup consul @kube -PurgeVolumes");
 
@@ -158,8 +193,9 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Ok(owner, "Remove-ConsulPetSet consul @kube -Wait");
         Ok(owner, $"New-ConsulPetSet consul @kube -Image $image {specification} -Replicas 1 -PurgeVolumes");
         Ok(owner, "Remove-ConsulPetSet consul @kube -PurgeVolumes -Wait");
-        Assert.DoesNotContain(ns.Api.Names("statefulsets", "services", "configmaps", "secrets", "persistentvolumeclaims"), static name =>
-            name.StartsWith("consul", StringComparison.Ordinal)
+        Assert.DoesNotContain(
+            ns.Api.Names("statefulsets", "services", "configmaps", "secrets", "persistentvolumeclaims"),
+            static name => name.StartsWith("consul", StringComparison.Ordinal)
         );
     }
 
@@ -173,14 +209,19 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         PSObject lost = owner.Servers("cattle").Values.First(static server => server.Text("RaftRole") == "Voter");
         ns.Api.KillPods(lost.Text("Name"));
         Ok(reader, "Wait-ConsulPetSet cattle @kube -For Leader -TimeoutSeconds 300");
-        Until(owner, "Get-ConsulAutopilot cattle @kube", static found => (found.Single().Text("Voters"), found.Single().Text("HealthyVoters")) == ("4", "3"));
+        Until(owner, "Get-ConsulAutopilot cattle @kube", static found =>
+            (found.Single().Text("Voters"), found.Single().Text("HealthyVoters")) == ("4", "3")
+        );
 
         // Autopilot can notice the loss before the gossip of every server does.
-        Until(owner, "Find-StalePet cattle @kube -IntervalSeconds 2", found => found.Any(stale => stale.Text("NodeId") == lost.Text("NodeId")));
+        Until(owner, "Find-StalePet cattle @kube -IntervalSeconds 2", found =>
+            found.Any(stale => stale.Text("NodeId") == lost.Text("NodeId"))
+        );
         Ok(owner, $"Remove-ConsulRaftPeer {lost.Text("NodeId")} -PetSet cattle @kube");
         Assert.Equal(
             lost.Text("Name"),
-            One(owner, "Get-ConsulPetSet cattle @kube | Find-StalePet -IntervalSeconds 2 | Remove-StalePet -PassThru").Text("Name")
+            One(owner, "Get-ConsulPetSet cattle @kube | Find-StalePet -IntervalSeconds 2 | Remove-StalePet -PassThru")
+                .Text("Name")
         );
         Assert.Equal(3, Ok(owner, "Get-ConsulMember -PetSet cattle @kube").Output.Count);
         Ok(owner, "Update-ConsulPetSet cattle @kube -Image $other");
@@ -215,8 +256,13 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Wait.Until(() => shell.Complete(line).Contains(ns.Name), "the namespace is not completed");
         shell.Set("set", set);
         Until(shell, "Get-ConsulPetSet $set @kube", static found => found.Single().Text("Status") == "Healthy");
-        Until(shell, "Get-ConsulAutopilot $set @kube", static autopilot => autopilot.Single().Text("HealthyVoters") == "3");
-        foreach (string cmdlet in (string[])["Get-ConsulPet", "Get-ConsulMember", "Get-ConsulRaftPeer", "Get-ConsulPetEndpoint"])
+        Until(shell, "Get-ConsulAutopilot $set @kube", static autopilot =>
+            autopilot.Single().Text("HealthyVoters") == "3"
+        );
+        foreach (
+            string cmdlet in (string[])
+                ["Get-ConsulPet", "Get-ConsulMember", "Get-ConsulRaftPeer", "Get-ConsulPetEndpoint"]
+        )
         {
             Assert.Equal((cmdlet, 3), (cmdlet, Ok(shell, $"{cmdlet} -PetSet $set @kube").Output.Count));
         }
@@ -237,7 +283,8 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Assert.Empty(Ok(shell, "Find-StalePet $set @kube -IntervalSeconds 2").Output);
     }
 
-    // For two seconds after an election, Autopilot reports no healthy server. Busy machines have elections now and then.
+    // For two seconds after an election, Autopilot reports no healthy server. Busy machines have elections now and
+    // then.
     private void Until(Shell shell, string script, Func<IReadOnlyList<PSObject>, bool> condition)
     {
         IReadOnlyList<PSObject> last = [];
@@ -267,7 +314,9 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Right[] others =
         [
             .. onOtherClusters,
-            .. role.Rights.Where(right => right.Resource == (via == "PortForward" || HasNoSession ? "pods/proxy" : "pods/portforward")),
+            .. role.Rights.Where(right =>
+                right.Resource == (via == "PortForward" || HasNoSession ? "pods/proxy" : "pods/portforward")
+            ),
         ];
         if (AppliedRoles.IsWriting)
         {
@@ -278,7 +327,8 @@ public sealed partial class EveryCmdletScenario(ITestOutputHelper output)
         Assert.Empty(role.Rights.Except(asked).Except(others));
     }
 
-    private static IEnumerable<string> Cmdlets(string text) => Cmdlet().Matches(text).Select(static match => match.Value).Distinct();
+    private static IEnumerable<string> Cmdlets(string text) =>
+        Cmdlet().Matches(text).Select(static match => match.Value).Distinct();
 
     [GeneratedRegex(@"\b[A-Z][a-z]+-(Consul[A-Z]\w+|StalePet)\b", RegexOptions.CultureInvariant)]
     private static partial Regex Cmdlet();

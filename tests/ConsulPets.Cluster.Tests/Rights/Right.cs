@@ -7,8 +7,8 @@ namespace ConsulPets.Cluster.Tests;
 public sealed record Right(string Group, string Resource, string Verb)
 {
     /// <summary>
-    /// The rights that the API server asks for when it is sent a request (https://kubernetes.io/docs/reference/access-authn-authz/authorization/, "Determine
-    /// the request verb").
+    /// The rights that the API server asks for when it is sent a request
+    /// (https://kubernetes.io/docs/reference/access-authn-authz/authorization/, "Determine the request verb").
     /// </summary>
     /// <param name="request">The request.</param>
     /// <returns>None for what everybody who has logged in may ask: the discovery of APIs and versions.</returns>
@@ -44,7 +44,11 @@ public sealed record Right(string Group, string Resource, string Verb)
             "DELETE" => ["delete"],
 
             // An apply that makes the object asks for create too.
-            "PATCH" when request.Content?.Headers.ContentType?.MediaType == "application/apply-patch+yaml" => ["patch", "create"],
+            "PATCH" when request.Content?.Headers.ContentType?.MediaType == "application/apply-patch+yaml" =>
+            [
+                "patch",
+                "create",
+            ],
             "PATCH" => ["patch"],
             _ => [request.Method.Method],
         };

@@ -3,8 +3,14 @@ using System.Diagnostics;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Notes what the commands ask of the API server, by the account that they ask as: .NET's HTTP client tells of every request that it sends.</summary>
-public sealed class RightsRecorder : IObserver<DiagnosticListener>, IObserver<KeyValuePair<string, object?>>, IDisposable
+/// <summary>
+/// Notes what the commands ask of the API server, by the account that they ask as: .NET's HTTP client tells of every
+/// request that it sends.
+/// </summary>
+public sealed class RightsRecorder
+    : IObserver<DiagnosticListener>,
+        IObserver<KeyValuePair<string, object?>>,
+        IDisposable
 {
     private const string Started = "System.Net.Http.HttpRequestOut.Start";
 
@@ -14,13 +20,16 @@ public sealed class RightsRecorder : IObserver<DiagnosticListener>, IObserver<Ke
     public RightsRecorder() => subscriptions.Add(DiagnosticListener.AllListeners.Subscribe(this));
 
     /// <summary>What was asked with a bearer token so far.</summary>
-    public IReadOnlySet<Right> Of(string bearerToken) => noted.Keys.Where(item => item.Token == bearerToken).Select(static item => item.Right).ToHashSet();
+    public IReadOnlySet<Right> Of(string bearerToken) =>
+        noted.Keys.Where(item => item.Token == bearerToken).Select(static item => item.Right).ToHashSet();
 
     public void OnNext(DiagnosticListener value)
     {
         if (value.Name == "HttpHandlerDiagnosticListener")
         {
-            subscriptions.Add(value.Subscribe(this, static name => name == Started || name == "System.Net.Http.HttpRequestOut"));
+            subscriptions.Add(
+                value.Subscribe(this, static name => name == Started || name == "System.Net.Http.HttpRequestOut")
+            );
         }
     }
 

@@ -13,9 +13,18 @@ public sealed class ServiceScenario(ITestOutputHelper output)
     {
         using var mesh = new MeshSet(TestCluster.Of(cluster), "service");
         mesh.Register("web-old", null, node: "node-9");
-        First(mesh, "web", "Registration: Failed: .*'web-old-web' still receives traffic, but its Pod .*/web-old is gone");
+        First(
+            mesh,
+            "web",
+            "Registration: Failed: .*'web-old-web' still receives traffic, but its Pod .*/web-old is gone"
+        );
         First(mesh, "webb", "Registration: Failed: .*Did you mean 'web'");
-        First(mesh, "web", "Registration: Unknown: .*service:read", mesh.CreateToken("""node_prefix "" { policy = "read" }"""));
+        First(
+            mesh,
+            "web",
+            "Registration: Unknown: .*service:read",
+            mesh.CreateToken("""node_prefix "" { policy = "read" }""")
+        );
 
         Register(mesh, "db", status: "critical");
         First(mesh, "db", "Health: Failed: .*disk is full");
@@ -35,16 +44,23 @@ public sealed class ServiceScenario(ITestOutputHelper output)
     {
         using var mesh = new MeshSet(TestCluster.Of(cluster), "service-pods");
         JsonElement token = Put(mesh, "acl/token", """{"NodeIdentities":[{"NodeName":"node-1","Datacenter":"dc1"}]}""");
-        const string Registration = "Invoke-ConsulApi agent/service/register consul @kube @acl -Method Put -Body @{ Name = 'orders' }";
+        const string Registration =
+            "Invoke-ConsulApi agent/service/register consul @kube @acl -Method Put -Body @{ Name = 'orders' }";
         Assert.Equal("ConsulPermissionDenied", mesh.Run(Registration, token.At("SecretID").ToString()).ErrorId);
-        Wait.Until(() => mesh.Api.Log("consul-0").Contains("orders", StringComparison.Ordinal), "the server does not log the denial");
+        Wait.Until(
+            () => mesh.Api.Log("consul-0").Contains("orders", StringComparison.Ordinal),
+            "the server does not log the denial"
+        );
         First(mesh, "orders", "Login: Failed: .*belongs to the agent 'node-1'.*service identity 'orders'");
         mesh.Shell.Ok($"Invoke-ConsulApi acl/token/{token.At("AccessorID")} consul @kube -Method Delete");
         First(mesh, "orders", "Login: Failed: Consul denied 'service:write' on 'orders'");
 
         mesh.CreatePod("shop-1", "labels: { app: shop }");
         mesh.CreatePod("shop-2", "labels: { app: shop }");
-        Wait.Until(() => mesh.Api.List("pods").All(static pod => pod.At("status.phase").ToString() == "Running"), "the Pods do not start");
+        Wait.Until(
+            () => mesh.Api.List("pods").All(static pod => pod.At("status.phase").ToString() == "Running"),
+            "the Pods do not start"
+        );
         Register(mesh, "store", address: mesh.Api.Get("pods", "shop-1").At("status.podIP").ToString());
         First(mesh, "-Pod shop-1", "Discovery: Warning: ACLs hide 'store'");
         Register(mesh, "shop", address: mesh.Api.Get("pods", "shop-1").At("status.podIP").ToString());
@@ -88,31 +104,58 @@ public sealed class ServiceScenario(ITestOutputHelper output)
             """{"Kind":"service-intentions","Name":"db","Sources":[{"Name":"*","Action":"allow"},{"Name":"web","Peer":"east","Action":"allow"}]}"""
         );
         First(mesh, "db -From web", "Upstream: Failed: .*no upstream for 'db'");
-        Put(mesh, "config", """{"Kind":"proxy-defaults","Name":"global","Mode":"transparent","Config":{"protocol":"http"}}""");
+        Put(
+            mesh,
+            "config",
+            """{"Kind":"proxy-defaults","Name":"global","Mode":"transparent","Config":{"protocol":"http"}}"""
+        );
         First(mesh, "db -From web", "Servers: Passed");
 
         First(mesh, "db -From east/web", "Upstream: Failed: The peering 'east' does not exist");
-        Register(mesh, "web", upstreams: """[{"DestinationName":"far","DestinationPeer":"east","LocalBindPort":1234}]""");
+        Register(
+            mesh,
+            "web",
+            upstreams: """[{"DestinationName":"far","DestinationPeer":"east","LocalBindPort":1234}]"""
+        );
         First(mesh, "far -From web", "Discovery: Failed: The peering 'east' does not exist");
 
         Put(mesh, "config", """{"Kind":"service-resolver","Name":"sql","Redirect":{"Service":"db"}}""");
         First(mesh, "sql -From web", "Servers: Passed");
-        Put(mesh, "config", """{"Kind":"service-router","Name":"front","Routes":[{"Match":{"HTTP":{"PathPrefix":"/"}},"Destination":{"Service":"db"}}]}""");
+        Put(
+            mesh,
+            "config",
+            """{"Kind":"service-router","Name":"front","Routes":[{"Match":{"HTTP":{"PathPrefix":"/"}},"Destination":{"Service":"db"}}]}"""
+        );
         First(mesh, "front", "Servers: Passed");
-        Put(mesh, "config", """{"Kind":"service-resolver","Name":"db","DefaultSubset":"v2","Subsets":{"v2":{"Filter":"Service.Meta.version == v2"}}}""");
+        Put(
+            mesh,
+            "config",
+            """{"Kind":"service-resolver","Name":"db","DefaultSubset":"v2","Subsets":{"v2":{"Filter":"Service.Meta.version == v2"}}}"""
+        );
         First(mesh, "db", "Discovery: Failed: .*the subset 'v2' of 'db', which has no instance");
     }
 
     private static JsonElement Put(MeshSet mesh, string path, string body) =>
-        JsonSerializer.Deserialize<JsonElement>(mesh.Api.PutConsul("consul-0", path, body) is [_, ..] answer ? answer : "null");
+        JsonSerializer.Deserialize<JsonElement>(
+            mesh.Api.PutConsul("consul-0", path, body) is [_, ..] answer ? answer : "null"
+        );
 
     private static void AllowDns(MeshSet mesh)
     {
-        mesh.Put("acl/policy", new { Name = "dns", Rules = """node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }""" });
+        mesh.Put(
+            "acl/policy",
+            new { Name = "dns", Rules = """node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }""" }
+        );
         Put(mesh, "acl/token/00000000-0000-0000-0000-000000000002", """{"Policies":[{"Name":"dns"}]}""");
     }
 
-    private static void Register(MeshSet mesh, string name, string status = "passing", string address = "192.0.2.1", string? upstreams = null)
+    private static void Register(
+        MeshSet mesh,
+        string name,
+        string status = "passing",
+        string address = "192.0.2.1",
+        string? upstreams = null
+    )
     {
         JsonNode body = JsonNode.Parse(
             $$"""

@@ -29,7 +29,9 @@ public sealed class ApiStreamScenario(ITestOutputHelper output)
             [GC]::GetTotalAllocatedBytes($true) - $before
             """;
         string program = Path.Combine(AppContext.BaseDirectory, "ConsulPets.FreshProcess.dll");
-        using Process process = Process.Start(new ProcessStartInfo("dotnet", [program, script]) { RedirectStandardOutput = true })!;
+        using Process process = Process.Start(
+            new ProcessStartInfo("dotnet", [program, script]) { RedirectStandardOutput = true }
+        )!;
         long allocated = long.Parse(process.StandardOutput.ReadToEnd().Split('\n')[0], CultureInfo.InvariantCulture);
         var saved = new FileInfo(file);
         output.WriteLine($"{saved.Length} bytes in each direction, {allocated} bytes allocated");

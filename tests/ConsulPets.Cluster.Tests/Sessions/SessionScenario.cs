@@ -42,8 +42,14 @@ public sealed class SessionScenario
         string server = shell.One("Connect-ConsulPetSet consul @kube -Via Direct").Text("Pet");
         Dictionary<string, string> uids = ns.Api.PodUids();
         ns.Api.KillPods(server);
-        Assert.Equal(["consul-0", "consul-1", "consul-2"], shell.Ok("Get-ConsulMember").Output.Select(static member => member.Text("Name")));
-        Wait.Until(() => ns.Api.PodUids().GetValueOrDefault(server, uids[server]) != uids[server], "the server does not return");
+        Assert.Equal(
+            ["consul-0", "consul-1", "consul-2"],
+            shell.Ok("Get-ConsulMember").Output.Select(static member => member.Text("Name"))
+        );
+        Wait.Until(
+            () => ns.Api.PodUids().GetValueOrDefault(server, uids[server]) != uids[server],
+            "the server does not return"
+        );
         shell.WaitUntilStable();
         Assert.Equal("Healthy", shell.One("Wait-ConsulPetSet").Text("Status"));
     }
@@ -63,22 +69,39 @@ public sealed class SessionScenario
         Shell[] shells = [.. Enumerable.Range(0, 10).Select(_ => ns.Shell())];
         PowerShell[] requests =
         [
-            .. shells.Select(one => one.Create("1..20 | ForEach-Object { $null = Get-ConsulRaftPeer -Session $session; $_ }", ("session", session))),
+            .. shells.Select(one =>
+                one.Create(
+                    "1..20 | ForEach-Object { $null = Get-ConsulRaftPeer -Session $session; $_ }",
+                    ("session", session)
+                )
+            ),
         ];
         PSDataCollection<PSObject>[] outputs = [.. requests.Select(static _ => new PSDataCollection<PSObject>())];
-        IAsyncResult[] running = [.. requests.Zip(outputs, static (one, output) => one.BeginInvoke<PSObject, PSObject>(null, output))];
+        IAsyncResult[] running =
+        [
+            .. requests.Zip(outputs, static (one, output) => one.BeginInvoke<PSObject, PSObject>(null, output)),
+        ];
         Wait.Until(() => outputs.Sum(static output => output.Count) > 50, "the requests do not continue");
         ns.Api.KillPods(server);
-        Assert.All(running, static run => Assert.True(run.AsyncWaitHandle.WaitOne(Wait.Limit), "the requests do not end"));
+        Assert.All(running, static run =>
+            Assert.True(run.AsyncWaitHandle.WaitOne(Wait.Limit), "the requests do not end")
+        );
         Assert.All(requests, static one => Assert.Empty(one.Streams.Error));
         Assert.All(outputs, static output => Assert.Equal(20, output.Count));
         Array.ForEach(requests, static one => one.Dispose());
         Array.ForEach(shells, static one => one.Dispose());
 
-        // The session leaves the replaced server as soon as gossip knows its new address: of all servers, the youngest is asked last.
-        Wait.Until(() => ns.Api.PodUids().GetValueOrDefault(server, uids[server]) != uids[server], "the server does not return");
+        // The session leaves the replaced server as soon as gossip knows its new address: of all servers, the youngest
+        // is asked last.
+        Wait.Until(
+            () => ns.Api.PodUids().GetValueOrDefault(server, uids[server]) != uids[server],
+            "the server does not return"
+        );
         shell.WaitUntilStable();
-        Wait.Until(() => shell.One("$null = Get-ConsulMember; Get-ConsulSession").Text("Pet") != server, "the session stays with the lost server");
+        Wait.Until(
+            () => shell.One("$null = Get-ConsulMember; Get-ConsulSession").Text("Pet") != server,
+            "the session stays with the lost server"
+        );
 
         shell.Ok("Disconnect-ConsulPetSet");
         Assert.Equal("SessionClosed", shell.Run("Get-ConsulMember -Session $session", ("session", session)).ErrorId);

@@ -11,14 +11,27 @@ internal static class CraftedSnapshot
     /// <param name="state">The header and the records, in MessagePack.</param>
     public static byte[] Of(byte[] state)
     {
-        byte[] meta = Encoding.UTF8.GetBytes($$"""{"Version":1,"ID":"2-55-1798222962997","Index":55,"Term":2,"Size":{{state.Length}}}""");
-        string sums = $"{Convert.ToHexString(SHA256.HashData(meta))}  meta.json\n{Convert.ToHexString(SHA256.HashData(state))}  state.bin\n";
+        byte[] meta = Encoding.UTF8.GetBytes(
+            $$"""{"Version":1,"ID":"2-55-1798222962997","Index":55,"Term":2,"Size":{{state.Length}}}"""
+        );
+        string sums =
+            $"{Convert.ToHexString(SHA256.HashData(meta))}  meta.json\n"
+            + $"{Convert.ToHexString(SHA256.HashData(state))}  state.bin\n";
         using var file = new MemoryStream();
         using (var tar = new TarWriter(new GZipStream(file, CompressionMode.Compress)))
         {
-            foreach ((string name, byte[] content) in new[] { ("meta.json", meta), ("state.bin", state), ("SHA256SUMS", Encoding.UTF8.GetBytes(sums)) })
+            foreach (
+                (string name, byte[] content) in new[]
+                {
+                    ("meta.json", meta),
+                    ("state.bin", state),
+                    ("SHA256SUMS", Encoding.UTF8.GetBytes(sums)),
+                }
+            )
             {
-                tar.WriteEntry(new UstarTarEntry(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(content) });
+                tar.WriteEntry(
+                    new UstarTarEntry(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(content) }
+                );
             }
         }
 

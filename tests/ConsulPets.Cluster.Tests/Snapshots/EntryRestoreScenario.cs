@@ -6,7 +6,8 @@ namespace ConsulPets.Cluster.Tests;
 public sealed class EntryRestoreScenario
 {
     private const string Server = "consul-0";
-    private const string Compare = "$old | Compare-ConsulSnapshot | Where-Object { $_.Kind -in 'Key', 'ConfigEntry', 'Intention' }";
+    private const string Compare =
+        "$old | Compare-ConsulSnapshot | Where-Object { $_.Kind -in 'Key', 'ConfigEntry', 'Intention' }";
     private const string Restore = "Restore-ConsulSnapshot -IncludeConfigEntry -PreviousPath $folder";
     private const string Differences = $"{Compare} | Where-Object {{ $_.Name -notmatch '^bound-' }}";
 
@@ -17,8 +18,16 @@ public sealed class EntryRestoreScenario
         using var mesh = new Mesh(cluster, "entries");
         Shell shell = mesh.Shell;
         string[] entries = SampleEntries.Of(variant: 1, mesh.IsModern);
-        string[] paths = [.. entries.Select(static entry => JsonNode.Parse(entry)!).Select(static entry => $"{entry["Kind"]}/{entry["Name"] ?? "mesh"}")];
-        string[] names = [.. paths.Select(static path => path.Replace("mesh/mesh", "mesh").Replace("service-intentions/", "web -> "))];
+        string[] paths =
+        [
+            .. entries
+                .Select(static entry => JsonNode.Parse(entry)!)
+                .Select(static entry => $"{entry["Kind"]}/{entry["Name"] ?? "mesh"}"),
+        ];
+        string[] names =
+        [
+            .. paths.Select(static path => path.Replace("mesh/mesh", "mesh").Replace("service-intentions/", "web -> ")),
+        ];
         mesh.Put(entries);
         mesh.Save();
         string[] saved = [.. paths.Select(mesh.Read)];
@@ -50,7 +59,9 @@ public sealed class EntryRestoreScenario
     {
         using var mesh = new Mesh(cluster, "intentions");
         Shell shell = mesh.Shell;
-        var ids = "gone changed same raced".Split(' ').ToDictionary(static source => source, source => mesh.Intend(source, "deny"));
+        var ids = "gone changed same raced"
+            .Split(' ')
+            .ToDictionary(static source => source, source => mesh.Intend(source, "deny"));
         mesh.Put(Defaults("a", "http"), Defaults("b", "http"));
         mesh.Api.PutConsul(Server, "kv/key", "saved");
         mesh.Save();
@@ -69,11 +80,19 @@ public sealed class EntryRestoreScenario
             Assert.Single(shell.Host.Questions),
             StringComparison.Ordinal
         );
-        mesh.Api.PutConsul(Server, "acl/policy", """{"Name":"look","Rules":"operator = \"read\"\nnode_prefix \"\" { policy = \"read\" }"}""");
-        string token = $"{JsonNode.Parse(mesh.Api.PutConsul(Server, "acl/token", """{"Policies":[{"Name":"look"}]}"""))!["SecretID"]}";
+        mesh.Api.PutConsul(
+            Server,
+            "acl/policy",
+            """{"Name":"look","Rules":"operator = \"read\"\nnode_prefix \"\" { policy = \"read\" }"}"""
+        );
+        string token =
+            $"{JsonNode.Parse(mesh.Api.PutConsul(Server, "acl/token", """{"Policies":[{"Name":"look"}]}"""))!["SecretID"]}";
         shell.Set("token", new NetworkCredential(string.Empty, token).SecurePassword);
         Assert.All(["*/a", "gone*"], name =>
-            Assert.Equal("ConsulPermissionDenied", shell.Run($"{Compare} | Where-Object Name -like '{name}' | {Restore} -Token $token").ErrorId)
+            Assert.Equal(
+                "ConsulPermissionDenied",
+                shell.Run($"{Compare} | Where-Object Name -like '{name}' | {Restore} -Token $token").ErrorId
+            )
         );
         Assert.Equal(before, mesh.Changes());
 
@@ -83,12 +102,21 @@ public sealed class EntryRestoreScenario
             mesh.Put(Defaults("b", "grpc"));
             mesh.Intend("raced", "allow", ids["raced"], "by a client");
         });
-        ShellResult result = shell.Run($"{Compare} | {Restore} 6>&1 | ForEach-Object {{ if (\"$_\" -like 'Items in*') {{ $client.Invoke() }} }}");
+        ShellResult result = shell.Run(
+            $"{Compare} | {Restore} 6>&1 | ForEach-Object {{ if (\"$_\" -like 'Items in*') {{ $client.Invoke() }} }}"
+        );
         Assert.Equal("SnapshotEntryNotRestored", result.ErrorId);
-        Assert.StartsWith("Skipped 'service-defaults/b', 'raced -> db', because a client", $"{Assert.Single(result.Errors)}", StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Skipped 'service-defaults/b', 'raced -> db', because a client",
+            $"{Assert.Single(result.Errors)}",
+            StringComparison.Ordinal
+        );
         Assert.Equal(["Added added -> db", "Changed raced -> db", "Changed service-defaults/b"], mesh.Changes());
         Assert.All(ids.Where(static id => id.Key != "gone"), id =>
-            Assert.Equal(id.Key, mesh.Api.GetConsul(Server, $"connect/intentions/{id.Value}").At("Meta").At("owner").GetString())
+            Assert.Equal(
+                id.Key,
+                mesh.Api.GetConsul(Server, $"connect/intentions/{id.Value}").At("Meta").At("owner").GetString()
+            )
         );
     }
 
@@ -97,21 +125,40 @@ public sealed class EntryRestoreScenario
     {
         const string Failover = """{"Kind":"service-resolver","Name":"a","Failover":{"*":{"Service":"b"}}}""";
         using var mesh = new Mesh(cluster, "protocols");
-        mesh.Put(Defaults("a", "tcp"), Defaults("b", "tcp"), Defaults("c", "tcp"), Defaults("d", "tcp"), Failover, Ingress("one", "tcp", "x"));
+        mesh.Put(
+            Defaults("a", "tcp"),
+            Defaults("b", "tcp"),
+            Defaults("c", "tcp"),
+            Defaults("d", "tcp"),
+            Failover,
+            Ingress("one", "tcp", "x")
+        );
         mesh.Put(Ingress("two", "tcp", "c"), Defaults("x", "tcp"));
         mesh.Put(mesh.IsModern ? [Intentions("""{"Name":"x","Action":"deny"},{"Name":"y","Action":"allow"}""")] : []);
         mesh.Save();
         mesh.Delete("config/service-resolver/a", "config/ingress-gateway/two");
-        mesh.Put(Defaults("a", "http"), Defaults("b", "http"), Defaults("c", "http"), Defaults("d", "http"), Ingress("one", "http", "a"));
+        mesh.Put(
+            Defaults("a", "http"),
+            Defaults("b", "http"),
+            Defaults("c", "http"),
+            Defaults("d", "http"),
+            Ingress("one", "http", "a")
+        );
         mesh.Put(Ingress("two", "http", "c"), """{"Kind":"service-router","Name":"d","Routes":[]}""");
-        const string Http = """{"Name":"x","Permissions":[{"Action":"allow","HTTP":{"PathPrefix":"/"}}]},{"Name":"z","Action":"deny"}""";
+        const string Http =
+            """{"Name":"x","Permissions":[{"Action":"allow","HTTP":{"PathPrefix":"/"}}]},{"Name":"z","Action":"deny"}""";
         mesh.Put(mesh.IsModern ? [Intentions(Http)] : []);
 
         ShellResult result = mesh.Shell.Run($"{Compare} | {Restore}");
         Assert.Equal("SnapshotEntryNotRestored", result.ErrorId);
         Assert.All(result.Errors, static error => Assert.Matches("Consul rejects the write: .*protocol", $"{error}"));
         Assert.Equal(
-            ["Added service-router/d", "Changed ingress-gateway/two", "Changed service-defaults/c", "Changed service-defaults/d"],
+            [
+                "Added service-router/d",
+                "Changed ingress-gateway/two",
+                "Changed service-defaults/c",
+                "Changed service-defaults/d",
+            ],
             mesh.Changes().Except(["Added z -> b"])
         );
 
@@ -120,11 +167,17 @@ public sealed class EntryRestoreScenario
         Assert.Equal(mesh.IsModern ? "Added z -> b" : "", string.Join(',', mesh.Changes()));
 
         // Consul 1.8 does not know most fields of this entry.
-        mesh.Shell.Set("file", Repository.PathOf("tests", "ConsulPets.Engine.Tests", "Recorded", "consul-2.1", "proxy-defaults-grpc.snap"));
-        mesh.Shell.None($"Compare-ConsulSnapshot $file -PetSet consul @kube | Where-Object Name -like proxy-* | {Restore} -Force");
+        mesh.Shell.Set(
+            "file",
+            Repository.PathOf("tests", "ConsulPets.Engine.Tests", "Recorded", "consul-2.1", "proxy-defaults-grpc.snap")
+        );
+        mesh.Shell.None(
+            $"Compare-ConsulSnapshot $file -PetSet consul @kube | Where-Object Name -like proxy-* | {Restore} -Force"
+        );
         Assert.Contains("grpc", mesh.Read("proxy-defaults/global"), StringComparison.Ordinal);
 
-        static string Intentions(string sources) => $$"""{"Kind":"service-intentions","Name":"b","Sources":[{{sources}}]}""";
+        static string Intentions(string sources) =>
+            $$"""{"Kind":"service-intentions","Name":"b","Sources":[{{sources}}]}""";
 
         static string Ingress(string name, string protocol, string service) =>
             $$"""{"Kind":"ingress-gateway","Name":"{{name}}","Listeners":[{"Port":80,"Protocol":"{{protocol}}","Services":[{"Name":"{{service}}"}]}]}""";
@@ -145,31 +198,42 @@ public sealed class EntryRestoreScenario
 
         ShellResult result = mesh.Shell.Run($"{Compare} | Where-Object Kind -eq Intention | {Restore}");
         Assert.False(mesh.Allows("guest"));
-        Assert.Contains(result.Errors, static error => $"{error}".StartsWith("Skipped '* -> *'", StringComparison.Ordinal));
+        Assert.Contains(result.Errors, static error =>
+            $"{error}".StartsWith("Skipped '* -> *'", StringComparison.Ordinal)
+        );
 
         mesh.Shell.None($"{Compare} | {Restore}");
         Assert.Empty(mesh.Changes());
         Assert.True(IndexOf("db") < IndexOf("*"));
 
-        long IndexOf(string name) => mesh.Api.GetConsul(Server, $"config/service-intentions/{name}").At("ModifyIndex").GetInt64();
+        long IndexOf(string name) =>
+            mesh.Api.GetConsul(Server, $"config/service-intentions/{name}").At("ModifyIndex").GetInt64();
 
-        static string Wildcard(string action) => $$"""{"Kind":"service-intentions","Name":"*","Sources":[{"Name":"*","Action":"{{action}}"}]}""";
+        static string Wildcard(string action) =>
+            $$"""{"Kind":"service-intentions","Name":"*","Sources":[{"Name":"*","Action":"{{action}}"}]}""";
     }
 
     [Scenario(ClusterKind.Sandbox)]
-    public void Wildcard_allow_is_withheld_if_a_deny_is_not_selected_or_is_deleted_during_the_prompt(ClusterKind cluster)
+    public void Wildcard_allow_is_withheld_if_a_deny_is_not_selected_or_is_deleted_during_the_prompt(
+        ClusterKind cluster
+    )
     {
         using var mesh = new Mesh(cluster, "missing-deny");
         (string allow, string deny) = (mesh.Intend("*", "allow"), mesh.Intend("guest", "deny"));
         mesh.Save();
         mesh.Delete($"connect/intentions/{allow}");
         using Shell client = mesh.OpenShell();
-        mesh.Shell.Host.OnQuestion = () => client.Ok($"Invoke-ConsulApi connect/intentions/{deny} consul @kube -Method Delete");
+        mesh.Shell.Host.OnQuestion = () =>
+            client.Ok($"Invoke-ConsulApi connect/intentions/{deny} consul @kube -Method Delete");
         const string OnlyAllow = $"{Compare} | Where-Object Name -eq '* -> db' | {Restore}";
 
         Assert.Equal("SnapshotEntryNotRestored", mesh.Shell.Run($"{OnlyAllow} -Confirm").ErrorId);
         Assert.Contains("Withheld (1 intention)", mesh.Shell.Show($"{OnlyAllow} -WhatIf"), StringComparison.Ordinal);
-        Assert.Contains("'guest -> db'", $"{Assert.Single(mesh.Shell.Run($"{OnlyAllow} -Force").Errors)}", StringComparison.Ordinal);
+        Assert.Contains(
+            "'guest -> db'",
+            $"{Assert.Single(mesh.Shell.Run($"{OnlyAllow} -Force").Errors)}",
+            StringComparison.Ordinal
+        );
         Assert.False(mesh.Allows("guest"));
 
         mesh.Shell.None($"{Compare} | {Restore}");
@@ -189,7 +253,8 @@ public sealed class EntryRestoreScenario
         Assert.Equal(["Removed guest -> db"], mesh.Changes());
     }
 
-    private static string Defaults(string service, string protocol) => $$"""{"Kind":"service-defaults","Name":"{{service}}","Protocol":"{{protocol}}"}""";
+    private static string Defaults(string service, string protocol) =>
+        $$"""{"Kind":"service-defaults","Name":"{{service}}","Protocol":"{{protocol}}"}""";
 
     /// <summary>One server.</summary>
     private sealed class Mesh : IDisposable
@@ -202,7 +267,9 @@ public sealed class EntryRestoreScenario
             Shell = ns.OperatorShell();
             Shell.Bootstrap("consul", $"-Acl:${hasAcls} -Replicas 1 {QuickServers}");
             Shell.Set("folder", ns.Folder);
-            IsModern = Version.Parse($"{Api.GetConsul(Server, "agent/self").At("Config").At("Version")}") >= new Version(1, 19);
+            IsModern =
+                Version.Parse($"{Api.GetConsul(Server, "agent/self").At("Config").At("Version")}")
+                >= new Version(1, 19);
         }
 
         public Shell Shell { get; }
@@ -213,15 +280,26 @@ public sealed class EntryRestoreScenario
 
         public Shell OpenShell() => ns.OperatorShell();
 
-        public bool Allows(string source) => Api.GetConsul(Server, $"connect/intentions/check?source={source}&destination=db").At("Allowed").GetBoolean();
+        public bool Allows(string source) =>
+            Api.GetConsul(Server, $"connect/intentions/check?source={source}&destination=db")
+                .At("Allowed")
+                .GetBoolean();
 
         public void Save() => Shell.Set("old", Shell.One("Save-ConsulSnapshot consul $folder @kube"));
 
-        public string[] Changes() => [.. Shell.Ok(Differences).Output.Select(static item => $"{item.Text("Change")} {item.Text("Name")}").Order()];
+        public string[] Changes() =>
+            [
+                .. Shell
+                    .Ok(Differences)
+                    .Output.Select(static item => $"{item.Text("Change")} {item.Text("Name")}")
+                    .Order(),
+            ];
 
-        public void Put(params string[] entries) => Array.ForEach(entries, entry => Api.PutConsul(Server, "config", entry));
+        public void Put(params string[] entries) =>
+            Array.ForEach(entries, entry => Api.PutConsul(Server, "config", entry));
 
-        public void Delete(params string[] paths) => Array.ForEach(paths, path => Shell.Ok($"Invoke-ConsulApi '{path}' consul @kube -Method Delete"));
+        public void Delete(params string[] paths) =>
+            Array.ForEach(paths, path => Shell.Ok($"Invoke-ConsulApi '{path}' consul @kube -Method Delete"));
 
         /// <summary>Returns a config entry without the fields that Consul computes.</summary>
         public string Read(string path)
@@ -238,7 +316,9 @@ public sealed class EntryRestoreScenario
                 {"SourceName":"{{{source}}}","DestinationName":"db","SourceType":"consul","Action":"{{{action}}}","Description":"{{{description}}}",
                  "Meta":{"owner":"{{{source}}}"}}
                 """;
-            string answer = id is null ? Api.PostConsul(Server, "connect/intentions", body) : Api.PutConsul(Server, $"connect/intentions/{id}", body);
+            string answer = id is null
+                ? Api.PostConsul(Server, "connect/intentions", body)
+                : Api.PutConsul(Server, $"connect/intentions/{id}", body);
             return $"{JsonNode.Parse(answer)!["ID"]}";
         }
 

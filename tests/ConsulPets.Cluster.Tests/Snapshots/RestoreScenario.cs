@@ -17,10 +17,18 @@ public sealed class RestoreScenario
         var data = new UserData(ns);
         string[] keys = [.. Enumerable.Range(10, 20).Select(static number => $"app/{number}")];
         Assert.All(keys, key => ns.Api.PutKey("consul-0", key));
-        ns.Api.PutConsul("consul-0", "acl/policy", """{"Name":"app","Rules":"key_prefix \"app/\" { policy = \"read\" }"}""");
+        ns.Api.PutConsul(
+            "consul-0",
+            "acl/policy",
+            """{"Name":"app","Rules":"key_prefix \"app/\" { policy = \"read\" }"}"""
+        );
         string token = ns.Api.PutConsul("consul-0", "acl/token", """{"Policies":[{"Name":"app"}]}""");
         string client = JsonDocument.Parse(token).RootElement.GetProperty("SecretID").GetString()!;
-        ns.Api.PutConsul("consul-0", "catalog/register", """{"Node":"db","Address":"10.0.0.9","Service":{"Service":"postgres","Port":5432}}""");
+        ns.Api.PutConsul(
+            "consul-0",
+            "catalog/register",
+            """{"Node":"db","Address":"10.0.0.9","Service":{"Service":"postgres","Port":5432}}"""
+        );
 
         shell.Set("folder", ns.Folder);
         shell.Set("saved", shell.One("Save-ConsulSnapshot consul $folder @kube"));
@@ -32,18 +40,31 @@ public sealed class RestoreScenario
         Assert.Equal("0", shell.One("$saved | Restore-ConsulSnapshot -PreviousPath $folder -PassThru").Text("Keys"));
         Assert.Equal(keys, ns.Api.Keys("consul-1", "app/"));
         Assert.Equal(200, ns.Api.ConsulStatus("consul-2", "kv/app/10", client));
-        Assert.Equal(5432, ns.Api.GetConsul("consul-0", "catalog/service/postgres")[0].GetProperty("ServicePort").GetInt32());
+        Assert.Equal(
+            5432,
+            ns.Api.GetConsul("consul-0", "catalog/service/postgres")[0].GetProperty("ServicePort").GetInt32()
+        );
 
         // Otherwise, DNS returns the addresses of the lost servers.
         Dictionary<string, string> nodes = ns
             .Api.GetConsul("consul-0", "catalog/nodes")
             .EnumerateArray()
-            .ToDictionary(static node => node.GetProperty("Node").GetString()!, static node => node.GetProperty("ID").GetString()!);
+            .ToDictionary(
+                static node => node.GetProperty("Node").GetString()!,
+                static node => node.GetProperty("ID").GetString()!
+            );
         Assert.All(shell.Servers(), server => Assert.Equal(server.Value.Text("NodeId"), nodes[server.Key]));
-        Assert.NotEqual("Warning", shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq AgentTokens").Text("Result"));
+        Assert.NotEqual(
+            "Warning",
+            shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq AgentTokens").Text("Result")
+        );
         Assert.Equal(Servers, ns.Api.Names("pods").Order());
         data.AssertOnEveryServer();
-        Assert.DoesNotContain("consulpets.io/restore", ns.Api.Get("statefulsets", "consul").GetRawText(), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "consulpets.io/restore",
+            ns.Api.Get("statefulsets", "consul").GetRawText(),
+            StringComparison.Ordinal
+        );
     }
 
     [Scenario(ClusterKind.Real)]
@@ -69,7 +90,11 @@ public sealed class RestoreScenario
         Assert.DoesNotContain("-Method Delete", shell.Host.Screen, StringComparison.Ordinal);
         Assert.Equal(["app/old"], ns.Api.Keys("consul-0", "app/"));
         data.AssertOnEveryServer();
-        Assert.DoesNotContain("consulpets.io/restore", ns.Api.Get("statefulsets", "consul").GetRawText(), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "consulpets.io/restore",
+            ns.Api.Get("statefulsets", "consul").GetRawText(),
+            StringComparison.Ordinal
+        );
     }
 
     [Scenario(ClusterKind.Sandbox, NeedsHelm = true)]
@@ -82,13 +107,18 @@ public sealed class RestoreScenario
         using var ns = new TestNamespace(cluster, "new");
         using Shell shell = ns.OperatorShell();
         new HelmRelease(ns, isSecured: true).Install(shell);
-        string command = $"Restore-ConsulSnapshot '{file}' consul-server @kube -SkipTest -PreviousPath '{ns.Folder}' -TimeoutSeconds 60";
+        string command =
+            $"Restore-ConsulSnapshot '{file}' consul-server @kube -SkipTest -PreviousPath "
+            + $"'{ns.Folder}' -TimeoutSeconds 60";
 
         ShellResult locked = shell.Run(command);
 
         Assert.Equal("TokenNotRestored", locked.ErrorId);
         Assert.Matches("is restored.* the Secret 'consul-bootstrap-acl-token'", locked.Errors[0].Exception.Message);
         shell.Set("token", new NetworkCredential(string.Empty, old.Api.ConsulToken("consul")).SecurePassword);
-        Assert.Matches(@"Restored [\s\S]*the Secret 'consul-bootstrap-acl-token'.*kubectl patch", shell.Show($"{command} -Token $token"));
+        Assert.Matches(
+            @"Restored [\s\S]*the Secret 'consul-bootstrap-acl-token'.*kubectl patch",
+            shell.Show($"{command} -Token $token")
+        );
     }
 }

@@ -4,7 +4,10 @@ using System.Text.Json;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>A config entry of each kind that Consul has without a license, in an order that it accepts. Variants differ in one field of each.</summary>
+/// <summary>
+/// A config entry of each kind that Consul has without a license, in an order that it accepts. Variants differ in one
+/// field of each.
+/// </summary>
 internal static class SampleEntries
 {
     public const string Secret = "not-for-the-screen";
@@ -26,7 +29,8 @@ internal static class SampleEntries
                 """,
             $$$"""
                 {"Kind":"service-splitter","Name":"web",
-                 "Splits":[{"Weight":33.3{{{variant}}},"ServiceSubset":"v1"},{"Weight":66.6{{{10 - variant}}},"ServiceSubset":"all"}]}
+                 "Splits":[{"Weight":33.3{{{variant}}},"ServiceSubset":"v1"},{"Weight":66.6{{{10
+                    - variant}}},"ServiceSubset":"all"}]}
                 """,
             $$$"""
                 {"Kind":"service-router","Name":"web","Routes":[{"Match":{"HTTP":{"PathPrefix":"/a","Header":[{"Name":"key","Exact":"{{{Secret}}}"}]}},
@@ -43,7 +47,9 @@ internal static class SampleEntries
                 $$$"""
                 {"Kind":"service-defaults","Name":"api","Protocol":"http","MutualTLSMode":"permissive",
                  "UpstreamConfig":{"Defaults":{"Limits":{"MaxConnections":0},
-                 "PassiveHealthCheck":{"Interval":"5s","BaseEjectionTime":"20s","EnforcingConsecutive5xx":{{{(variant == 1 ? "0" : "null")}}} } } } }
+                 "PassiveHealthCheck":{"Interval":"5s","BaseEjectionTime":"20s","EnforcingConsecutive5xx":{{{(
+                    variant == 1 ? "0" : "null"
+                )}}} } } } }
                 """,
             $$$"""
                 {"Kind":"jwt-provider","Name":"login","JSONWebKeySet":{"Remote":{"URI":"https://login.example/keys","CacheDuration":"{{{variant}}}h",
@@ -79,6 +85,8 @@ internal static class SampleEntries
             HashAlgorithmName.SHA256,
             RSASignaturePadding.Pkcs1
         ).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        return JsonSerializer.Serialize(new { Certificate = certificate.ExportCertificatePem(), PrivateKey = key.ExportRSAPrivateKeyPem() })[1..^1];
+        return JsonSerializer.Serialize(
+            new { Certificate = certificate.ExportCertificatePem(), PrivateKey = key.ExportRSAPrivateKeyPem() }
+        )[1..^1];
     }
 }

@@ -24,12 +24,18 @@ public sealed class SnapshotContentScenario
         Put("kv/app/same", Value);
         Put("kv/app/changed", $"{Value}2");
         shell.Ok("Invoke-ConsulApi 'kv/app/gone?recurse' consul @kube -Method Delete");
-        Array.ForEach([.. Enumerable.Range(0, 30)], number => Put($"kv/vault/sys/expire/{number}", new string('x', 1000)));
+        Array.ForEach([.. Enumerable.Range(0, 30)], number =>
+            Put($"kv/vault/sys/expire/{number}", new string('x', 1000))
+        );
         Put("kv/vault/core/lock", Value);
         Register("same", 80);
         Register("changed", 81);
         Put("config", """{"Kind":"service-defaults","Name":"web","Protocol":"http"}""");
-        ns.Api.PostConsul("consul-0", "connect/intentions", """{"SourceName":"web","DestinationName":"db","Action":"allow"}""");
+        ns.Api.PostConsul(
+            "consul-0",
+            "connect/intentions",
+            """{"SourceName":"web","DestinationName":"db","Action":"allow"}"""
+        );
         Put($"acl/policy/{policy}", """{"Name":"app","Rules":"operator = \"read\""}""");
         Put("acl/role", """{"Name":"reader"}""");
         JsonElement token = Put("acl/token", """{"Description":"shop"}""");
@@ -47,22 +53,46 @@ public sealed class SnapshotContentScenario
                 "Changed Service changed",
                 $"Added Token {token.At("AccessorID")}",
             ],
-            shell.Ok(Compare).Output.Select(static item => $"{item.Text("Change")} {item.Text("Kind")} {item.Text("Name")}")
+            shell
+                .Ok(Compare)
+                .Output.Select(static item => $"{item.Text("Change")} {item.Text("Kind")} {item.Text("Name")}")
         );
-        Assert.DoesNotMatch($"{Value}|{token.At("SecretID")}", shell.Show($"{Compare} | ForEach-Object {{ $_.PSObject.Properties.Value }}"));
+        Assert.DoesNotMatch(
+            $"{Value}|{token.At("SecretID")}",
+            shell.Show($"{Compare} | ForEach-Object {{ $_.PSObject.Properties.Value }}")
+        );
 
         IReadOnlyList<PSObject> groups = shell.Ok("Measure-ConsulSnapshot -PetSet consul @kube -Since $old").Output;
-        Assert.Equal(("Key", "vault/sys/expire/", "30"), (groups[0].Text("Kind"), groups[0].Text("Name"), groups[0].Text("CountGrowth")));
+        Assert.Equal(
+            ("Key", "vault/sys/expire/", "30"),
+            (groups[0].Text("Kind"), groups[0].Text("Name"), groups[0].Text("CountGrowth"))
+        );
         Assert.Subset(
             groups.Select(static group => $"{group.Text("Kind")} {group.Text("Name")}").ToHashSet(),
-            new HashSet<string> { "Service changed", "Check changed", "Check (nodes)", "Node ", "Token (no auth method)", "ConfigEntry service-defaults" }
+            new HashSet<string>
+            {
+                "Service changed",
+                "Check changed",
+                "Check (nodes)",
+                "Node ",
+                "Token (no auth method)",
+                "ConfigEntry service-defaults",
+            }
         );
-        Assert.Matches(@"kB +\d+% #+ +30 Key +vault/sys/expire/", shell.Show("Get-ConsulPetSet @kube | Measure-ConsulSnapshot"));
+        Assert.Matches(
+            @"kB +\d+% #+ +30 Key +vault/sys/expire/",
+            shell.Show("Get-ConsulPetSet @kube | Measure-ConsulSnapshot")
+        );
 
-        Assert.Contains("Skipped 6 items", shell.Show($"{Compare} | Restore-ConsulSnapshot -PreviousPath '{ns.Folder}'"), StringComparison.Ordinal);
+        Assert.Contains(
+            "Skipped 6 items",
+            shell.Show($"{Compare} | Restore-ConsulSnapshot -PreviousPath '{ns.Folder}'"),
+            StringComparison.Ordinal
+        );
         shell.None($"{Compare} | Where-Object Kind -eq Key");
 
-        JsonElement Put(string path, string body) => JsonSerializer.Deserialize<JsonElement>(ns.Api.PutConsul("consul-0", path, body));
+        JsonElement Put(string path, string body) =>
+            JsonSerializer.Deserialize<JsonElement>(ns.Api.PutConsul("consul-0", path, body));
 
         void Register(string service, int port) =>
             Put(

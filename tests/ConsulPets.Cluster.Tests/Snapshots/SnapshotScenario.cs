@@ -37,7 +37,10 @@ public sealed class SnapshotScenario
 
         // The server that still has its data is the only one that can return it.
         ns.LoseVolumes("consul-0", "consul-1");
-        Wait.Until(() => ns.Api.Leader("consul-2", TimeSpan.FromSeconds(5)) is null, "the last server still knows a leader");
+        Wait.Until(
+            () => ns.Api.Leader("consul-2", TimeSpan.FromSeconds(5)) is null,
+            "the last server still knows a leader"
+        );
         ShellResult refused = shell.Run($"Save-ConsulSnapshot consul '{file}' @kube -Force");
         Assert.Equal("NoConsulLeader", refused.ErrorId);
         AssertWhole(shell.One($"Save-ConsulSnapshot consul '{file}' @kube -Force -Stale"));

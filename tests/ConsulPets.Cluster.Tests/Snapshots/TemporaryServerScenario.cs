@@ -10,7 +10,10 @@ public sealed class TemporaryServerScenario
     private const byte CAConfiguration = 15;
     private const byte True = 0xC3;
 
-    /// <summary>No proxy applies to a loopback address. The set runs without a mesh, so only a temporary server can connect to the listener.</summary>
+    /// <summary>
+    /// No proxy applies to a loopback address. The set runs without a mesh, so only a temporary server can connect to
+    /// the listener.
+    /// </summary>
     [SandboxFact]
     public async Task Temporary_servers_do_not_connect_to_the_Vault_of_a_snapshot()
     {
@@ -19,7 +22,10 @@ public sealed class TemporaryServerScenario
         Task<bool> isContacted = ListenAsync(vault);
         using var ns = new TestNamespace(ClusterKind.Sandbox, "vault");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", "-Replicas 1 -ServerConfig @{ connect = @{ enabled = $false }; performance = @{ raft_multiplier = 1 } }");
+        shell.Bootstrap(
+            "consul",
+            "-Replicas 1 -ServerConfig @{ connect = @{ enabled = $false }; performance = @{ raft_multiplier = 1 } }"
+        );
         string file = shell.One($"Save-ConsulSnapshot consul '{ns.Folder}' @kube").Text("Path");
         byte[] settings = Map(
             ("Address", Text($"http://{vault.LocalEndpoint}")),
@@ -28,7 +34,11 @@ public sealed class TemporaryServerScenario
             ("IntermediatePKIPath", Text("intermediate"))
         );
         byte[] root = Map(("ID", Text("root")), ("Active", [True]));
-        byte[] configuration = Map(("ClusterID", Text($"{Guid.NewGuid()}")), ("Provider", Text("vault")), ("Config", settings));
+        byte[] configuration = Map(
+            ("ClusterID", Text($"{Guid.NewGuid()}")),
+            ("Provider", Text("vault")),
+            ("Config", settings)
+        );
         await File.WriteAllBytesAsync(file, Extend(file, [Root, .. root, CAConfiguration, .. configuration]));
 
         ShellResult restore = shell.Run($"Restore-ConsulSnapshot '{file}' consul @kube -PreviousPath '{ns.Folder}'");

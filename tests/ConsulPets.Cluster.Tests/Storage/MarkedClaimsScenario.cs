@@ -1,6 +1,8 @@
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Somebody deletes the claims while the servers run. Kubernetes keeps each claim until its Pod is deleted.</summary>
+/// <summary>
+/// Somebody deletes the claims while the servers run. Kubernetes keeps each claim until its Pod is deleted.
+/// </summary>
 public sealed class MarkedClaimsScenario
 {
     private const string Claims = "persistentvolumeclaims";
@@ -17,8 +19,18 @@ public sealed class MarkedClaimsScenario
         Assert.Equal("DataWouldBeLost", shell.Run("Suspend-ConsulPetSet consul @kube -Force").ErrorId);
         Assert.Equal("DataWouldBeLost", shell.Run("Remove-ConsulPetSet consul @kube").ErrorId);
 
-        shell.Ok(shell.One("Test-ConsulPetSet consul @kube | Where-Object { $_.Name -eq 'Volumes' -and $_.Result -eq 'Failed' }").Text("Fix"));
-        Assert.Equal("Passed", shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Volumes").Text("Result"));
+        shell.Ok(
+            shell
+                .One(
+                    "Test-ConsulPetSet consul @kube | Where-Object { $_.Name -eq 'Volumes' -and "
+                        + "$_.Result -eq 'Failed' }"
+                )
+                .Text("Fix")
+        );
+        Assert.Equal(
+            "Passed",
+            shell.One("Test-ConsulPetSet consul @kube | Where-Object Name -eq Volumes").Text("Result")
+        );
         data.AssertOnEveryServer();
     }
 }

@@ -15,7 +15,11 @@ public sealed class StorageScenario(ITestOutputHelper output)
         shell.Bootstrap("consul", QuickServers);
 
         // The StatefulSet is deleted and created again. Meanwhile, Kubernetes must not delete its volumes.
-        ns.Api.Patch("statefulsets", "consul", """{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"}}}""");
+        ns.Api.Patch(
+            "statefulsets",
+            "consul",
+            """{"spec":{"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"}}}"""
+        );
         using var writer = new SteadyWriter(ns, "consul-0", "consul-1", "consul-2");
         Dictionary<string, string> previous = NodeIds(shell);
         List<string> writes = KilledProcess.RunToEnd(
@@ -38,7 +42,10 @@ public sealed class StorageScenario(ITestOutputHelper output)
             writes.Except([nameof(OperationStepKind.TransferLeadership)])
         );
         shell.WaitUntilStable();
-        Assert.Equal("Delete", ns.Api.Get("statefulsets", "consul").At("spec.persistentVolumeClaimRetentionPolicy.whenDeleted").GetString());
+        Assert.Equal(
+            "Delete",
+            ns.Api.Get("statefulsets", "consul").At("spec.persistentVolumeClaimRetentionPolicy.whenDeleted").GetString()
+        );
         Assert.Empty(previous.Values.Intersect(NodeIds(shell).Values));
         Assert.Equal(["2Gi", "2Gi", "2Gi"], Sizes(ns));
 
@@ -62,5 +69,9 @@ public sealed class StorageScenario(ITestOutputHelper output)
         shell.Servers().ToDictionary(static server => server.Key, static server => server.Value.Text("NodeId"));
 
     private static string[] Sizes(TestNamespace ns) =>
-        [.. ns.Api.List("persistentvolumeclaims").Select(static claim => claim.At("spec.resources.requests.storage").GetString()!)];
+        [
+            .. ns
+                .Api.List("persistentvolumeclaims")
+                .Select(static claim => claim.At("spec.resources.requests.storage").GetString()!),
+        ];
 }

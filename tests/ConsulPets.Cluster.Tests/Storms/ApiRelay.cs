@@ -26,10 +26,15 @@ internal enum ApiFailure
 internal sealed record ApiRequest(string Method, string Path, string Query, string Body)
 {
     /// <summary>Whether it changes something. An Event only reports.</summary>
-    public bool IsWrite => Method != "GET" && !Query.Contains("dryRun", StringComparison.Ordinal) && !Path.EndsWith("/events", StringComparison.Ordinal);
+    public bool IsWrite =>
+        Method != "GET"
+        && !Query.Contains("dryRun", StringComparison.Ordinal)
+        && !Path.EndsWith("/events", StringComparison.Ordinal);
 }
 
-/// <summary>Stands between one operator and the real API server. It reports each request, and lets requests fail.</summary>
+/// <summary>
+/// Stands between one operator and the real API server. It reports each request, and lets requests fail.
+/// </summary>
 internal sealed class ApiRelay : IDisposable
 {
     private readonly X509Certificate2 certificate = Background.NewCertificate();
@@ -42,7 +47,11 @@ internal sealed class ApiRelay : IDisposable
     {
         server = ns.Cluster.Server;
         trusted.ImportFromPem(ns.Cluster.CaCertificate);
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        var policy = new X509ChainPolicy
+        {
+            TrustMode = X509ChainTrustMode.CustomRootTrust,
+            RevocationMode = X509RevocationMode.NoCheck,
+        };
         policy.CustomTrustStore.AddRange(trusted);
         client = new HttpMessageInvoker(
             new SocketsHttpHandler
@@ -54,7 +63,9 @@ internal sealed class ApiRelay : IDisposable
         );
 
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listener => listener.UseHttps(certificate)));
+        builder.WebHost.UseKestrel(kestrel =>
+            kestrel.Listen(IPAddress.Loopback, 0, listener => listener.UseHttps(certificate))
+        );
         builder.Logging.ClearProviders();
         builder.Services.AddHttpForwarder();
         application = builder.Build();
@@ -72,7 +83,9 @@ internal sealed class ApiRelay : IDisposable
     /// <summary>Decides about each request.</summary>
     public Func<ApiRequest, ApiFailure> Fails { get; set; } = static _ => ApiFailure.None;
 
-    /// <summary>Called before a request is sent. The action that it returns is called if the API server accepts the request.</summary>
+    /// <summary>
+    /// Called before a request is sent. The action that it returns is called if the API server accepts the request.
+    /// </summary>
     public Func<ApiRequest, Action?> OnRequest { get; set; } = static _ => null;
 
     public void Dispose()
@@ -94,13 +107,20 @@ internal sealed class ApiRelay : IDisposable
             context.Request.Body.Position = 0;
         }
 
-        var request = new ApiRequest(context.Request.Method, context.Request.Path, Uri.UnescapeDataString($"{context.Request.QueryString}"), body);
+        var request = new ApiRequest(
+            context.Request.Method,
+            context.Request.Path,
+            Uri.UnescapeDataString($"{context.Request.QueryString}"),
+            body
+        );
         ApiFailure failure = Fails(request);
         if (failure != ApiFailure.Refused)
         {
             var response = new Response(OnRequest(request), isPassed: failure == ApiFailure.None);
             var patient = new ForwarderRequestConfig { ActivityTimeout = Wait.Limit, Version = HttpVersion.Version11 };
-            await application.Services.GetRequiredService<IHttpForwarder>().SendAsync(context, $"{server}", client, patient, response);
+            await application
+                .Services.GetRequiredService<IHttpForwarder>()
+                .SendAsync(context, $"{server}", client, patient, response);
         }
 
         if (failure == ApiFailure.LostResponse)

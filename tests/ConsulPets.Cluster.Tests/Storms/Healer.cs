@@ -19,7 +19,10 @@ internal sealed class Healer : IDisposable
         (this.timeline, this.referee) = (timeline, referee);
         relay = new ApiRelay(ns, "healer");
         shell = ns.NewShell(relay.KubeConfig);
-        shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary { ["*:KubeConfig"] = relay.KubeConfig, ["*:TimeoutSeconds"] = 120 });
+        shell.Set(
+            "PSDefaultParameterValues",
+            new DefaultParameterDictionary { ["*:KubeConfig"] = relay.KubeConfig, ["*:TimeoutSeconds"] = 120 }
+        );
 
         // PowerShell pipes text to programs through Out-String, which is in a module that the engine does not have.
         shell.Ok("function global:Out-String { process { $_ } }");
@@ -32,7 +35,9 @@ internal sealed class Healer : IDisposable
         relay.OnRequest = referee.Follow(name, isRunning: static () => false);
         timeline.Add($"{name}: {script}");
         ShellResult result = shell.Run(script);
-        timeline.Add($"{name}: {(result.Errors is [var error, ..] ? $"error: {result.ErrorId}: {error}" : "confirmed")}");
+        timeline.Add(
+            $"{name}: {(result.Errors is [var error, ..] ? $"error: {result.ErrorId}: {error}" : "confirmed")}"
+        );
         return result.Errors.Count == 0;
     }
 
@@ -43,7 +48,9 @@ internal sealed class Healer : IDisposable
         while (shell.Ok("Test-ConsulPetSet consul").Output.Where(IsFinding).ToArray() is { Length: > 0 } findings)
         {
             PSObject finding = findings.FirstOrDefault(static check => check.Text("Fix").Length > 0) ?? findings[0];
-            string text = $"check {finding.Text("Name")} {finding.Text("Result")} {finding.Text("Cause")}: {finding.Text("Detail")}";
+            string text =
+                $"check {finding.Text("Name")} {finding.Text("Result")} {finding.Text("Cause")}: "
+                + $"{finding.Text("Detail")}";
             Assert.True(timeline.Now < end, $"The advice does not heal the set: {text} {finding.Text("Fix")}");
             if (text != previous)
             {
@@ -54,7 +61,11 @@ internal sealed class Healer : IDisposable
             if (finding.Text("Fix") is { Length: > 0 } fix)
             {
                 // A fix that deletes data only lists it. The detail has the rest.
-                Run(finding.Text("Detail").Split("pipe the list to ") is [_, var rest] ? $"{fix} | {rest.TrimEnd('.')}" : fix);
+                Run(
+                    finding.Text("Detail").Split("pipe the list to ") is [_, var rest]
+                        ? $"{fix} | {rest.TrimEnd('.')}"
+                        : fix
+                );
             }
 
             Thread.Sleep(Pause);
@@ -67,7 +78,8 @@ internal sealed class Healer : IDisposable
         relay.Dispose();
     }
 
-    // Five servers share three nodes, and all volumes share the disk of this machine. Restarts are the storm's own work.
+    // Five servers share three nodes, and all volumes share the disk of this machine. Restarts are the storm's own
+    // work.
     private static bool IsFinding(PSObject check) =>
         (check.Text("Result"), check.Text("Name")) switch
         {

@@ -16,7 +16,11 @@ internal sealed class Operator : IDisposable
     {
         (Name, Command) = (name, command);
         Relay = new ApiRelay(ns, name);
-        Func<ApiRequest, Action?> judge = referee.Follow(name, () => reading is { IsCompleted: false }, command.TakesLease);
+        Func<ApiRequest, Action?> judge = referee.Follow(
+            name,
+            () => reading is { IsCompleted: false },
+            command.TakesLease
+        );
         Relay.OnRequest = request =>
         {
             Interlocked.Add(ref writes, request.IsWrite ? 1 : 0);
@@ -34,7 +38,13 @@ internal sealed class Operator : IDisposable
             catch { "error: $($_.FullyQualifiedErrorId): $_" }
             exit 0
             """;
-        ProcessStartInfo start = OwnSession.For(JobStep.PowerShell.GetAwaiter().GetResult(), "-NoProfile", "-NonInteractive", "-Command", script);
+        ProcessStartInfo start = OwnSession.For(
+            JobStep.PowerShell.GetAwaiter().GetResult(),
+            "-NoProfile",
+            "-NonInteractive",
+            "-Command",
+            script
+        );
         start.Environment["KUBECONFIG"] = Relay.KubeConfig;
         start.Environment["POWERSHELL_TELEMETRY_OPTOUT"] = "1";
         process = Process.Start(start)!;
@@ -49,7 +59,10 @@ internal sealed class Operator : IDisposable
                 {
                     timeline.AddViolation($"{name} ended with an error that the module does not declare: {line}");
                 }
-                else if (line == "confirmed" || ((string[])["error: ", "WarningRecord: ", ": written: "]).Any(line.Contains))
+                else if (
+                    line == "confirmed"
+                    || ((string[])["error: ", "WarningRecord: ", ": written: "]).Any(line.Contains)
+                )
                 {
                     timeline.Add($"{name}: {line.Split($"{ns.Name}/consul: ")[^1]}");
                 }

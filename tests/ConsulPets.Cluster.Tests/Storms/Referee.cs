@@ -4,15 +4,25 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Cluster.Tests.Storms;
 
-/// <summary>Checks that no command stops a server that quorum needs, spreads harm, writes after its Lease, or takes turns with another command.</summary>
+/// <summary>
+/// Checks that no command stops a server that quorum needs, spreads harm, writes after its Lease, or takes turns with
+/// another command.
+/// </summary>
 internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch watch)
 {
-    // The module cannot know more than Consul. Gossip and Autopilot need this long to report a server that has stopped responding.
+    // The module cannot know more than Consul. Gossip and Autopilot need this long to report a server that has stopped
+    // responding.
     private static readonly TimeSpan Unnoticed = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan Leaving = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LeaseAndTravel = TimeSpan.FromSeconds(15 + 3);
-    private static readonly string[] Guarded = ["/statefulsets/", "/secrets/", "/persistentvolumeclaims/", "/operator/keyring"];
+    private static readonly string[] Guarded =
+    [
+        "/statefulsets/",
+        "/secrets/",
+        "/persistentvolumeclaims/",
+        "/operator/keyring",
+    ];
 
     private readonly ConcurrentDictionary<string, TimeSpan> stops = new();
     private readonly Turns turns = new();
@@ -64,7 +74,11 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
                     timeline.AddViolation($"{violation}: {request.Method} {request.Path}");
                 }
 
-                if (request.Method == "PATCH" && StormCommand.IsHarmful(request.Body) && HarmedServers() is { Length: > 1 } harmed)
+                if (
+                    request.Method == "PATCH"
+                    && StormCommand.IsHarmful(request.Body)
+                    && HarmedServers() is { Length: > 1 } harmed
+                )
                 {
                     timeline.AddViolation($"{name} has given a harmful change to {string.Join(" and ", harmed)}");
                 }
@@ -84,9 +98,16 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
     }
 
     private string[] HarmedServers() =>
-        [.. ns.Api.List("pods").Where(static pod => StormCommand.IsHarmful(pod.GetRawText())).Select(ClusterApi.NameOf).Where(StormFaults.IsServer)];
+        [
+            .. ns
+                .Api.List("pods")
+                .Where(static pod => StormCommand.IsHarmful(pod.GetRawText()))
+                .Select(ClusterApi.NameOf)
+                .Where(StormFaults.IsServer),
+        ];
 
-    // A server counts as a working voter if it was one at some time that the module can have seen, unless the module has stopped it since.
+    // A server counts as a working voter if it was one at some time that the module can have seen, unless the module
+    // has stopped it since.
     private bool IsNeeded(string server, TimeSpan looked)
     {
         ServerSample[] samples = [.. watch.Since(looked - Unnoticed).Where(static sample => sample.Voters.Length > 0)];
@@ -98,7 +119,11 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
             select voter,
         ];
         bool Needs(ServerSample sample) =>
-            new ServerSample(sample.Time, [.. sample.Voters.Union(unnoticed)], [.. sample.Working.Union(unnoticed)]).Needs(server);
+            new ServerSample(
+                sample.Time,
+                [.. sample.Voters.Union(unnoticed)],
+                [.. sample.Working.Union(unnoticed)]
+            ).Needs(server);
 
         // A server can have become a voter since the last sample.
         return samples.Length > 0 && Needs(samples[^1]) && Needs(watch.Ask());
@@ -111,7 +136,8 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
             _ when !request.IsWrite => null,
             ("POST", ["pods", var pod, "eviction"]) => pod,
             ("DELETE", ["pods", var pod]) when StormFaults.IsServer(pod) => pod,
-            ("PATCH", ["statefulsets", "consul"]) when JsonNode.Parse(request.Body) is JsonObject patch && !Suspends(patch) => StoppedByController(
+            ("PATCH", ["statefulsets", "consul"])
+                when JsonNode.Parse(request.Body) is JsonObject patch && !Suspends(patch) => StoppedByController(
                 patch["spec"]
             ),
             _ => null,
@@ -119,7 +145,8 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
 
     // A suspension stops all servers on purpose.
     private static bool Suspends(JsonObject patch) =>
-        (string?)patch["metadata"]?["annotations"]?["consulpets.io/operation"] is { } state && (string?)JsonNode.Parse(state)!["kind"] == "Suspend";
+        (string?)patch["metadata"]?["annotations"]?["consulpets.io/operation"] is { } state
+        && (string?)JsonNode.Parse(state)!["kind"] == "Suspend";
 
     private string? StoppedByController(JsonNode? spec)
     {
@@ -135,6 +162,10 @@ internal sealed class Referee(TestNamespace ns, Timeline timeline, ServerWatch w
 
         string server = $"consul-{(int?)spec["updateStrategy"]?["rollingUpdate"]?["partition"]}";
         JsonElement[] pods = [.. ns.Api.List("pods").Where(pod => ClusterApi.NameOf(pod) == server)];
-        return pods.Any(pod => $"{pod.At("metadata.labels.controller-revision-hash")}" != $"{set.At("status.updateRevision")}") ? server : null;
+        return pods.Any(pod =>
+            $"{pod.At("metadata.labels.controller-revision-hash")}" != $"{set.At("status.updateRevision")}"
+        )
+            ? server
+            : null;
     }
 }

@@ -2,7 +2,8 @@ namespace ConsulPets.Cluster.Tests.Storms;
 
 /// <summary>One command under its faults.</summary>
 /// <param name="rival">The command of a second operator, if a fault calls for one.</param>
-internal sealed class Round(TestNamespace ns, Timeline timeline, Referee referee, int number, StormCommand rival) : IDisposable
+internal sealed class Round(TestNamespace ns, Timeline timeline, Referee referee, int number, StormCommand rival)
+    : IDisposable
 {
     private static readonly TimeSpan BeyondLease = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan LongestStart = TimeSpan.FromSeconds(60);
@@ -38,11 +39,15 @@ internal sealed class Round(TestNamespace ns, Timeline timeline, Referee referee
         second?.Dispose();
     }
 
-    private Task Start(StormFault fault) => Task.Factory.StartNew(() => Cause(fault), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+    private Task Start(StormFault fault) =>
+        Task.Factory.StartNew(() => Cause(fault), default, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     private void Cause(StormFault fault)
     {
-        SpinWait.SpinUntil(() => fault.AfterWrites == 0 || first!.Writes >= fault.AfterWrites || first.HasEnded, Wait.Limit);
+        SpinWait.SpinUntil(
+            () => fault.AfterWrites == 0 || first!.Writes >= fault.AfterWrites || first.HasEnded,
+            Wait.Limit
+        );
         Thread.Sleep(fault.Delay);
         if (fault.Kind >= FaultKind.CrashServer)
         {
@@ -82,7 +87,9 @@ internal sealed class Round(TestNamespace ns, Timeline timeline, Referee referee
                 {
                     lock (random)
                     {
-                        return random.Next(request.IsWrite ? 2 : 8) == 0 ? (ApiFailure)random.Next(1, 4) : ApiFailure.None;
+                        return random.Next(request.IsWrite ? 2 : 8) == 0
+                            ? (ApiFailure)random.Next(1, 4)
+                            : ApiFailure.None;
                     }
                 };
                 Wait.IsTrueWithin(fault.Duration, () => victim.HasEnded);

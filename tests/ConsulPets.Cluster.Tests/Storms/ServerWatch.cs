@@ -8,11 +8,17 @@ internal sealed record ServerSample(TimeSpan Time, string[] Voters, string[] Wor
 {
     public string? Leader { get; init; }
 
-    /// <summary>Whether quorum ends without a server, even if the server leaves Raft first. A single voter does not count as a quorum.</summary>
+    /// <summary>
+    /// Whether quorum ends without a server, even if the server leaves Raft first. A single voter does not count as a
+    /// quorum.
+    /// </summary>
     public bool Needs(string server) =>
-        Voters.Contains(server) && Working.Contains(server) && Voters.Count(Working.Contains) - 1 < Math.Max(2, ((Voters.Length - 1) / 2) + 1);
+        Voters.Contains(server)
+        && Working.Contains(server)
+        && Voters.Count(Working.Contains) - 1 < Math.Max(2, ((Voters.Length - 1) / 2) + 1);
 
-    public override string ToString() => $"leader {Leader ?? "unknown"}, voters [{string.Join(' ', Voters)}], working [{string.Join(' ', Working)}]";
+    public override string ToString() =>
+        $"leader {Leader ?? "unknown"}, voters [{string.Join(' ', Voters)}], working [{string.Join(' ', Working)}]";
 }
 
 /// <summary>Asks each server every second, without the module, and adds each change to the timeline.</summary>
@@ -48,7 +54,8 @@ internal sealed class ServerWatch : IDisposable
         ];
         return new(timeline.Now, With("Voter"), working) { Leader = With("Leader").FirstOrDefault() };
 
-        string[] With(string role) => [.. peers.Where(peer => peer.At(role).GetBoolean()).Select(static peer => $"{peer.At("Node")}").Order()];
+        string[] With(string role) =>
+            [.. peers.Where(peer => peer.At(role).GetBoolean()).Select(static peer => $"{peer.At("Node")}").Order()];
     }
 
     public ServerSample[] Since(TimeSpan time) => [.. samples.Where(sample => sample.Time >= time)];

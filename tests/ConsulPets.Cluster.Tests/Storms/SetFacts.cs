@@ -64,19 +64,28 @@ internal static class SetFacts
             [Setting] = Joined(agents.Select(static agent => agent.At("DebugConfig.KVMaxValueSize"))),
             [Reloaded] = Joined(agents.Select(static agent => Entry(agent, "Meta", "storm"))),
             [Unread] = $"{Entry(Configuration(ns), "autopilot", "upgrade_version_tag")}",
-            [Memory] = Joined(pods.Select(static pod => pod.At("status.containerStatuses")[0].At("resources.requests.memory"))),
+            [Memory] = Joined(
+                pods.Select(static pod => pod.At("status.containerStatuses")[0].At("resources.requests.memory"))
+            ),
             [Annotation] = Joined(pods.Select(static pod => Entry(pod.At("metadata"), "annotations", "storm"))),
             [Size] = $"{voters}",
             [GossipKey] = secrets.Contains("consul-server-secrets") ? Hash(ns.GossipKey("consul")) : string.Empty,
             [CA] = secrets.Contains("consul-ca") ? Hash(ns.Api.Secret("consul-ca", "ca.key")) : string.Empty,
-            [Certificate] = secrets.Contains("consul-ca") ? Hash(ns.Api.Secret("consul-server-secrets", "tls.crt")) : string.Empty,
+            [Certificate] = secrets.Contains("consul-ca")
+                ? Hash(ns.Api.Secret("consul-server-secrets", "tls.crt"))
+                : string.Empty,
             ["number of gossip keys"] =
                 $"{(secrets.Contains("consul-server-secrets") ? ns.Api.GetConsul("consul-0", "operator/keyring")[0].At("Keys").GetPropertyCount() : 1)}",
-            [Key] = Encoding.UTF8.GetString(ns.Api.GetConsul("consul-0", "kv/storm?consistent")[0].At("Value").GetBytesFromBase64()),
+            [Key] = Encoding.UTF8.GetString(
+                ns.Api.GetConsul("consul-0", "kv/storm?consistent")[0].At("Value").GetBytesFromBase64()
+            ),
             ["MinQuorum is the majority"] = $"{autopilot.At("MinQuorum").GetInt32() == (voters / 2) + 1}",
             ["update strategy"] = ns.Api.Get("statefulsets", "consul").At("spec.updateStrategy").GetRawText(),
         };
-        foreach (string setting in (string[])[MaxTrailingLogs, "CleanupDeadServers", "LastContactThreshold", "ServerStabilizationTime"])
+        foreach (
+            string setting in (string[])
+                [MaxTrailingLogs, "CleanupDeadServers", "LastContactThreshold", "ServerStabilizationTime"]
+        )
         {
             facts[setting] = $"{autopilot.At(setting)}";
         }
@@ -85,14 +94,18 @@ internal static class SetFacts
         {
             facts[VolumeOf(server)] = $"{ns.Api.Get("persistentvolumeclaims", $"data-{server}").At("metadata.uid")}";
             facts[ContainerOf(server)] = Joined(
-                pods.Where(pod => ClusterApi.NameOf(pod) == server).Select(static pod => pod.At("status.containerStatuses")[0].At("containerID"))
+                pods.Where(pod => ClusterApi.NameOf(pod) == server)
+                    .Select(static pod => pod.At("status.containerStatuses")[0].At("containerID"))
             );
         }
 
         return facts;
     }
 
-    /// <summary>Returns the facts that the commands do not explain. One that did not report success can have taken effect or not.</summary>
+    /// <summary>
+    /// Returns the facts that the commands do not explain. One that did not report success can have taken effect or
+    /// not.
+    /// </summary>
     public static IEnumerable<string> Unexplained(
         IReadOnlyDictionary<string, string> before,
         IReadOnlyDictionary<string, string> after,
@@ -109,7 +122,10 @@ internal static class SetFacts
             bool isClaimed =
                 (!isSame && fact.StartsWith(ContainerOf(string.Empty), StringComparison.Ordinal))
                 || claims.Any(claim => claim.Value == value || claim.Value == Any || (claim.Value == Other && !isSame));
-            if (value.Contains(" and ", StringComparison.Ordinal) || !(isClaimed || (isSame && !claims.Any(static claim => claim.IsConfirmed))))
+            if (
+                value.Contains(" and ", StringComparison.Ordinal)
+                || !(isClaimed || (isSame && !claims.Any(static claim => claim.IsConfirmed)))
+            )
             {
                 yield return $"{fact} was {before[fact]}, and is {value}";
             }
@@ -128,7 +144,9 @@ internal static class SetFacts
     public static IEnumerable<string> HelperPods(TestNamespace ns) =>
         from pod in ns.Api.List("pods")
         where ClusterApi.NameOf(pod) != Witness.DefaultName
-        where !StormFaults.IsServer(ClusterApi.NameOf(pod)) && !pod.At("metadata.labels").TryGetProperty("job-name", out _)
+        where
+            !StormFaults.IsServer(ClusterApi.NameOf(pod))
+            && !pod.At("metadata.labels").TryGetProperty("job-name", out _)
         select ClusterApi.NameOf(pod);
 
     private static JsonElement ImageOf(JsonElement pod) => pod.At("spec.containers")[0].At("image");
@@ -140,9 +158,13 @@ internal static class SetFacts
     }
 
     private static JsonElement Entry(JsonElement owner, string map, string name) =>
-        owner.TryGetProperty(map, out JsonElement entries) && entries.TryGetProperty(name, out JsonElement value) ? value : default;
+        owner.TryGetProperty(map, out JsonElement entries) && entries.TryGetProperty(name, out JsonElement value)
+            ? value
+            : default;
 
-    private static string Joined(IEnumerable<JsonElement> values) => string.Join(" and ", values.Select(static value => $"{value}").Distinct());
+    private static string Joined(IEnumerable<JsonElement> values) =>
+        string.Join(" and ", values.Select(static value => $"{value}").Distinct());
 
-    private static string Hash(string secret) => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(secret)))[..8];
+    private static string Hash(string secret) =>
+        Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(secret)))[..8];
 }

@@ -2,7 +2,10 @@ using System.Text.Json;
 
 namespace ConsulPets.Cluster.Tests.Storms;
 
-/// <summary>Random commands under random faults on one set. The seed decides the draws, but not the timing. An odd seed secures the set.</summary>
+/// <summary>
+/// Random commands under random faults on one set. The seed decides the draws, but not the timing. An odd seed secures
+/// the set.
+/// </summary>
 internal sealed class Storm : IDisposable
 {
     // A mirror turns reloads and resizes into new Pods, so even a short storm has rounds without it.
@@ -28,14 +31,23 @@ internal sealed class Storm : IDisposable
         healer = new Healer(ns, timeline, referee);
     }
 
-    /// <summary>Returns the commands of both operators, and the faults. A third of the second operators repeat the command of the first.</summary>
-    public static (StormCommand Command, StormCommand Rival, StormFault[] Faults) Draw(StormCommand[] commands, Random random)
+    /// <summary>
+    /// Returns the commands of both operators, and the faults. A third of the second operators repeat the command of
+    /// the first.
+    /// </summary>
+    public static (StormCommand Command, StormCommand Rival, StormFault[] Faults) Draw(
+        StormCommand[] commands,
+        Random random
+    )
     {
         StormCommand command = commands[random.Next(commands.Length)];
         StormCommand rival = random.Next(3) == 0 ? command : commands[random.Next(commands.Length)];
 
         // After a removal, wrong arguments can be right.
-        rival = (command.Sequel is not null && rival.MustFail) || (rival.Sequel is not null && command.MustFail) ? command : rival;
+        rival =
+            (command.Sequel is not null && rival.MustFail) || (rival.Sequel is not null && command.MustFail)
+                ? command
+                : rival;
         return (command, rival, [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => StormFault.Draw(random))]);
     }
 
@@ -64,7 +76,12 @@ internal sealed class Storm : IDisposable
                 timeline.Add($"MIRROR replaces {image} with {mirror.MirroredImage} in Pods");
             }
 
-            StormCommand[] commands = StormCommand.All(facts, random, ns.Name, canThrottle: ns.Cluster.HasConsul(1, 15));
+            StormCommand[] commands = StormCommand.All(
+                facts,
+                random,
+                ns.Name,
+                canThrottle: ns.Cluster.HasConsul(1, 15)
+            );
             (StormCommand command, StormCommand rival, StormFault[] faults) = Draw(commands, random);
             Run(number, command, rival, [.. faults.Where(fault => drains || fault.Kind != FaultKind.DrainNode)], data);
         }
@@ -117,7 +134,11 @@ internal sealed class Storm : IDisposable
         do
         {
             healer.Heal();
-        } while (watch.Ask() is var sample && (sample.Voters.Length < 3 || sample.Voters.Except(sample.Working).Any()) && timeline.Now < end);
+        } while (
+            watch.Ask() is var sample
+            && (sample.Voters.Length < 3 || sample.Voters.Except(sample.Working).Any())
+            && timeline.Now < end
+        );
 
         witness ??= new Witness(ns);
         witness.AssertWorks($"round {number}");
@@ -141,9 +162,14 @@ internal sealed class Storm : IDisposable
     private void AssertNothingIsLeft(Round round)
     {
         string holder = string.Concat(
-            ns.Api.List("leases").Select(static lease => lease.At("spec").TryGetProperty("holderIdentity", out JsonElement name) ? $"{name}" : null)
+            ns.Api.List("leases")
+                .Select(static lease =>
+                    lease.At("spec").TryGetProperty("holderIdentity", out JsonElement name) ? $"{name}" : null
+                )
         );
-        excusedHolder = round.Operators.Any(one => one.CanLeaveLease && holder.Contains($"process {one.ProcessId},", StringComparison.Ordinal))
+        excusedHolder = round.Operators.Any(one =>
+            one.CanLeaveLease && holder.Contains($"process {one.ProcessId},", StringComparison.Ordinal)
+        )
             ? holder
             : excusedHolder;
         Assert.True(holder.Length == 0 || holder == excusedHolder, $"The Lease is left to {holder}.");

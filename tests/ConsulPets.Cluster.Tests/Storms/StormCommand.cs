@@ -6,7 +6,8 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
 {
     private const string Harmful = "harmful";
     private const string Rejected = $"checks = @(@{{ name = '{Harmful}'; args = @('true'); interval = '10s' }})";
-    private const string Throttling = $"node_meta = @{{ {Harmful} = 'yes' }}; limits = @{{ rpc_rate = 5; rpc_max_burst = 0 }}";
+    private const string Throttling =
+        $"node_meta = @{{ {Harmful} = 'yes' }}; limits = @{{ rpc_rate = 5; rpc_max_burst = 0 }}";
     private const string TooManyCores = "900";
 
     /// <summary>The command without which this one refuses. It runs without faults.</summary>
@@ -24,12 +25,16 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
     /// <summary>Whether client agents without a gossip key lose their access, as the command announces.</summary>
     public bool RequiresGossipKey { get; init; }
 
-    /// <summary>Returns whether the JSON of a Pod, or of its patch, has a change that a server rejects or that harms it.</summary>
+    /// <summary>
+    /// Returns whether the JSON of a Pod, or of its patch, has a change that a server rejects or that harms it.
+    /// </summary>
     public static bool IsHarmful(string pod) =>
-        pod.Contains(Harmful, StringComparison.Ordinal) || pod.Contains($"\"cpu\":\"{TooManyCores}\"", StringComparison.Ordinal);
+        pod.Contains(Harmful, StringComparison.Ordinal)
+        || pod.Contains($"\"cpu\":\"{TooManyCores}\"", StringComparison.Ordinal);
 
     /// <summary>Returns the other name of the test cluster's Consul image.</summary>
-    public static string OtherName(string image) => image.EndsWith("-b", StringComparison.Ordinal) ? image[..^2] : $"{image}-b";
+    public static string OtherName(string image) =>
+        image.EndsWith("-b", StringComparison.Ordinal) ? image[..^2] : $"{image}-b";
 
     /// <summary>Returns the command that creates a set with these facts.</summary>
     public static string Creation(IReadOnlyDictionary<string, string> facts, string label)
@@ -43,13 +48,21 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
             $"-ServerConfig @{{ limits = @{{ kv_max_value_size = {facts[SetFacts.Setting]} }};",
             StringComparison.Ordinal
         );
-        return $"New-ConsulPetSet consul -Image {facts[SetFacts.Image]} -Replicas {facts[SetFacts.Size]} -StorageSize 1Gi -Label @{{ storm = '{label}' }} "
-            + $"{protection} {config} -Wait";
+        return $"New-ConsulPetSet consul -Image {facts[SetFacts.Image]} -Replicas {facts[SetFacts.Size]} -StorageSize "
+            + $"1Gi -Label @{{ storm = '{label}' }} {protection} {config} -Wait";
     }
 
-    /// <summary>Returns the commands to draw from. Those that stop servers occur several times. Their number and order do not depend on the facts.</summary>
+    /// <summary>
+    /// Returns the commands to draw from. Those that stop servers occur several times. Their number and order do not
+    /// depend on the facts.
+    /// </summary>
     /// <param name="canThrottle">False for a Consul that no setting makes refuse all reads.</param>
-    public static StormCommand[] All(IReadOnlyDictionary<string, string> facts, Random random, string label, bool canThrottle)
+    public static StormCommand[] All(
+        IReadOnlyDictionary<string, string> facts,
+        Random random,
+        string label,
+        bool canThrottle
+    )
     {
         string image = OtherName(facts[SetFacts.Image]);
         string size = facts[SetFacts.Size] == "3" ? "5" : "3";
@@ -61,25 +74,43 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
         [
             new($"Update-ConsulPetSet consul -Image {image} -SnapshotPath $folder", (SetFacts.Image, image)),
             Update(drawn, way: drawn % 5),
-            new("Undo-ConsulPetSet consul -SkipSnapshot", [.. SetFacts.OfTemplate.Select(static fact => (fact, SetFacts.Any))]),
-            new($"Restart-ConsulPetSet consul {(random.Next(2) == 0 ? "-InPlace" : null)}", Restarts("consul-0", "consul-1", "consul-2")),
+            new(
+                "Undo-ConsulPetSet consul -SkipSnapshot",
+                [.. SetFacts.OfTemplate.Select(static fact => (fact, SetFacts.Any))]
+            ),
+            new(
+                $"Restart-ConsulPetSet consul {(random.Next(2) == 0 ? "-InPlace" : null)}",
+                Restarts("consul-0", "consul-1", "consul-2")
+            ),
             new($"Restart-ConsulPet {server} -Wait", Restarts(server)),
             new($"Restart-ConsulPet {server}, {next}", Restarts(server, next)),
             new($"Reset-ConsulPet {server}", (SetFacts.VolumeOf(server), SetFacts.Other)),
-            new($"Resize-ConsulPetSet consul {size} -VolumePolicy {(random.Next(2) == 0 ? "Delete" : "Retain")}", (SetFacts.Size, size)),
+            new(
+                $"Resize-ConsulPetSet consul {size} -VolumePolicy {(random.Next(2) == 0 ? "Delete" : "Retain")}",
+                (SetFacts.Size, size)
+            ),
         ];
         StormCommand[] others =
         [
-            new($"Update-ConsulPetSet consul -Image {image} -SkipSnapshot -ReplacePods -Canary", (SetFacts.Image, image)),
+            new(
+                $"Update-ConsulPetSet consul -Image {image} -SkipSnapshot -ReplacePods -Canary",
+                (SetFacts.Image, image)
+            ),
             new("Suspend-ConsulPetSet consul", Restarts("consul-0", "consul-1", "consul-2")) { StopsSet = true },
             new("Resume-ConsulPetSet consul"),
-            new("Remove-ConsulPetSet consul", [.. SetFacts.OfTemplate[2..].Append(SetFacts.Certificate).Select(static fact => (fact, SetFacts.Any))])
+            new(
+                "Remove-ConsulPetSet consul",
+                [.. SetFacts.OfTemplate[2..].Append(SetFacts.Certificate).Select(static fact => (fact, SetFacts.Any))]
+            )
             {
                 Sequel = $"{Creation(facts, label)} -AdoptVolumes",
                 TakesLease = false,
                 StopsSet = true,
             },
-            new("Protect-ConsulPetSet consul -Gossip -Enforce", (SetFacts.GossipKey, facts[SetFacts.GossipKey] is { Length: > 0 } key ? key : SetFacts.Other))
+            new(
+                "Protect-ConsulPetSet consul -Gossip -Enforce",
+                (SetFacts.GossipKey, facts[SetFacts.GossipKey] is { Length: > 0 } key ? key : SetFacts.Other)
+            )
             {
                 RequiresGossipKey = true,
             },
@@ -92,7 +123,10 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
             new($"Move-ConsulLeader consul -To {server}"),
             new($"Set-ConsulAutopilot consul -MaxTrailingLogs {number[..3]}", (SetFacts.MaxTrailingLogs, number[..3])),
             new($"Invoke-ConsulApi kv/storm consul -Method Put -Body {number}", (SetFacts.Key, number)),
-            new("Save-ConsulSnapshot consul $folder | Restore-ConsulSnapshot -Key storm -PreviousPath $folder", (SetFacts.Key, SetFacts.Any)),
+            new(
+                "Save-ConsulSnapshot consul $folder | Restore-ConsulSnapshot -Key storm -PreviousPath $folder",
+                (SetFacts.Key, SetFacts.Any)
+            ),
             new("Enable-ConsulBackup consul -StorageSize 1Gi -RunNow"),
             new("Disable-ConsulBackup consul -PurgeVolumes") { TakesLease = false },
             new("Find-StalePet consul | Remove-StalePet"),
@@ -106,22 +140,37 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
             new("Update-ConsulPetSet consul -ServerConfig @{ raft_trailing_logs = 'many' }"),
             new($"Update-ConsulPetSet consul -ServerConfig @{{ {Rejected} }}"),
             new($"Update-ConsulPetSet consul -ServerConfig @{{ {(canThrottle ? Throttling : Rejected)} }}"),
-            new($"Update-ConsulPetSet consul -Resources @{{ requests = @{{ cpu = {TooManyCores}; memory = '128Mi' }} }}"),
+            new(
+                $"Update-ConsulPetSet consul -Resources @{{ requests = @{{ cpu = {TooManyCores}; memory = '128Mi' }} }}"
+            ),
             new("Undo-ConsulPetSet consul -ToRevision 999"),
             new("Reset-ConsulPet consul-9"),
             new("New-ConsulPetSet consul -Image $image -Replicas 1 -PurgeVolumes"),
         ];
         IEnumerable<StormCommand> ways = Enumerable.Range(2, 5).Select(way => Update(drawn, way % 5));
-        return [.. stopping, .. stopping, .. ways, .. stopping[5..], .. others, .. wrong.Select(static command => command with { MustFail = true })];
+        return
+        [
+            .. stopping,
+            .. stopping,
+            .. ways,
+            .. stopping[5..],
+            .. others,
+            .. wrong.Select(static command => command with { MustFail = true }),
+        ];
     }
 
-    // Each way of an update: nothing, a reload, a resize, a restart in place, and new Pods. Half of them pause after a canary first.
+    // Each way of an update: nothing, a reload, a resize, a restart in place, and new Pods. Half of them pause after a
+    // canary first.
     private static StormCommand Update(int number, int way)
     {
         string memory = $"{130 + (number % 97)}Mi";
         (string change, string fact, string value) = way switch
         {
-            0 => ($"-ServerConfig @{{ autopilot = @{{ upgrade_version_tag = 'tag{number}' }} }}", SetFacts.Unread, $"tag{number}"),
+            0 => (
+                $"-ServerConfig @{{ autopilot = @{{ upgrade_version_tag = 'tag{number}' }} }}",
+                SetFacts.Unread,
+                $"tag{number}"
+            ),
             1 => ($"-ServerConfig @{{ node_meta = @{{ storm = '{number}' }} }}", SetFacts.Reloaded, $"{number}"),
             2 => ($"-Resources @{{ requests = @{{ cpu = '100m'; memory = '{memory}' }} }}", SetFacts.Memory, memory),
             3 => ($"-ServerConfig @{{ limits = @{{ kv_max_value_size = {number} }} }}", SetFacts.Setting, $"{number}"),
@@ -131,5 +180,6 @@ internal sealed record StormCommand(string Script, params (string Fact, string V
         return new(int.IsEvenInteger(number / 5) ? update : $"{update} -Canary; {update}", (fact, value));
     }
 
-    private static (string, string)[] Restarts(params string[] servers) => [.. servers.Select(static server => (SetFacts.ContainerOf(server), SetFacts.Other))];
+    private static (string, string)[] Restarts(params string[] servers) =>
+        [.. servers.Select(static server => (SetFacts.ContainerOf(server), SetFacts.Other))];
 }

@@ -23,7 +23,9 @@ internal enum FaultKind
 }
 
 /// <summary>A fault of a round. None of them destroys a volume.</summary>
-/// <param name="AfterWrites">The number of the command's writes that precede it. With 0, it starts well before the command.</param>
+/// <param name="AfterWrites">
+/// The number of the command's writes that precede it. With 0, it starts well before the command.
+/// </param>
 /// <param name="Pick">Selects the server, or the requests that fail.</param>
 internal sealed record StormFault(FaultKind Kind, int AfterWrites, TimeSpan Delay, TimeSpan Duration, int Pick)
 {
@@ -44,7 +46,9 @@ internal sealed record StormFault(FaultKind Kind, int AfterWrites, TimeSpan Dela
     }
 }
 
-/// <summary>Causes and ends the faults of servers on the test cluster, whose containers are processes of this machine.</summary>
+/// <summary>
+/// Causes and ends the faults of servers on the test cluster, whose containers are processes of this machine.
+/// </summary>
 internal sealed class StormFaults(TestNamespace ns, Timeline timeline)
 {
     public static bool IsServer(string pod) => Regex.IsMatch(pod, @"^consul-\d$");
@@ -76,7 +80,10 @@ internal sealed class StormFaults(TestNamespace ns, Timeline timeline)
                 Signal(process, "KILL");
                 return;
             case FaultKind.DeletePod or FaultKind.KillPod:
-                new Kubectl(ns).Run($"delete pod {server} --wait=false --ignore-not-found --grace-period={(fault.Kind == FaultKind.KillPod ? 1 : -1)}");
+                new Kubectl(ns).Run(
+                    $"delete pod {server} --wait=false --ignore-not-found "
+                        + $"--grace-period={(fault.Kind == FaultKind.KillPod ? 1 : -1)}"
+                );
                 return;
             case FaultKind.FreezeServer:
                 Signal(process, "STOP");
@@ -98,7 +105,8 @@ internal sealed class StormFaults(TestNamespace ns, Timeline timeline)
         timeline.Add($"end of {fault.Kind} {server}");
     }
 
-    // The API server still reaches the server. The handle keeps the network of the Pod, because the process can end meanwhile.
+    // The API server still reaches the server. The handle keeps the network of the Pod, because the process can end
+    // meanwhile.
     private static void CutOff(int process, Action last)
     {
         SafeFileHandle network;
@@ -121,8 +129,12 @@ internal sealed class StormFaults(TestNamespace ns, Timeline timeline)
         void Firewall(string change)
         {
             string script =
-                $"for chain in INPUT OUTPUT; do for p in tcp udp; do iptables -w {change} $chain -p $p -m multiport --ports 8300:8302 -j DROP; done; done";
-            AdminProgram.Start("nsenter", [$"--net=/proc/{Environment.ProcessId}/fd/{network.DangerousGetHandle()}", "sh", "-ec", script]);
+                "for chain in INPUT OUTPUT; do for p in tcp udp; "
+                + $"do iptables -w {change} $chain -p $p -m multiport --ports 8300:8302 -j DROP; done; done";
+            AdminProgram.Start(
+                "nsenter",
+                [$"--net=/proc/{Environment.ProcessId}/fd/{network.DangerousGetHandle()}", "sh", "-ec", script]
+            );
         }
     }
 
@@ -158,7 +170,8 @@ internal sealed class StormFaults(TestNamespace ns, Timeline timeline)
             {
                 if (
                     int.TryParse(Path.GetFileName(folder), out int id)
-                    && File.ReadAllText($"{folder}/cmdline").Split('\0') is ["consul" or "/bin/consul", "agent", .. var arguments]
+                    && File.ReadAllText($"{folder}/cmdline").Split('\0')
+                        is ["consul" or "/bin/consul", "agent", .. var arguments]
                     && arguments.Contains($"-advertise={address}")
                     && arguments.Contains($"-retry-join=consul.{ns.Name}.svc")
                 )

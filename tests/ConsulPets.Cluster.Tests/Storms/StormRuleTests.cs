@@ -18,7 +18,10 @@ public sealed class StormRuleTests
     public void Storm_draws_each_command_that_changes_a_set()
     {
         using var shell = new Shell();
-        string scripts = string.Join(' ', StormCommand.All(Facts, new Random(0), "label", canThrottle: true).Select(static command => command.Script));
+        string scripts = string.Join(
+            ' ',
+            StormCommand.All(Facts, new Random(0), "label", canThrottle: true).Select(static command => command.Script)
+        );
 
         IEnumerable<string> missing = shell
             .Ok("Get-Command -Module ConsulPets -CommandType Cmdlet -ParameterName WhatIf")
@@ -38,7 +41,14 @@ public sealed class StormRuleTests
     [InlineData("abcde", "abcd", false)]
     [InlineData("abcde", "abc", true)]
     public void Quorum_needs_a_working_voter_if_the_others_are_too_few(string voters, string working, bool isNeeded) =>
-        Assert.Equal(isNeeded, new ServerSample(TimeSpan.Zero, [.. voters.Select(char.ToString)], [.. working.Select(char.ToString)]).Needs("a"));
+        Assert.Equal(
+            isNeeded,
+            new ServerSample(
+                TimeSpan.Zero,
+                [.. voters.Select(char.ToString)],
+                [.. working.Select(char.ToString)]
+            ).Needs("a")
+        );
 
     // A capital letter writes the Lease, and a small letter changes the set.
     [Theory]
@@ -47,7 +57,11 @@ public sealed class StormRuleTests
     [InlineData("aab", true, false)]
     [InlineData("BAab", true, false)]
     [InlineData("AaBbAa", true, false)]
-    public void Second_command_changes_the_set_only_with_the_Lease_or_after_the_first_has_ended(string writes, bool isFirstRunning, bool isAllowed)
+    public void Second_command_changes_the_set_only_with_the_Lease_or_after_the_first_has_ended(
+        string writes,
+        bool isFirstRunning,
+        bool isAllowed
+    )
     {
         var turns = new Turns();
         List<string?> violations = [];
@@ -79,6 +93,9 @@ public sealed class StormRuleTests
     {
         Dictionary<string, string> after = new(Facts) { [SetFacts.Size] = found };
 
-        Assert.Equal(isExplained, !SetFacts.Unexplained(Facts, after, [(new("command", (SetFacts.Size, claim)), isConfirmed)]).Any());
+        Assert.Equal(
+            isExplained,
+            !SetFacts.Unexplained(Facts, after, [(new("command", (SetFacts.Size, claim)), isConfirmed)]).Any()
+        );
     }
 }

@@ -12,7 +12,8 @@ internal sealed class Kubectl(TestNamespace ns) : AdminProgram(ns, "kubectl")
 internal sealed class Helm(TestNamespace ns, string program) : AdminProgram(ns, program)
 {
     /// <summary>The versions to test, the newest first.</summary>
-    public static string[] Programs { get; } = (Environment.GetEnvironmentVariable("CONSULPETS_TEST_HELM") ?? "helm").Split(Path.PathSeparator);
+    public static string[] Programs { get; } =
+        (Environment.GetEnvironmentVariable("CONSULPETS_TEST_HELM") ?? "helm").Split(Path.PathSeparator);
 
     public static string? SkipReason { get; } = Try(Programs[0], "version") ?? Kubectl.SkipReason;
 }
@@ -51,14 +52,18 @@ internal abstract class AdminProgram(TestNamespace ns, string program)
         }
 
         string text = output.GetAwaiter().GetResult();
-        return process.ExitCode == 0 ? text.Trim() : throw new InvalidOperationException($"{program} {command}: {text}{errors.GetAwaiter().GetResult()}");
+        return process.ExitCode == 0
+            ? text.Trim()
+            : throw new InvalidOperationException($"{program} {command}: {text}{errors.GetAwaiter().GetResult()}");
     }
 
     protected static string? Try(string program, params string[] arguments)
     {
         try
         {
-            using Process process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+            using Process process = Process.Start(
+                new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true }
+            )!;
             process.WaitForExit();
             return process.ExitCode == 0 ? null : $"needs a {program} that runs";
         }

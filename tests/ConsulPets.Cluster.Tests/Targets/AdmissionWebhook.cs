@@ -26,13 +26,20 @@ internal sealed class AdmissionWebhook : IDisposable
     /// <param name="resources">For example <c>pods, statefulsets</c>.</param>
     /// <param name="operations">For example <c>CREATE, UPDATE</c>.</param>
     /// <param name="mutate">Returns the changes for the request of an AdmissionReview.</param>
-    public AdmissionWebhook(TestNamespace ns, string resources, string operations, Func<JsonNode, IEnumerable<PatchOperation>> mutate)
+    public AdmissionWebhook(
+        TestNamespace ns,
+        string resources,
+        string operations,
+        Func<JsonNode, IEnumerable<PatchOperation>> mutate
+    )
     {
         this.ns = ns;
         this.mutate = mutate;
         name = $"{ns.Name}-{Guid.NewGuid():n}";
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.WebHost.UseKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listener => listener.UseHttps(certificate)));
+        builder.WebHost.UseKestrel(kestrel =>
+            kestrel.Listen(IPAddress.Loopback, 0, listener => listener.UseHttps(certificate))
+        );
         builder.Logging.ClearProviders();
         application = builder.Build();
         application.Run(ReviewAsync);

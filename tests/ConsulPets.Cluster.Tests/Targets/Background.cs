@@ -10,13 +10,17 @@ namespace ConsulPets.Cluster.Tests;
 internal static class Background
 {
     /// <summary>
-    /// Returns how to start a program that logs to <c>name.log</c>. It ends with the standard input of its shell, also if this process is killed. For setsid,
-    /// see OwnSession.
+    /// Returns how to start a program that logs to <c>name.log</c>. It ends with the standard input of its shell, also
+    /// if this process is killed. For setsid, see OwnSession.
     /// </summary>
     public static ProcessStartInfo Program(string name, string folder, string[] command)
     {
         const string Script = "\"$@\" </dev/null >\"$0.log\" 2>&1 & read -r _; kill -KILL $! 2>/dev/null; wait";
-        return new ProcessStartInfo("setsid", ["sh", "-c", Script, name, .. command]) { RedirectStandardInput = true, WorkingDirectory = folder };
+        return new ProcessStartInfo("setsid", ["sh", "-c", Script, name, .. command])
+        {
+            RedirectStandardInput = true,
+            WorkingDirectory = folder,
+        };
     }
 
     /// <summary>Creates a self-signed certificate for the loopback address.</summary>

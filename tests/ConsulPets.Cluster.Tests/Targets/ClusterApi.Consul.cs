@@ -5,7 +5,9 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Consul's agents, through the API server's proxy, with TLS and the token of their set if it has them.</summary>
+/// <summary>
+/// Consul's agents, through the API server's proxy, with TLS and the token of their set if it has them.
+/// </summary>
 public sealed partial class ClusterApi
 {
     private readonly ConcurrentDictionary<string, (bool IsTls, string? Token)> sets = new();
@@ -14,7 +16,10 @@ public sealed partial class ClusterApi
     /// <summary>All secret values that the test read. The Secrets may have other values now.</summary>
     public IReadOnlyCollection<string> SecretsRead => secretsRead;
 
-    /// <summary>Writes a key through the agent of a Pod, and returns whether Consul acknowledged it. A plain request has neither TLS nor a token.</summary>
+    /// <summary>
+    /// Writes a key through the agent of a Pod, and returns whether Consul acknowledged it. A plain request has neither
+    /// TLS nor a token.
+    /// </summary>
     public bool TryPutKey(string pod, string key, string value = "x", bool isPlain = false)
     {
         try
@@ -31,19 +36,31 @@ public sealed partial class ClusterApi
     /// <summary>Writes a key, and retries during an election or if the set has a new token.</summary>
     public void PutKey(string pod, string key, string value = "x") => PutConsul(pod, $"kv/{key}", value);
 
-    /// <summary>Returns the leader's IP address from the agent of a Pod, or null if the agent knows none or does not answer in time.</summary>
+    /// <summary>
+    /// Returns the leader's IP address from the agent of a Pod, or null if the agent knows none or does not answer in
+    /// time.
+    /// </summary>
     public string? Leader(string pod, TimeSpan timeout) =>
-        TryAskConsul(HttpMethod.Get, pod, "status/leader", timeout)?.GetString()!.Split(':')[0] is { Length: > 0 } leader ? leader : null;
+        TryAskConsul(HttpMethod.Get, pod, "status/leader", timeout)?.GetString()!.Split(':')[0]
+            is { Length: > 0 } leader
+            ? leader
+            : null;
 
-    /// <summary>Sends one request to the agent of a Pod, and returns the response, or null if the request fails or takes too long.</summary>
+    /// <summary>
+    /// Sends one request to the agent of a Pod, and returns the response, or null if the request fails or takes too
+    /// long.
+    /// </summary>
     public JsonElement? TryAskConsul(HttpMethod method, string pod, string path, TimeSpan timeout, string? body = null)
     {
         using var limit = new CancellationTokenSource(timeout);
         try
         {
-            return AskConsul(method, pod, path, body, cancellationToken: limit.Token) is (200, var text) ? JsonDocument.Parse(text).RootElement : null;
+            return AskConsul(method, pod, path, body, cancellationToken: limit.Token) is (200, var text)
+                ? JsonDocument.Parse(text).RootElement
+                : null;
         }
-        catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException || limit.IsCancellationRequested)
+        catch (Exception exception)
+            when (exception is HttpRequestException or OperationCanceledException || limit.IsCancellationRequested)
         {
             // If the time ends while the answer is read, HttpClient throws an ObjectDisposedException.
             return null;
@@ -56,14 +73,16 @@ public sealed partial class ClusterApi
         using var limit = new CancellationTokenSource(timeout);
         try
         {
-            return AskConsul(HttpMethod.Get, pod, "operator/raft/configuration?stale", cancellationToken: limit.Token) is (200, var text)
+            return AskConsul(HttpMethod.Get, pod, "operator/raft/configuration?stale", cancellationToken: limit.Token)
+                    is (200, var text)
                 && JsonDocument
                     .Parse(text)
                     .RootElement.At("Servers")
                     .EnumerateArray()
                     .Any(peer => peer.At("Node").GetString() == pod && peer.At("Voter").GetBoolean());
         }
-        catch (Exception exception) when (exception is HttpRequestException or OperationCanceledException || limit.IsCancellationRequested)
+        catch (Exception exception)
+            when (exception is HttpRequestException or OperationCanceledException || limit.IsCancellationRequested)
         {
             return false;
         }
@@ -75,7 +94,11 @@ public sealed partial class ClusterApi
         try
         {
             return AskConsul(HttpMethod.Get, pod, "operator/raft/configuration", isPlain: isPlain) is (200, var text)
-                ? JsonDocument.Parse(text).RootElement.At("Servers").EnumerateArray().Count(static peer => peer.At("Voter").GetBoolean())
+                ? JsonDocument
+                    .Parse(text)
+                    .RootElement.At("Servers")
+                    .EnumerateArray()
+                    .Count(static peer => peer.At("Voter").GetBoolean())
                 : null;
         }
         catch (HttpRequestException)
@@ -85,10 +108,12 @@ public sealed partial class ClusterApi
     }
 
     /// <summary>The keys below a prefix.</summary>
-    public string[] Keys(string pod, string prefix) => [.. GetConsul(pod, $"kv/{prefix}?keys").EnumerateArray().Select(static key => key.GetString()!)];
+    public string[] Keys(string pod, string prefix) =>
+        [.. GetConsul(pod, $"kv/{prefix}?keys").EnumerateArray().Select(static key => key.GetString()!)];
 
     /// <summary>Reads a path of Consul's HTTP API.</summary>
-    public JsonElement GetConsul(string pod, string path) => FindConsul(pod, path) ?? throw new InvalidOperationException($"{path} of {pod}: 404");
+    public JsonElement GetConsul(string pod, string path) =>
+        FindConsul(pod, path) ?? throw new InvalidOperationException($"{path} of {pod}: 404");
 
     /// <summary>The same for an item that can be missing.</summary>
     public JsonElement? FindConsul(string pod, string path)
@@ -96,7 +121,10 @@ public sealed partial class ClusterApi
         (int Code, string Text) answer = (0, string.Empty);
 
         // On a busy machine, an election can begin at any time.
-        Wait.Until(() => (answer = AskConsul(HttpMethod.Get, pod, path)).Code != 500, () => $"{path} of {pod}: {answer.Text}");
+        Wait.Until(
+            () => (answer = AskConsul(HttpMethod.Get, pod, path)).Code != 500,
+            () => $"{path} of {pod}: {answer.Text}"
+        );
         return answer.Code switch
         {
             200 => JsonDocument.Parse(answer.Text).RootElement,
@@ -106,13 +134,20 @@ public sealed partial class ClusterApi
     }
 
     /// <summary>Returns the HTTP status of a request with a token. An empty token is the anonymous one.</summary>
-    public int ConsulStatus(string pod, string path, string token) => AskConsul(HttpMethod.Get, pod, path, token: token).Code;
+    public int ConsulStatus(string pod, string path, string token) =>
+        AskConsul(HttpMethod.Get, pod, path, token: token).Code;
 
-    /// <summary>Sends a body to a path of Consul's HTTP API until Consul accepts it, and returns the response. New servers and tokens take a moment.</summary>
+    /// <summary>
+    /// Sends a body to a path of Consul's HTTP API until Consul accepts it, and returns the response. New servers and
+    /// tokens take a moment.
+    /// </summary>
     public string PutConsul(string pod, string path, string body, string? token = null)
     {
         (int Code, string Text) answer = (0, string.Empty);
-        Wait.Until(() => (answer = TryPutConsul(pod, path, body, token)).Code == 200, () => $"{path} of {pod}: {answer.Code} {answer.Text}");
+        Wait.Until(
+            () => (answer = TryPutConsul(pod, path, body, token)).Code == 200,
+            () => $"{path} of {pod}: {answer.Code} {answer.Text}"
+        );
         return answer.Text;
     }
 
@@ -120,11 +155,17 @@ public sealed partial class ClusterApi
     public string PostConsul(string pod, string path, string body)
     {
         (int Code, string Text) answer = (0, string.Empty);
-        Wait.Until(() => (answer = AskConsul(HttpMethod.Post, pod, path, body)).Code == 200, () => $"{path} of {pod}: {answer.Code} {answer.Text}");
+        Wait.Until(
+            () => (answer = AskConsul(HttpMethod.Post, pod, path, body)).Code == 200,
+            () => $"{path} of {pod}: {answer.Code} {answer.Text}"
+        );
         return answer.Text;
     }
 
-    /// <summary>Returns a new management token. If an election interrupts the response, the servers need the reset index for another one.</summary>
+    /// <summary>
+    /// Returns a new management token. If an election interrupts the response, the servers need the reset index for
+    /// another one.
+    /// </summary>
     public string BootstrapAcls(string[] pods)
     {
         (int Code, string Text) answer = (0, string.Empty);
@@ -134,7 +175,9 @@ public sealed partial class ClusterApi
                 answer = TryPutConsul(pods[0], "acl/bootstrap", string.Empty, string.Empty);
                 if (Regex.Match(answer.Text, @"(?<=reset index: )\d+") is { Success: true } index)
                 {
-                    Array.ForEach(pods, pod => Run(pod, "sh", "-c", $"echo {index} > /consul/data/acl-bootstrap-reset"));
+                    Array.ForEach(pods, pod =>
+                        Run(pod, "sh", "-c", $"echo {index} > /consul/data/acl-bootstrap-reset")
+                    );
                 }
 
                 return answer.Code == 200;
@@ -146,21 +189,27 @@ public sealed partial class ClusterApi
 
     /// <summary>The ACL token of a set of this module or of a Helm release, or null if it has none.</summary>
     public string? ConsulToken(string set) =>
-        Names("secrets").FirstOrDefault(name => name == $"{set}-token" || name == HelmRelease.SecretOf(set, "bootstrap-acl-token")) is { } secret
+        Names("secrets")
+            .FirstOrDefault(name => name == $"{set}-token" || name == HelmRelease.SecretOf(set, "bootstrap-acl-token"))
+            is { } secret
             ? Secret(secret, "token")
             : null;
 
     /// <summary>An entry of a Secret.</summary>
     public string Secret(string name, string entry)
     {
-        string value = Encoding.UTF8.GetString(Get("secrets", name).GetProperty("data").GetProperty(entry).GetBytesFromBase64());
+        string value = Encoding.UTF8.GetString(
+            Get("secrets", name).GetProperty("data").GetProperty(entry).GetBytesFromBase64()
+        );
         secretsRead.Add(value);
         return value;
     }
 
     private bool HasTls(string set) =>
         List("secrets")
-            .Where(secret => NameOf(secret) == $"{set}-server-secrets" || NameOf(secret) == HelmRelease.SecretOf(set, "server-cert"))
+            .Where(secret =>
+                NameOf(secret) == $"{set}-server-secrets" || NameOf(secret) == HelmRelease.SecretOf(set, "server-cert")
+            )
             .Any(static secret => secret.GetProperty("data").TryGetProperty("tls.key", out _));
 
     private (int Code, string Text) AskConsul(
@@ -174,7 +223,9 @@ public sealed partial class ClusterApi
     )
     {
         string set = pod[..pod.LastIndexOf('-')];
-        (bool isTls, string? ownToken) = isPlain ? default : sets.GetOrAdd(set, name => (HasTls(name), ConsulToken(name)));
+        (bool isTls, string? ownToken) = isPlain
+            ? default
+            : sets.GetOrAdd(set, name => (HasTls(name), ConsulToken(name)));
         string target = isTls ? $"https:{pod}:8501" : $"http:{pod}:8500";
         (int Code, string Text) answer = Ask(
             method,

@@ -5,7 +5,10 @@ namespace ConsulPets.Cluster.Tests;
 
 public sealed partial class ClusterApi
 {
-    /// <summary>Waits until the first rule of a bound role applies. Kubernetes authorizes requests from a cache, which receives a new binding later.</summary>
+    /// <summary>
+    /// Waits until the first rule of a bound role applies. Kubernetes authorizes requests from a cache, which receives
+    /// a new binding later.
+    /// </summary>
     private void WaitForBinding(JsonObject binding)
     {
         // The sandbox has no such cache, and does not serve access reviews.
@@ -34,7 +37,12 @@ public sealed partial class ClusterApi
 
         bool IsAllowed()
         {
-            (int code, string text) = Ask(HttpMethod.Post, "/apis/authorization.k8s.io/v1/subjectaccessreviews", review, "application/json");
+            (int code, string text) = Ask(
+                HttpMethod.Post,
+                "/apis/authorization.k8s.io/v1/subjectaccessreviews",
+                review,
+                "application/json"
+            );
             return code == NotServed || (bool)JsonNode.Parse(text)!["status"]!["allowed"]!;
         }
     }

@@ -6,7 +6,9 @@ using k8s;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Prepares and observes a namespace of a cluster without the module, through the official k8s.Kubernetes client.</summary>
+/// <summary>
+/// Prepares and observes a namespace of a cluster without the module, through the official k8s.Kubernetes client.
+/// </summary>
 /// <param name="client">The connection of an administrator.</param>
 /// <param name="namespaceName">The namespace of all objects that are in one.</param>
 public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceName)
@@ -23,7 +25,11 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
     public JsonElement[] List(string resource) => [.. Get(Collection(resource)).GetProperty("items").EnumerateArray()];
 
     /// <summary>Reports all objects before it returns, and again after each change, until it is canceled.</summary>
-    public async Task WatchAsync(string resource, Action<Dictionary<string, JsonElement>> report, CancellationToken cancellationToken)
+    public async Task WatchAsync(
+        string resource,
+        Action<Dictionary<string, JsonElement>> report,
+        CancellationToken cancellationToken
+    )
     {
         // The API server ends each watch after some time.
         while (true)
@@ -33,11 +39,18 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
             report(items);
             string path = $"{Collection(resource)}?watch=true&resourceVersion={list.At("metadata.resourceVersion")}";
             using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(client.BaseUri, path));
-            await (client.Credentials?.ProcessHttpRequestAsync(request, cancellationToken) ?? Task.CompletedTask).ConfigureAwait(false);
+            await (
+                client.Credentials?.ProcessHttpRequestAsync(request, cancellationToken) ?? Task.CompletedTask
+            ).ConfigureAwait(false);
             using HttpResponseMessage response = await client
                 .HttpClient.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken)
                 .ConfigureAwait(false);
-            using var reader = new StreamReader(await response.EnsureSuccessStatusCode().Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false));
+            using var reader = new StreamReader(
+                await response
+                    .EnsureSuccessStatusCode()
+                    .Content.ReadAsStreamAsync(cancellationToken)
+                    .ConfigureAwait(false)
+            );
             while (await reader.ReadLineAsync(cancellationToken).ConfigureAwait(false) is { } line)
             {
                 JsonElement change = JsonElement.Parse(line);
@@ -55,9 +68,12 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
     public string[] Names(params string[] resources) => [.. resources.SelectMany(List).Select(NameOf)];
 
     /// <summary>The unique IDs of the Pods, by name.</summary>
-    public Dictionary<string, string> PodUids() => List("pods").ToDictionary(NameOf, static pod => pod.At("metadata.uid").GetString()!);
+    public Dictionary<string, string> PodUids() =>
+        List("pods").ToDictionary(NameOf, static pod => pod.At("metadata.uid").GetString()!);
 
-    /// <summary>Creates the objects of a manifest. A binding must follow its role, and is in effect when the method returns.</summary>
+    /// <summary>
+    /// Creates the objects of a manifest. A binding must follow its role, and is in effect when the method returns.
+    /// </summary>
     public void Create(string yaml)
     {
         foreach (JsonObject json in Documents(yaml))
@@ -83,12 +99,14 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
     /// <summary>Returns the answer to a dry run that creates a Pod without any settings.</summary>
     public string TryPod()
     {
-        const string Pod = """{ "metadata": { "name": "trial" }, "spec": { "containers": [{ "name": "trial", "image": "busybox" }] } }""";
+        const string Pod =
+            """{ "metadata": { "name": "trial" }, "spec": { "containers": [{ "name": "trial", "image": "busybox" }] } }""";
         return TryCreate("pods", Pod);
     }
 
     /// <summary>Returns the answer to a dry run that creates an object.</summary>
-    public string TryCreate(string resource, string json) => Ask(HttpMethod.Post, $"{Collection(resource)}?dryRun=All", json, "application/json").Text;
+    public string TryCreate(string resource, string json) =>
+        Ask(HttpMethod.Post, $"{Collection(resource)}?dryRun=All", json, "application/json").Text;
 
     /// <summary>Creates a service account and returns a token of it.</summary>
     public string CreateAccount(string name)
@@ -112,7 +130,9 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
         );
         JsonElement token = default;
         Wait.Until(
-            () => Get("secrets", secret).TryGetProperty("data", out JsonElement data) && data.TryGetProperty("token", out token),
+            () =>
+                Get("secrets", secret).TryGetProperty("data", out JsonElement data)
+                && data.TryGetProperty("token", out token),
             $"Kubernetes does not create the token of {account}"
         );
         return Encoding.UTF8.GetString(token.GetBytesFromBase64());
@@ -125,7 +145,8 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
     public void Delete(string resource, string name) => Send(HttpMethod.Delete, $"{Collection(resource)}/{name}");
 
     /// <summary>Deletes Pods without a grace period, as if their nodes had failed.</summary>
-    public void KillPods(params string[] pods) => Array.ForEach(pods, pod => Send(HttpMethod.Delete, $"{Collection("pods")}/{pod}?gracePeriodSeconds=0"));
+    public void KillPods(params string[] pods) =>
+        Array.ForEach(pods, pod => Send(HttpMethod.Delete, $"{Collection("pods")}/{pod}?gracePeriodSeconds=0"));
 
     /// <summary>Runs a command in the consul container of a Pod, and returns what it prints.</summary>
     public string Run(string pod, params string[] command)
@@ -150,21 +171,28 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
             )
             .GetAwaiter()
             .GetResult();
-        return code == 0 ? output.Trim() : throw new InvalidOperationException($"{string.Join(' ', command)} in {pod} ended with {code}: {errors}");
+        return code == 0
+            ? output.Trim()
+            : throw new InvalidOperationException($"{string.Join(' ', command)} in {pod} ended with {code}: {errors}");
     }
 
     /// <summary>Returns the log of a Pod, or an empty text if there is none yet.</summary>
-    public string Log(string pod) => Ask(HttpMethod.Get, $"{Collection("pods")}/{pod}/log") is { Code: 200, Text: var text } ? text : string.Empty;
+    public string Log(string pod) =>
+        Ask(HttpMethod.Get, $"{Collection("pods")}/{pod}/log") is { Code: 200, Text: var text } ? text : string.Empty;
 
     /// <summary>Stops a node of the sandbox with all its Pods, as if its power failed.</summary>
     public void StopNode(string node) => PostToSandbox($"nodes/{node}/stop");
 
     public void StartNode(string node) => PostToSandbox($"nodes/{node}/start");
 
-    /// <summary>Disconnects Pods of the sandbox from all others. Requests through the API server still reach them.</summary>
-    public void DisconnectPods(params string[] pods) => Array.ForEach(pods, pod => PostToSandbox($"pods/{namespaceName}/{pod}/disconnect"));
+    /// <summary>
+    /// Disconnects Pods of the sandbox from all others. Requests through the API server still reach them.
+    /// </summary>
+    public void DisconnectPods(params string[] pods) =>
+        Array.ForEach(pods, pod => PostToSandbox($"pods/{namespaceName}/{pod}/disconnect"));
 
-    public void ConnectPods(params string[] pods) => Array.ForEach(pods, pod => PostToSandbox($"pods/{namespaceName}/{pod}/connect"));
+    public void ConnectPods(params string[] pods) =>
+        Array.ForEach(pods, pod => PostToSandbox($"pods/{namespaceName}/{pod}/connect"));
 
     /// <summary>Kills the container of a Pod of the sandbox. Kubernetes restarts it in the same Pod.</summary>
     public void KillContainer(string pod) => PostToSandbox($"pods/{namespaceName}/{pod}/kill");
@@ -187,11 +215,14 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
     public static string NameOf(JsonElement item) => item.At("metadata.name").GetString()!;
 
     private static IEnumerable<JsonObject> Documents(string yaml) =>
-        KubernetesYaml.LoadAllFromString(yaml).Select(static document => JsonNode.Parse(KubernetesJson.Serialize(document))!.AsObject());
+        KubernetesYaml
+            .LoadAllFromString(yaml)
+            .Select(static document => JsonNode.Parse(KubernetesJson.Serialize(document))!.AsObject());
 
     private static string ResourceOf(JsonObject json) => $"{json["kind"]!.GetValue<string>().ToLowerInvariant()}s";
 
-    private void PostToSandbox(string path, string body = "{}") => Send(HttpMethod.Post, $"/sandbox/{path}", body, "application/json");
+    private void PostToSandbox(string path, string body = "{}") =>
+        Send(HttpMethod.Post, $"/sandbox/{path}", body, "application/json");
 
     private string Collection(string resource)
     {
@@ -201,7 +232,8 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
             "customresourcedefinitions" => "/apis/apiextensions.k8s.io/v1",
             "mutatingwebhookconfigurations" => "/apis/admissionregistration.k8s.io/v1",
             "leases" => "/apis/coordination.k8s.io/v1",
-            "roles" or "rolebindings" or "clusterroles" or "clusterrolebindings" => "/apis/rbac.authorization.k8s.io/v1",
+            "roles" or "rolebindings" or "clusterroles" or "clusterrolebindings" =>
+                "/apis/rbac.authorization.k8s.io/v1",
             "poddisruptionbudgets" => $"/apis/{PolicyVersion}",
 
             // Both kinds became stable in Kubernetes 1.21.
@@ -223,7 +255,9 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
     private JsonElement Send(HttpMethod method, string path, string? body = null, string? type = null)
     {
         (int code, string text) = Ask(method, path, body, type);
-        return code < 300 ? JsonDocument.Parse(text).RootElement : throw new InvalidOperationException($"{method} {path}: {code} {text}");
+        return code < 300
+            ? JsonDocument.Parse(text).RootElement
+            : throw new InvalidOperationException($"{method} {path}: {code} {text}");
     }
 
     private (int Code, string Text) Ask(

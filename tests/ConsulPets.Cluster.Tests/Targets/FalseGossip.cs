@@ -5,16 +5,20 @@ using System.Text;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// Makes a Consul agent believe that a member is leaving, until that member sends news. The same happens when the agent synchronizes in the wrong moment
-/// with one that still lists the member as left: <see href="https://github.com/hashicorp/consul/issues/13379"/>, and MergeRemoteState in serf/delegate.go
-/// of hashicorp/serf. This class sends such a synchronization, in the protocol of hashicorp/memberlist. Gossip must not be encrypted.
+/// Makes a Consul agent believe that a member is leaving, until that member sends news. The same happens when the agent
+/// synchronizes in the wrong moment with one that still lists the member as left:
+/// <see href="https://github.com/hashicorp/consul/issues/13379"/>, and MergeRemoteState in serf/delegate.go of
+/// hashicorp/serf. This class sends such a synchronization, in the protocol of hashicorp/memberlist. Gossip must not be
+/// encrypted.
 /// </summary>
 internal static class FalseGossip
 {
     private const byte SyncOfMemberlist = 6;
     private const byte SyncOfSerf = 2;
 
-    /// <param name="time">A Lamport time later than that of any message so far: each change of a member is one tick.</param>
+    /// <param name="time">
+    /// A Lamport time later than that of any message so far: each change of a member is one tick.
+    /// </param>
     public static void ReportAsLeft(string agentAddress, string member, ulong time = 1000)
     {
         byte[] state =

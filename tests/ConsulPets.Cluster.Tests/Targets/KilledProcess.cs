@@ -11,8 +11,8 @@ public static class KilledProcess
     private const int RunsPerWrite = 3;
 
     /// <summary>
-    /// Runs the same command until it has made its last write, and kills it once after each kind of write, or in the weekly matrix after
-    /// each write.
+    /// Runs the same command until it has made its last write, and kills it once after each kind of write, or in the
+    /// weekly matrix after each write.
     /// </summary>
     /// <returns>The kinds of the writes after which it was killed, in order.</returns>
     public static List<string> RunToEnd(TestNamespace ns, string command, string lastKind)
@@ -33,7 +33,9 @@ public static class KilledProcess
             writes.Add(last);
         }
 
-        throw new InvalidOperationException($"'{command}' is not done after {MaximumRuns} runs: {string.Join(", ", writes)}");
+        throw new InvalidOperationException(
+            $"'{command}' is not done after {MaximumRuns} runs: {string.Join(", ", writes)}"
+        );
     }
 
     /// <summary>Runs a command until its first write that is not skipped.</summary>
@@ -44,9 +46,12 @@ public static class KilledProcess
     public static string? Run(TestNamespace ns, string command, IEnumerable<string> skipped)
     {
         string script =
-            $"$image = '{ns.Cluster.ConsulImage}'; $other = '{ns.Cluster.OtherConsulImage}'; Import-Module '{Repository.Manifest}'; {command} "
-            + $"-KubeConfig '{ns.KubeConfig}' -Confirm:$false -Verbose";
-        using Process process = Process.Start(OwnSession.For("ConsulPets.FreshProcess.dll", $"--kill-after-write={string.Join(',', skipped)}", script))!;
+            $"$image = '{ns.Cluster.ConsulImage}'; $other = '{ns.Cluster.OtherConsulImage}'; "
+            + $"Import-Module '{Repository.Manifest}'; "
+            + $"{command} -KubeConfig '{ns.KubeConfig}' -Confirm:$false -Verbose";
+        using Process process = Process.Start(
+            OwnSession.For("ConsulPets.FreshProcess.dll", $"--kill-after-write={string.Join(',', skipped)}", script)
+        )!;
         Task<string> output = process.StandardOutput.ReadToEndAsync();
         if (!process.WaitForExit(Wait.Limit))
         {
@@ -59,7 +64,10 @@ public static class KilledProcess
         int at = text.IndexOf(Killed, StringComparison.Ordinal);
         if (at < 0)
         {
-            Assert.True(process.ExitCode == 0 && !text.Contains("\nerror: ", StringComparison.Ordinal), $"'{command}' ended with {process.ExitCode}:\n{text}");
+            Assert.True(
+                process.ExitCode == 0 && !text.Contains("\nerror: ", StringComparison.Ordinal),
+                $"'{command}' ended with {process.ExitCode}:\n{text}"
+            );
             return null;
         }
 

@@ -2,7 +2,9 @@ using System.Diagnostics;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Asks every server for the leader each 100 ms, and remembers all leaders and the longest time without one.</summary>
+/// <summary>
+/// Asks every server for the leader each 100 ms, and remembers all leaders and the longest time without one.
+/// </summary>
 public sealed class LeaderWatch : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
@@ -20,7 +22,13 @@ public sealed class LeaderWatch : IDisposable
     public LeaderWatch(TestNamespace ns, params string[] servers)
     {
         // A thread for each, so that a server that does not answer does not delay the others.
-        threads = [.. servers.Select(server => new Thread(() => Watch(() => ns.Api.Leader(server, Timeout))) { IsBackground = true })];
+        threads =
+        [
+            .. servers.Select(server => new Thread(() => Watch(() => ns.Api.Leader(server, Timeout)))
+            {
+                IsBackground = true,
+            }),
+        ];
         Array.ForEach(threads, static thread => thread.Start());
     }
 
@@ -36,7 +44,10 @@ public sealed class LeaderWatch : IDisposable
         }
     }
 
-    /// <summary>Ends the watch, and returns the longest time in which no server knew a leader. It is too long by at most one pause.</summary>
+    /// <summary>
+    /// Ends the watch, and returns the longest time in which no server knew a leader. It is too long by at most one
+    /// pause.
+    /// </summary>
     public TimeSpan End()
     {
         ending.Cancel();

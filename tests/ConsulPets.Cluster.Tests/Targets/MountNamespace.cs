@@ -16,7 +16,9 @@ internal static class MountNamespace
         const string Missing = "needs an account that can create a mount namespace (unshare --mount --map-root-user)";
         try
         {
-            using Process process = Process.Start(new ProcessStartInfo("unshare", ["--mount", "--map-root-user", "true"]) { RedirectStandardError = true })!;
+            using Process process = Process.Start(
+                new ProcessStartInfo("unshare", ["--mount", "--map-root-user", "true"]) { RedirectStandardError = true }
+            )!;
             process.WaitForExit();
             return process.ExitCode == 0 ? null : Missing;
         }

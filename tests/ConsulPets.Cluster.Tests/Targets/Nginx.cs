@@ -4,8 +4,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// A real nginx in front of the API server, as with Rancher. Like an ingress, it passes WebSockets and does not buffer watches. Its limits are the defaults:
-/// 8 KB for a request line, 1 MB for a body, and 60 seconds without an answer.
+/// A real nginx in front of the API server, as with Rancher. Like an ingress, it passes WebSockets and does not buffer
+/// watches. Its limits are the defaults: 8 KB for a request line, 1 MB for a body, and 60 seconds without an answer.
 /// </summary>
 internal sealed class Nginx : IDisposable
 {
@@ -20,7 +20,10 @@ internal sealed class Nginx : IDisposable
         int port = Background.FreePort();
         using X509Certificate2 certificate = Background.NewCertificate();
         Relay = (new Uri($"https://127.0.0.1:{port}"), certificate.ExportCertificatePem());
-        File.WriteAllText(Path.Combine(folder, "tls.pem"), $"{Relay.CA}\n{certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()}\n");
+        File.WriteAllText(
+            Path.Combine(folder, "tls.pem"),
+            $"{Relay.CA}\n{certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()}\n"
+        );
         File.WriteAllText(
             Path.Combine(folder, "nginx.conf"),
             $$"""
@@ -49,8 +52,13 @@ internal sealed class Nginx : IDisposable
             }
             """
         );
-        process = Process.Start(Background.Program("nginx", folder, [Program, "-p", folder, "-c", "nginx.conf", "-e", "stderr"]))!;
-        Wait.Until(() => Background.Accepts(port), () => $"nginx does not listen\n{File.ReadAllText(Path.Combine(folder, "nginx.log"))}");
+        process = Process.Start(
+            Background.Program("nginx", folder, [Program, "-p", folder, "-c", "nginx.conf", "-e", "stderr"])
+        )!;
+        Wait.Until(
+            () => Background.Accepts(port),
+            () => $"nginx does not listen\n{File.ReadAllText(Path.Combine(folder, "nginx.log"))}"
+        );
     }
 
     public static string? SkipReason { get; } = File.Exists(Program) ? null : "needs nginx: run tests/cluster/nginx.sh";
@@ -59,17 +67,27 @@ internal sealed class Nginx : IDisposable
     public (Uri Server, string CA) Relay { get; }
 
     /// <summary>Opens a session as the operator of a namespace, whose requests pass through nginx.</summary>
-    public Shell OperatorShell(TestNamespace ns) => ns.NewShell(ns.WriteKubeConfig("nginx.kubeconfig", $"{{ token: {ns.BearerToken} }}", Relay));
+    public Shell OperatorShell(TestNamespace ns) =>
+        ns.NewShell(ns.WriteKubeConfig("nginx.kubeconfig", $"{{ token: {ns.BearerToken} }}", Relay));
 
-    /// <summary>Asserts that nginx rejected no request for its size, and that no request line is longer than 4 KB.</summary>
+    /// <summary>
+    /// Asserts that nginx rejected no request for its size, and that no request line is longer than 4 KB.
+    /// </summary>
     public void AssertRequestsAreSmall()
     {
-        string[][] requests = [.. File.ReadLines(Path.Combine(folder, "access.log")).Select(static line => line.Split(' ', 3))];
+        string[][] requests =
+        [
+            .. File.ReadLines(Path.Combine(folder, "access.log")).Select(static line => line.Split(' ', 3)),
+        ];
         Assert.NotEmpty(requests);
         Assert.Empty(
             requests
-                .Where(static request => request is ["400" or "413" or "414", "-" or "", _] || request[^1].Length > LongestRequestLine)
-                .Select(static request => $"{request[0]} for a line of {request[^1].Length} bytes: {request[^1].Split('?')[0]}")
+                .Where(static request =>
+                    request is ["400" or "413" or "414", "-" or "", _] || request[^1].Length > LongestRequestLine
+                )
+                .Select(static request =>
+                    $"{request[0]} for a line of {request[^1].Length} bytes: {request[^1].Split('?')[0]}"
+                )
         );
     }
 

@@ -37,7 +37,9 @@ public sealed class PodWatch : IDisposable
     public void AssertReplaced(int times)
     {
         AssertNeverTwoDown();
-        Assert.All(uids, pod => Assert.True(pod.Value.Count - 1 == times, $"{pod.Key} was replaced {pod.Value.Count - 1} times"));
+        Assert.All(uids, pod =>
+            Assert.True(pod.Value.Count - 1 == times, $"{pod.Key} was replaced {pod.Value.Count - 1} times")
+        );
     }
 
     public void Dispose()
@@ -50,7 +52,9 @@ public sealed class PodWatch : IDisposable
         !pod.GetProperty("metadata").TryGetProperty("deletionTimestamp", out _)
         && pod.TryGetProperty("status", out JsonElement status)
         && status.TryGetProperty("containerStatuses", out JsonElement containers)
-        && containers.EnumerateArray().All(static container => container.GetProperty("state").TryGetProperty("running", out _));
+        && containers
+            .EnumerateArray()
+            .All(static container => container.GetProperty("state").TryGetProperty("running", out _));
 
     // The last changes can still be on their way.
     private void End()

@@ -2,7 +2,9 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>A webhook that replaces one image whenever an object is created or updated, as a registry mirror does.</summary>
+/// <summary>
+/// A webhook that replaces one image whenever an object is created or updated, as a registry mirror does.
+/// </summary>
 internal sealed class RegistryMirror : IDisposable
 {
     private readonly string image;

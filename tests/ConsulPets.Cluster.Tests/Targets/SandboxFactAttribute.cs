@@ -6,7 +6,8 @@ public sealed class SandboxFactAttribute : FactAttribute
 {
     public bool NeedsKubectl { get; set; }
 
-    public override string? Skip => TestCluster.SkipReason(ClusterKind.Sandbox) ?? (NeedsKubectl ? Kubectl.SkipReason : null);
+    public override string? Skip =>
+        TestCluster.SkipReason(ClusterKind.Sandbox) ?? (NeedsKubectl ? Kubectl.SkipReason : null);
 }
 
 [AttributeUsage(AttributeTargets.Method)]

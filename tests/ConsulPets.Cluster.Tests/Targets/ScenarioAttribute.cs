@@ -4,8 +4,9 @@ using Xunit.Sdk;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// A scenario with real Consul servers. It runs where it proves more: on a real cluster if it is about Kubernetes, on the sandbox if it is about Consul and the
-/// planner. In the weekly matrix, it runs on both. It is only in the tier "all", unless a trait names another one.
+/// A scenario with real Consul servers. It runs where it proves more: on a real cluster if it is about Kubernetes, on
+/// the sandbox if it is about Consul and the planner. In the weekly matrix, it runs on both. It is only in the tier
+/// "all", unless a trait names another one.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 [XunitTestCaseDiscoverer("ConsulPets.Cluster.Tests.ScenarioDiscoverer", "ConsulPets.Cluster.Tests")]
@@ -51,10 +52,16 @@ public sealed class ScenarioAttribute : FactAttribute
     public bool NeedsRealCluster { get; set; }
 }
 
-/// <summary>Creates a test case for each cluster that a scenario runs on. The test's only parameter is the cluster.</summary>
+/// <summary>
+/// Creates a test case for each cluster that a scenario runs on. The test's only parameter is the cluster.
+/// </summary>
 public sealed class ScenarioDiscoverer(IMessageSink messages) : IXunitTestCaseDiscoverer
 {
-    public IEnumerable<IXunitTestCase> Discover(ITestFrameworkDiscoveryOptions discoveryOptions, ITestMethod testMethod, IAttributeInfo factAttribute)
+    public IEnumerable<IXunitTestCase> Discover(
+        ITestFrameworkDiscoveryOptions discoveryOptions,
+        ITestMethod testMethod,
+        IAttributeInfo factAttribute
+    )
     {
         TestMethodDisplay display = discoveryOptions.MethodDisplayOrDefault();
         TestMethodDisplayOptions options = discoveryOptions.MethodDisplayOptionsOrDefault();
@@ -62,25 +69,67 @@ public sealed class ScenarioDiscoverer(IMessageSink messages) : IXunitTestCaseDi
         {
             object[] arguments = [kind];
             string? reason = TestCluster.SkipReason(kind)
-                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsMountNamespace)) ? MountNamespace.SkipReason : null)
-                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsKubectl)) ? Kubectl.SkipReason : null)
-                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsHelm)) ? Helm.SkipReason : null)
-                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsArgoCD)) ? ArgoCD.SkipReason : null)
-                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsS3)) ? ObjectStore.SkipReason : null)
-                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsNginx)) ? Nginx.SkipReason : null)
-                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsPrometheus)) ? Prometheus.SkipReason : null)
-                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsVault)) ? Vault.SkipReason : null)
-                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsPatroni)) ? Patroni.SkipReason : null)
-                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsCoreDns)) ? CoreDns.SkipReason : null)
-                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsChart)) ? ChartMesh.SkipReason : null)
-                ?? ConsulSkipReason(kind, factAttribute.GetNamedArgument<string?>(nameof(ScenarioAttribute.NeedsConsul)))
                 ?? (
-                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsOldImages)) && TestCluster.OldImages is null
-                        ? "needs two older versions of Consul: export CONSULPETS_TEST_OLD_IMAGES=\"$(tests/cluster/old-consul.sh)\""
+                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsMountNamespace))
+                        ? MountNamespace.SkipReason
                         : null
                 )
                 ?? (
-                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsModernImages)) && TestCluster.ModernImages is null
+                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsKubectl))
+                        ? Kubectl.SkipReason
+                        : null
+                )
+                ?? (factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsHelm)) ? Helm.SkipReason : null)
+                ?? (
+                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsArgoCD))
+                        ? ArgoCD.SkipReason
+                        : null
+                )
+                ?? (
+                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsS3))
+                        ? ObjectStore.SkipReason
+                        : null
+                )
+                ?? (
+                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsNginx)) ? Nginx.SkipReason : null
+                )
+                ?? (
+                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsPrometheus))
+                        ? Prometheus.SkipReason
+                        : null
+                )
+                ?? (
+                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsVault)) ? Vault.SkipReason : null
+                )
+                ?? (
+                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsPatroni))
+                        ? Patroni.SkipReason
+                        : null
+                )
+                ?? (
+                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsCoreDns))
+                        ? CoreDns.SkipReason
+                        : null
+                )
+                ?? (
+                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsChart))
+                        ? ChartMesh.SkipReason
+                        : null
+                )
+                ?? ConsulSkipReason(
+                    kind,
+                    factAttribute.GetNamedArgument<string?>(nameof(ScenarioAttribute.NeedsConsul))
+                )
+                ?? (
+                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsOldImages))
+                    && TestCluster.OldImages is null
+                        ? "needs two older versions of Consul: "
+                            + "export CONSULPETS_TEST_OLD_IMAGES=\"$(tests/cluster/old-consul.sh)\""
+                        : null
+                )
+                ?? (
+                    factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsModernImages))
+                    && TestCluster.ModernImages is null
                         ? "needs two modern versions of Consul: see CONSULPETS_TEST_MODERN_IMAGES in CONTRIBUTING.md"
                         : null
                 );

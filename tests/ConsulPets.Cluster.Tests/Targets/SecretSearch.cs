@@ -6,8 +6,8 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// Searches for the secret values of the sets in everything that a namespace stores outside Secrets, in the logs of its Pods, in the output of commands, and in
-/// files.
+/// Searches for the secret values of the sets in everything that a namespace stores outside Secrets, in the logs of its
+/// Pods, in the output of commands, and in files.
 /// </summary>
 public sealed partial class SecretSearch(ClusterApi api)
 {
@@ -56,14 +56,24 @@ public sealed partial class SecretSearch(ClusterApi api)
         IEnumerable<string> files =
             secrets.Length == 0
                 ? []
-                : Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories).Where(file => secrets.Any(File.ReadAllText(file).Contains));
+                : Directory
+                    .EnumerateFiles(folder, "*", SearchOption.AllDirectories)
+                    .Where(file => secrets.Any(File.ReadAllText(file).Contains));
         string[] all = [.. secrets, .. credentials];
-        Assert.Empty(Texts().Where(found => all.Any(found.Text.Contains)).Select(static found => found.Where).Concat(files).Distinct());
+        Assert.Empty(
+            Texts()
+                .Where(found => all.Any(found.Text.Contains))
+                .Select(static found => found.Where)
+                .Concat(files)
+                .Distinct()
+        );
     }
 
     private IEnumerable<(string Where, string Text)> Texts() =>
         [
-            .. Stored.SelectMany(resource => api.List(resource).Select(item => ($"{resource}/{ClusterApi.NameOf(item)}", item.GetRawText()))),
+            .. Stored.SelectMany(resource =>
+                api.List(resource).Select(item => ($"{resource}/{ClusterApi.NameOf(item)}", item.GetRawText()))
+            ),
             .. api.Names("pods").Select(pod => ($"the log of {pod}", api.Log(pod))),
             .. output.Select(static text => ("the output of a command", text)),
         ];
@@ -73,8 +83,8 @@ public sealed partial class SecretSearch(ClusterApi api)
             ? data.EnumerateObject().Select(static entry => Encoding.UTF8.GetString(entry.Value.GetBytesFromBase64()))
             : [];
 
-    // The secret parts of an entry, as text and as base64: all strings of a configuration, and the lines of a key (elliptic curve, PKCS 8) with its
-    // private part. The public part is in the certificate too.
+    // The secret parts of an entry, as text and as base64: all strings of a configuration, and the lines of a key
+    // (elliptic curve, PKCS 8) with its private part. The public part is in the certificate too.
     private static IEnumerable<string> Forms(string entry)
     {
         IEnumerable<string> values = entry switch

@@ -38,7 +38,10 @@ public sealed class SecretSearchTests
                 Assert.Equal("PetSetNotFound", shell.Run($"Get-ConsulPetSet {Value} @kube").ErrorId);
                 break;
             case "written":
-                File.WriteAllText(Path.Combine(ns.Folder, "report"), Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(Value)));
+                File.WriteAllText(
+                    Path.Combine(ns.Folder, "report"),
+                    Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes(Value))
+                );
                 break;
         }
 

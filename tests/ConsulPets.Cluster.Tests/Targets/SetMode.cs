@@ -3,17 +3,21 @@ using System.Management.Automation;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// How scenarios create and reach their sets. By default, sets are not secured, and the module reaches them through the API server's proxy. If
-/// CONSULPETS_TEST_SETS is ApiProxy, PortForward, or Direct, sets are secured, and the module reaches them through that connection.
+/// How scenarios create and reach their sets. By default, sets are not secured, and the module reaches them through the
+/// API server's proxy. If CONSULPETS_TEST_SETS is ApiProxy, PortForward, or Direct, sets are secured, and the module
+/// reaches them through that connection.
 /// </summary>
 public static class SetMode
 {
     /// <summary>The connection to secured sets, or null if sets are not secured.</summary>
-    public static string? Via { get; } = Environment.GetEnvironmentVariable("CONSULPETS_TEST_SETS") is { Length: > 0 } via ? via : null;
+    public static string? Via { get; } =
+        Environment.GetEnvironmentVariable("CONSULPETS_TEST_SETS") is { Length: > 0 } via ? via : null;
 
     /// <summary>Makes New-ConsulPetSet secure all sets of a session, if the variable asks for it.</summary>
     /// <param name="shell">The session.</param>
-    /// <param name="hasPlainGossip">Whether to leave out gossip encryption, for tests that send gossip themselves.</param>
+    /// <param name="hasPlainGossip">
+    /// Whether to leave out gossip encryption, for tests that send gossip themselves.
+    /// </param>
     public static void Apply(Shell shell, bool hasPlainGossip = false)
     {
         if (Via is not null)
@@ -21,14 +25,19 @@ public static class SetMode
             shell.Set(
                 "PSDefaultParameterValues",
                 hasPlainGossip
-                    ? new DefaultParameterDictionary { ["New-ConsulPetSet:Tls"] = true, ["New-ConsulPetSet:Acl"] = true }
+                    ? new DefaultParameterDictionary
+                    {
+                        ["New-ConsulPetSet:Tls"] = true,
+                        ["New-ConsulPetSet:Acl"] = true,
+                    }
                     : new DefaultParameterDictionary { ["New-ConsulPetSet:Secure"] = true }
             );
         }
     }
 
     /// <summary>Turns that off again, for tests that are about sets without security.</summary>
-    public static void AllowUnsecuredSets(Shell shell) => shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary());
+    public static void AllowUnsecuredSets(Shell shell) =>
+        shell.Set("PSDefaultParameterValues", new DefaultParameterDictionary());
 
     /// <summary>Connects a session to a new set, if sets are secured.</summary>
     public static void Connect(Shell shell, string set)

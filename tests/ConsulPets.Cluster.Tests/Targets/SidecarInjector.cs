@@ -3,8 +3,8 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// A mutating webhook that puts a sidecar first into each new Pod of one namespace, as the classic injector of Linkerd does. The sidecar ends only on SIGTERM.
-/// The API server must run on this machine.
+/// A mutating webhook that puts a sidecar first into each new Pod of one namespace, as the classic injector of Linkerd
+/// does. The sidecar ends only on SIGTERM. The API server must run on this machine.
 /// </summary>
 internal sealed class SidecarInjector : IDisposable
 {
@@ -32,7 +32,9 @@ internal sealed class SidecarInjector : IDisposable
     private readonly AdmissionWebhook webhook;
 
     /// <param name="ns">The namespace.</param>
-    /// <param name="honorsAnnotations">Whether Linkerd's annotations can ask for no sidecar, or a native one. An unknown injector ignores them.</param>
+    /// <param name="honorsAnnotations">
+    /// Whether Linkerd's annotations can ask for no sidecar, or a native one. An unknown injector ignores them.
+    /// </param>
     public SidecarInjector(TestNamespace ns, bool honorsAnnotations)
     {
         this.honorsAnnotations = honorsAnnotations;
@@ -59,6 +61,8 @@ internal sealed class SidecarInjector : IDisposable
         }
 
         sidecar["restartPolicy"] = "Always";
-        return pod["spec"]!["initContainers"] is null ? ("/spec/initContainers", new JsonArray(sidecar)) : ("/spec/initContainers/0", sidecar);
+        return pod["spec"]!["initContainers"] is null
+            ? ("/spec/initContainers", new JsonArray(sidecar))
+            : ("/spec/initContainers/0", sidecar);
     }
 }

@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// Holds each server of a set in the middle of its start, after Raft has begun and before the HTTP API listens. The PID file is a named pipe, so
-/// Consul waits there until this class reads it.
+/// Holds each server of a set in the middle of its start, after Raft has begun and before the HTTP API listens. The PID
+/// file is a named pipe, so Consul waits there until this class reads it.
 /// </summary>
 public sealed class SlowStart : IDisposable
 {
@@ -45,7 +45,10 @@ public sealed class SlowStart : IDisposable
         HashSet<string> released = [.. Containers().Select(static container => container.Id)];
         while (!ending.Token.WaitHandle.WaitOne(TimeSpan.FromSeconds(1)))
         {
-            foreach ((string pod, string id, _) in Containers().Where(one => DateTime.UtcNow - one.Started > Hold && !released.Contains(one.Id)))
+            foreach (
+                (string pod, string id, _) in Containers()
+                    .Where(one => DateTime.UtcNow - one.Started > Hold && !released.Contains(one.Id))
+            )
             {
                 try
                 {
@@ -53,7 +56,11 @@ public sealed class SlowStart : IDisposable
                     released.Add(id);
                 }
                 catch (Exception exception)
-                    when (exception is InvalidOperationException or System.Net.WebSockets.WebSocketException or k8s.Autorest.HttpOperationException)
+                    when (exception
+                            is InvalidOperationException
+                                or System.Net.WebSockets.WebSocketException
+                                or k8s.Autorest.HttpOperationException
+                    )
                 {
                     // Consul has not reached the pipe yet, or the container has ended.
                 }
@@ -63,8 +70,13 @@ public sealed class SlowStart : IDisposable
 
     private IEnumerable<(string Pod, string Id, DateTime Started)> Containers() =>
         from pod in ns.Api.List("pods")
-        where char.IsAsciiDigit(ClusterApi.NameOf(pod)[^1]) && pod.At("status").TryGetProperty("containerStatuses", out _)
+        where
+            char.IsAsciiDigit(ClusterApi.NameOf(pod)[^1]) && pod.At("status").TryGetProperty("containerStatuses", out _)
         let container = pod.At("status.containerStatuses")[0]
         where container.At("state").TryGetProperty("running", out JsonElement _)
-        select (ClusterApi.NameOf(pod), container.At("containerID").GetString()!, container.At("state.running.startedAt").GetDateTimeOffset().UtcDateTime);
+        select (
+            ClusterApi.NameOf(pod),
+            container.At("containerID").GetString()!,
+            container.At("state.running.startedAt").GetDateTimeOffset().UtcDateTime
+        );
 }

@@ -3,8 +3,9 @@ using System.Diagnostics;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// Writes a key every 200 ms, through any server that answers, and remembers the acknowledged ones. In the weekly matrix, it writes every 50 ms, to measure
-/// the interruptions for docs/availability.md. It starts with <see cref="UserData"/>.
+/// Writes a key every 200 ms, through any server that answers, and remembers the acknowledged ones. In the weekly
+/// matrix, it writes every 50 ms, to measure the interruptions for docs/availability.md. It starts with
+/// <see cref="UserData"/>.
 /// </summary>
 public sealed class SteadyWriter : IDisposable
 {
@@ -23,7 +24,9 @@ public sealed class SteadyWriter : IDisposable
     public SteadyWriter(TestNamespace ns, params string[] servers)
         : this(ns, (server, key) => ns.Api.TryPutKey(server, key), servers) { }
 
-    /// <summary>Writes with a function that takes the server and the key, and returns whether Consul acknowledged the write.</summary>
+    /// <summary>
+    /// Writes with a function that takes the server and the key, and returns whether Consul acknowledged the write.
+    /// </summary>
     public SteadyWriter(TestNamespace ns, Func<string, string, bool> put, string[] servers)
     {
         this.put = put;
@@ -47,12 +50,17 @@ public sealed class SteadyWriter : IDisposable
 
         bool Put(string server, string key)
         {
-            string entry = $$"""{"Kind":"service-intentions","Name":"{{ServiceOf(key)}}","Sources":[{"Name":"web","Action":"deny"}]}""";
-            return ns.Api.TryAskConsul(HttpMethod.Put, server, "config", TimeSpan.FromSeconds(10), entry) is not null && ns.Api.TryPutKey(server, key);
+            string entry =
+                $$"""{"Kind":"service-intentions","Name":"{{ServiceOf(key)}}","Sources":[{"Name":"web","Action":"deny"}]}""";
+            return ns.Api.TryAskConsul(HttpMethod.Put, server, "config", TimeSpan.FromSeconds(10), entry) is not null
+                && ns.Api.TryPutKey(server, key);
         }
     }
 
-    /// <summary>Stops writing, asserts that every server has the data and all acknowledged writes, and returns how many there are.</summary>
+    /// <summary>
+    /// Stops writing, asserts that every server has the data and all acknowledged writes, and returns how many there
+    /// are.
+    /// </summary>
     public int AssertNothingLost()
     {
         End();
@@ -60,7 +68,13 @@ public sealed class SteadyWriter : IDisposable
         data.AssertOnEveryServer(sets);
         foreach (string server in UserData.CurrentServers(ns, sets))
         {
-            Assert.Empty(acknowledged.Except(ns.Api.GetConsul(server, $"kv/{prefix}?keys&stale").EnumerateArray().Select(static key => key.GetString())));
+            Assert.Empty(
+                acknowledged.Except(
+                    ns.Api.GetConsul(server, $"kv/{prefix}?keys&stale")
+                        .EnumerateArray()
+                        .Select(static key => key.GetString())
+                )
+            );
             if (HasIntentions)
             {
                 IEnumerable<string?> names = ns

@@ -8,7 +8,8 @@ public sealed class StoredSituation
 {
     private readonly JsonNode situation;
 
-    public StoredSituation(string version, string name) => situation = JsonNode.Parse(File.ReadAllText(Releases.PathOf(version, $"{name}.json")))!;
+    public StoredSituation(string version, string name) =>
+        situation = JsonNode.Parse(File.ReadAllText(Releases.PathOf(version, $"{name}.json")))!;
 
     /// <summary>The previous release, the last two in the tier "all", or all releases in the weekly matrix.</summary>
     public static TheoryData<string> Versions =>
@@ -22,11 +23,13 @@ public sealed class StoredSituation
     public string? Command => (string?)situation["command"];
 
     /// <summary>The servers that the killed command had replaced or removed.</summary>
-    public IReadOnlyList<string> Replaced => [.. situation["replaced"]!.AsArray().Select(static server => (string)server!)];
+    public IReadOnlyList<string> Replaced =>
+        [.. situation["replaced"]!.AsArray().Select(static server => (string)server!)];
 
     /// <summary>
-    /// Creates the objects, and waits until the servers are healthy. Then it replaces the same servers as the killed command, and writes what that command had
-    /// written. The IDs of the recorded servers are replaced with those of the new ones.
+    /// Creates the objects, and waits until the servers are healthy. Then it replaces the same servers as the killed
+    /// command, and writes what that command had written. The IDs of the recorded servers are replaced with those of
+    /// the new ones.
     /// </summary>
     public void Load(TestNamespace ns)
     {
@@ -62,15 +65,25 @@ public sealed class StoredSituation
         }
 
         // A suspend has stopped the servers one at a time, so that the first one can lead alone.
-        for (int size = servers.Length - 1; size > 0 && Command!.StartsWith("Suspend-", StringComparison.Ordinal); size--)
+        for (
+            int size = servers.Length - 1;
+            size > 0 && Command!.StartsWith("Suspend-", StringComparison.Ordinal);
+            size--
+        )
         {
             ns.Api.Patch("statefulsets", "consul", JsonSerializer.Serialize(new { spec = new { replicas = size } }));
-            Wait.Until(() => ns.Api.Names("pods").Length == size && IsVoter(ns, "consul-0"), "the server does not leave");
+            Wait.Until(
+                () => ns.Api.Names("pods").Length == size && IsVoter(ns, "consul-0"),
+                "the server does not leave"
+            );
         }
 
         foreach (JsonNode? item in JsonNode.Parse(changes)!.AsArray())
         {
-            (string resource, string name) = ($"{item!["kind"]}s".ToLowerInvariant(), (string)item["metadata"]!["name"]!);
+            (string resource, string name) = (
+                $"{item!["kind"]}s".ToLowerInvariant(),
+                (string)item["metadata"]!["name"]!
+            );
             if (ns.Api.Names(resource).Contains(name))
             {
                 // A strategic merge confuses the TCP and UDP ports with the same number. No command changes them.
@@ -98,13 +111,17 @@ public sealed class StoredSituation
         );
     }
 
-    // The sandbox runs any image, but real nodes have only the tested one. A recorded operation notices this change of its template.
+    // The sandbox runs any image, but real nodes have only the tested one. A recorded operation notices this change of
+    // its template.
     private static string JsonFor(TestNamespace ns, JsonNode recorded) =>
         ns.Cluster.Kind == ClusterKind.Real
-            ? recorded.ToJsonString().Replace("hashicorp/consul:1.8.7", ns.Cluster.ConsulImage, StringComparison.Ordinal)
+            ? recorded
+                .ToJsonString()
+                .Replace("hashicorp/consul:1.8.7", ns.Cluster.ConsulImage, StringComparison.Ordinal)
             : recorded.ToJsonString();
 
-    private static string NodeId(TestNamespace ns, string server) => ns.Api.GetConsul(server, "agent/self").At("Config.NodeID").GetString()!;
+    private static string NodeId(TestNamespace ns, string server) =>
+        ns.Api.GetConsul(server, "agent/self").At("Config.NodeID").GetString()!;
 
     private static bool IsVoter(TestNamespace ns, string server)
     {

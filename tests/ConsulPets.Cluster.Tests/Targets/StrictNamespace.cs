@@ -6,22 +6,29 @@ namespace ConsulPets.Cluster.Tests;
 internal static class StrictNamespace
 {
     /// <summary>The parameter of New-ConsulPetSet for servers that fit <see cref="MakeStrict"/>.</summary>
-    public const string ServerResources = "-Resources @{ requests = @{ cpu = '200m'; memory = '512Mi' }; limits = @{ cpu = '800m'; memory = '1Gi' } }";
+    public const string ServerResources =
+        "-Resources @{ requests = @{ cpu = '200m'; memory = '512Mi' }; limits = @{ cpu = '800m'; memory = '1Gi' } }";
 
     /// <summary>The least memory of a container in <see cref="MakeStrict"/>, in MiB.</summary>
     public const int LeastMemory = 144;
 
     private const string Name = "strict";
 
-    /// <summary>Sets the Pod Security Standard "restricted", a LimitRange, and the quota of <see cref="LeaveRoomForOnePod"/>.</summary>
+    /// <summary>
+    /// Sets the Pod Security Standard "restricted", a LimitRange, and the quota of <see cref="LeaveRoomForOnePod"/>.
+    /// </summary>
     public static void MakeStrict(this TestNamespace ns, int servers, bool hasSidecars)
     {
         ns.EnforceRestricted();
-        ns.SetLimitRange($"min: {{ cpu: 50m, memory: {LeastMemory}Mi }}, maxLimitRequestRatio: {{ cpu: '4', memory: '2' }}");
+        ns.SetLimitRange(
+            $"min: {{ cpu: 50m, memory: {LeastMemory}Mi }}, maxLimitRequestRatio: {{ cpu: '4', memory: '2' }}"
+        );
         ns.LeaveRoomForOnePod(servers, hasSidecars);
     }
 
-    /// <summary>Sets a quota for servers with <see cref="ServerResources"/>, and one more Pod with the limits 500m and 256Mi.</summary>
+    /// <summary>
+    /// Sets a quota for servers with <see cref="ServerResources"/>, and one more Pod with the limits 500m and 256Mi.
+    /// </summary>
     public static void LeaveRoomForOnePod(this TestNamespace ns, int servers, bool hasSidecars)
     {
         int sidecars = hasSidecars ? servers + 1 : 0;
@@ -34,17 +41,30 @@ internal static class StrictNamespace
 
     public static void EnforceRestricted(this TestNamespace ns)
     {
-        ns.Api.Patch("namespaces", ns.Name, """{ "metadata": { "labels": { "pod-security.kubernetes.io/enforce": "restricted" } } }""");
-        Wait.Until(() => ns.Api.TryPod().Contains("violates PodSecurity", StringComparison.Ordinal), "the Pod Security Standard has no effect");
+        ns.Api.Patch(
+            "namespaces",
+            ns.Name,
+            """{ "metadata": { "labels": { "pod-security.kubernetes.io/enforce": "restricted" } } }"""
+        );
+        Wait.Until(
+            () => ns.Api.TryPod().Contains("violates PodSecurity", StringComparison.Ordinal),
+            "the Pod Security Standard has no effect"
+        );
     }
 
     /// <summary>Creates or changes the LimitRange for containers.</summary>
     /// <param name="ns">The namespace.</param>
     /// <param name="limits">Its fields in YAML, for example <c>min: { cpu: 50m }, max: { cpu: '2' }</c>.</param>
     public static void SetLimitRange(this TestNamespace ns, string limits) =>
-        ns.Api.Apply($"apiVersion: v1\nkind: LimitRange\nmetadata: {{ name: {Name} }}\nspec: {{ limits: [{{ type: Container, {limits} }}] }}", "tests");
+        ns.Api.Apply(
+            $"apiVersion: v1\nkind: LimitRange\nmetadata: {{ name: {Name} }}\nspec: {{ limits: [{{ type: "
+                + $"Container, {limits} }}] }}",
+            "tests"
+        );
 
-    /// <summary>Creates or changes the quota. The amounts apply to requests and to limits, so each container must have both.</summary>
+    /// <summary>
+    /// Creates or changes the quota. The amounts apply to requests and to limits, so each container must have both.
+    /// </summary>
     public static void SetQuota(this TestNamespace ns, int pods, string cpu, string memory)
     {
         ns.Api.Apply(

@@ -6,9 +6,16 @@ namespace ConsulPets.Cluster.Tests;
 /// <summary>A cluster that the tests run on.</summary>
 public sealed partial class TestCluster
 {
-    private static readonly string? RealKubeConfig = Environment.GetEnvironmentVariable("CONSULPETS_TEST_KUBECONFIG") is { Length: > 0 } path ? path : null;
-    private static readonly Lazy<TestCluster> Real = new(static () => new TestCluster(ClusterKind.Real, RealKubeConfig!));
-    private static readonly Lazy<TestCluster> Sandbox = new(static () => new TestCluster(ClusterKind.Sandbox, SandboxProcess.Start().KubeConfig));
+    private static readonly string? RealKubeConfig = Environment.GetEnvironmentVariable("CONSULPETS_TEST_KUBECONFIG")
+        is { Length: > 0 } path
+        ? path
+        : null;
+    private static readonly Lazy<TestCluster> Real = new(static () =>
+        new TestCluster(ClusterKind.Real, RealKubeConfig!)
+    );
+    private static readonly Lazy<TestCluster> Sandbox = new(static () =>
+        new TestCluster(ClusterKind.Sandbox, SandboxProcess.Start().KubeConfig)
+    );
     private readonly Lazy<string> image;
     private Action? end;
     private int namespaces;
@@ -17,9 +24,13 @@ public sealed partial class TestCluster
     {
         Kind = kind;
         AdminKubeConfig = kubeConfig;
-        KubernetesClientConfiguration configuration = KubernetesClientConfiguration.BuildConfigFromConfigFile(kubeConfig);
+        KubernetesClientConfiguration configuration = KubernetesClientConfiguration.BuildConfigFromConfigFile(
+            kubeConfig
+        );
         Server = new Uri(configuration.Host);
-        CaCertificate = string.Concat(configuration.SslCaCerts.Select(static certificate => certificate.ExportCertificatePem() + "\n"));
+        CaCertificate = string.Concat(
+            configuration.SslCaCerts.Select(static certificate => certificate.ExportCertificatePem() + "\n")
+        );
         var client = new k8s.Kubernetes(configuration);
         ApiFor = name => new ClusterApi(client, name);
         image = new Lazy<string>(FindImage);
@@ -34,16 +45,21 @@ public sealed partial class TestCluster
 
     public string ConsulVersion => ConsulImage[(ConsulImage.LastIndexOf(':') + 1)..];
 
-    /// <summary>Whether a leader can hand over to another server, so that a rollout keeps the order of the StatefulSet.</summary>
+    /// <summary>
+    /// Whether a leader can hand over to another server, so that a rollout keeps the order of the StatefulSet.
+    /// </summary>
     public bool TransfersLeadership => HasConsul(1, 15);
 
     /// <summary>Whether its Consul has this version or a later one.</summary>
-    public bool HasConsul(int major, int minor) => Version.Parse(ConsulVersion.Split('-')[0]) >= new Version(major, minor);
+    public bool HasConsul(int major, int minor) =>
+        Version.Parse(ConsulVersion.Split('-')[0]) >= new Version(major, minor);
 
     /// <summary>An image with another name and the same Consul.</summary>
     public string OtherConsulImage => $"{ConsulImage}-b";
 
-    /// <summary>The images of an upgrade from Consul 1.7 to 1.8, whose data the first cannot read. Null if there are none.</summary>
+    /// <summary>
+    /// The images of an upgrade from Consul 1.7 to 1.8, whose data the first cannot read. Null if there are none.
+    /// </summary>
     public static (string From, string To)? OldImages { get; } = ImagesIn("CONSULPETS_TEST_OLD_IMAGES");
 
     /// <summary>The images of an upgrade from Consul 1.22 or later. Null if there are none.</summary>
@@ -63,7 +79,9 @@ public sealed partial class TestCluster
 
     public static TestCluster Of(ClusterKind kind) => kind == ClusterKind.Real ? Real.Value : Sandbox.Value;
 
-    /// <summary>Starts a sandbox for one scenario, whose faults would disturb others. It ends with its last namespace.</summary>
+    /// <summary>
+    /// Starts a sandbox for one scenario, whose faults would disturb others. It ends with its last namespace.
+    /// </summary>
     public static TestCluster NewSandbox()
     {
         (string kubeConfig, Action end) = SandboxProcess.Start();
@@ -85,7 +103,8 @@ public sealed partial class TestCluster
         kind switch
         {
             _ when LinuxFactAttribute.SkipReason is { } reason => reason,
-            ClusterKind.Real when RealKubeConfig is null => "needs a real cluster: export CONSULPETS_TEST_KUBECONFIG=\"$(tests/cluster/up.sh)\"",
+            ClusterKind.Real when RealKubeConfig is null =>
+                "needs a real cluster: export CONSULPETS_TEST_KUBECONFIG=\"$(tests/cluster/up.sh)\"",
             _ => null,
         };
 
@@ -103,7 +122,9 @@ public sealed partial class TestCluster
         Match match = ConsulWithVersion().Match(ApiFor("default").Get("/api/v1/nodes").GetRawText());
         return match.Success
             ? match.Groups[1].Value
-            : throw new InvalidOperationException("the nodes have no image hashicorp/consul: set CONSULPETS_TEST_CONSUL_IMAGE");
+            : throw new InvalidOperationException(
+                "the nodes have no image hashicorp/consul: set CONSULPETS_TEST_CONSUL_IMAGE"
+            );
     }
 
     [GeneratedRegex("docker\\.io/(hashicorp/consul:[0-9]+\\.[0-9]+\\.[0-9]+)\"", RegexOptions.CultureInvariant)]

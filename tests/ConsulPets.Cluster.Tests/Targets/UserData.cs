@@ -3,7 +3,8 @@ using System.Text.Json;
 namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
-/// One item of every kind that users keep in Consul. Servers can vote although they hold different data, so each one is asked for its own copy.
+/// One item of every kind that users keep in Consul. Servers can vote although they hold different data, so each one is
+/// asked for its own copy.
 /// </summary>
 public sealed class UserData
 {
@@ -24,7 +25,10 @@ public sealed class UserData
         string server = Servers(ns, sets)[0];
         Write($"kv/user/{name}", "kept", $"kv/user/{name}", Convert.ToBase64String("kept"u8));
         Register($$"""{"Service":"{{name}}","Port":8080}""", name);
-        Register($$"""{"Kind":"connect-proxy","Service":"{{name}}-proxy","Port":20000,"Proxy":{"DestinationServiceName":"{{name}}"} }""", $"{name}-proxy");
+        Register(
+            $$"""{"Kind":"connect-proxy","Service":"{{name}}-proxy","Port":20000,"Proxy":{"DestinationServiceName":"{{name}}"} }""",
+            $"{name}-proxy"
+        );
         Entry("service-defaults", """ "Protocol":"http" """, "http");
         Entry("service-resolver", """ "ConnectTimeout":"7s" """, "7s");
         Entry("service-router", """ "Routes":[{"Match":{"HTTP":{"PathPrefix":"/kept"}}}] """, "/kept");
@@ -41,7 +45,11 @@ public sealed class UserData
         Create("query", $$"""{"Name":"{{name}}","Service":{"Service":"{{name}}"} }""");
         if (settings.At("DebugConfig.ACLsEnabled").GetBoolean())
         {
-            string policy = ns.Api.PutConsul(server, "acl/policy", $$"""{"Name":"{{name}}","Rules":"key_prefix \"user/\" { policy = \"read\" }"}""");
+            string policy = ns.Api.PutConsul(
+                server,
+                "acl/policy",
+                $$"""{"Name":"{{name}}","Rules":"key_prefix \"user/\" { policy = \"read\" }"}"""
+            );
             string token = ns.Api.PutConsul(server, "acl/token", $$"""{"Policies":[{"Name":"{{name}}"}]}""");
             items.Add(($"acl/policy/{Field(policy, "ID")}", name));
             items.Add(($"acl/token/{Field(token, "AccessorID")}", name));
@@ -54,17 +62,27 @@ public sealed class UserData
         }
 
         void Register(string service, string named) =>
-            Write("catalog/register", $$"""{"Node":"{{Node}}","Address":"127.0.0.1","Service":{{service}} }""", $"catalog/service/{named}", named);
+            Write(
+                "catalog/register",
+                $$"""{"Node":"{{Node}}","Address":"127.0.0.1","Service":{{service}} }""",
+                $"catalog/service/{named}",
+                named
+            );
 
         void Entry(string kind, string fields, string text) =>
             Write("config", $$"""{"Kind":"{{kind}}","Name":"{{name}}",{{fields}}}""", $"config/{kind}/{name}", text);
 
-        void Create(string path, string body) => items.Add(($"{path}/{Field(ns.Api.PostConsul(server, path, body), "ID")}", name));
+        void Create(string path, string body) =>
+            items.Add(($"{path}/{Field(ns.Api.PostConsul(server, path, body), "ID")}", name));
 
-        static string Field(string response, string field) => JsonDocument.Parse(response).RootElement.At(field).ToString();
+        static string Field(string response, string field) =>
+            JsonDocument.Parse(response).RootElement.At(field).ToString();
     }
 
-    /// <summary>Returns the running servers of sets, after each of them has applied all writes so far. The default is the set "consul".</summary>
+    /// <summary>
+    /// Returns the running servers of sets, after each of them has applied all writes so far. The default is the set
+    /// "consul".
+    /// </summary>
     public static string[] CurrentServers(TestNamespace ns, params string[] sets)
     {
         string[] servers = Servers(ns, sets);
@@ -73,7 +91,9 @@ public sealed class UserData
         foreach (string server in servers)
         {
             Wait.Until(
-                () => ns.Api.TryAskConsul(HttpMethod.Get, server, "kv/user/mark?stale&raw", LongestRequest)?.GetString() == mark,
+                () =>
+                    ns.Api.TryAskConsul(HttpMethod.Get, server, "kv/user/mark?stale&raw", LongestRequest)?.GetString()
+                    == mark,
                 $"{server} does not receive writes"
             );
         }
@@ -94,10 +114,14 @@ public sealed class UserData
     /// <summary>Returns the items that running servers of the sets lack.</summary>
     public IEnumerable<(string Server, string Path)> Missing(TestNamespace place, params string[] sets)
     {
-        return from server in CurrentServers(place, sets) from item in items where !Has(server, item.Path, item.Text) select (server, item.Path);
+        return from server in CurrentServers(place, sets)
+            from item in items
+            where !Has(server, item.Path, item.Text)
+            select (server, item.Path);
 
         bool Has(string server, string path, string text) =>
-            place.Api.FindConsul(server, $"{path}?stale")?.GetRawText().Contains(text, StringComparison.Ordinal) == true;
+            place.Api.FindConsul(server, $"{path}?stale")?.GetRawText().Contains(text, StringComparison.Ordinal)
+            == true;
     }
 
     // Only the Pods of a workload's controller have a revision.
@@ -106,8 +130,12 @@ public sealed class UserData
             .. from pod in ns.Api.List("pods")
             let server = ClusterApi.NameOf(pod)
             where sets.DefaultIfEmpty("consul").Any(set => server[..Math.Max(server.LastIndexOf('-'), 0)] == set)
-            where pod.At("metadata").TryGetProperty("labels", out JsonElement labels) && labels.TryGetProperty("controller-revision-hash", out _)
-            where !pod.At("metadata").TryGetProperty("deletionTimestamp", out _) && pod.At("status.phase").GetString() == "Running"
+            where
+                pod.At("metadata").TryGetProperty("labels", out JsonElement labels)
+                && labels.TryGetProperty("controller-revision-hash", out _)
+            where
+                !pod.At("metadata").TryGetProperty("deletionTimestamp", out _)
+                && pod.At("status.phase").GetString() == "Running"
             select server,
         ];
 }

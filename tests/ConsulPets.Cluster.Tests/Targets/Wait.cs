@@ -2,7 +2,9 @@ using System.Diagnostics;
 
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Waits for what the cluster does by itself. The limit is only reached if it never happens, also on a busy machine.</summary>
+/// <summary>
+/// Waits for what the cluster does by itself. The limit is only reached if it never happens, also on a busy machine.
+/// </summary>
 public static class Wait
 {
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(5);

@@ -73,6 +73,12 @@ public sealed class BackupScriptTests : IDisposable
         string errors = process.StandardError.ReadToEnd();
         process.WaitForExit();
         Assert.True(process.ExitCode == 0, errors);
-        return string.Join(' ', folder.GetFiles("*.snap").OrderBy(static file => file.Name).Select(static file => File.ReadAllText(file.FullName).Trim()));
+        return string.Join(
+            ' ',
+            folder
+                .GetFiles("*.snap")
+                .OrderBy(static file => file.Name)
+                .Select(static file => File.ReadAllText(file.FullName).Trim())
+        );
     }
 }

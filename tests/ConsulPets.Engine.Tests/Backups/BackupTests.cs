@@ -9,7 +9,8 @@ namespace ConsulPets.Engine.Tests.Backups;
 
 public class BackupTests : FakeClusterTest
 {
-    private const string CronJobs = """{"resources":[{"name":"cronjobs","kind":"CronJob","namespaced":true},{"name":"cronjobs/status","kind":"CronJob"}]}""";
+    private const string CronJobs =
+        """{"resources":[{"name":"cronjobs","kind":"CronJob","namespaced":true},{"name":"cronjobs/status","kind":"CronJob"}]}""";
     private static readonly BackupSettings Defaults = new(null, null, null, null);
 
     public override async Task InitializeAsync()
@@ -17,7 +18,12 @@ public class BackupTests : FakeClusterTest
         await base.InitializeAsync();
 
         // Kubernetes 1.20 serves Jobs as v1, and CronJobs as v1beta1.
-        Lab.Server.On("GET", "/apis/batch/v1", 200, """{"resources":[{"name":"jobs","kind":"Job","namespaced":true}]}""");
+        Lab.Server.On(
+            "GET",
+            "/apis/batch/v1",
+            200,
+            """{"resources":[{"name":"jobs","kind":"Job","namespaced":true}]}"""
+        );
         Lab.Server.On("GET", "/apis/batch/v1beta1", 200, CronJobs);
     }
 
@@ -33,7 +39,10 @@ public class BackupTests : FakeClusterTest
     public async Task Volume_that_is_not_bound_cannot_be_resized()
     {
         await EnableAsync();
-        JsonObject claim = Lab.Set.Cluster.Find("default", "persistentvolumeclaims", "consul-backup")!.DeepClone().AsObject();
+        JsonObject claim = Lab
+            .Set.Cluster.Find("default", "persistentvolumeclaims", "consul-backup")!
+            .DeepClone()
+            .AsObject();
         claim["status"] = new JsonObject { ["phase"] = "Pending" };
         Lab.Set.Cluster.Put("persistentvolumeclaims", claim);
         await EnableAsync(Defaults with { StorageSize = "10Gi" });
@@ -45,12 +54,17 @@ public class BackupTests : FakeClusterTest
     {
         Lab.Set.Change(static set =>
         {
-            set["spec"]!["template"]!["metadata"]!["annotations"] = new JsonObject { ["vault.hashicorp.com/agent-inject"] = "true" };
+            set["spec"]!["template"]!["metadata"]!["annotations"] = new JsonObject
+            {
+                ["vault.hashicorp.com/agent-inject"] = "true",
+            };
             set["spec"]!["template"]!["spec"]!["containers"]![0]!["ports"]![0]!["containerPort"] = 8501;
         });
         await FailsAsync(ErrorId.BackupNotSupported, () => EnableAsync());
         Assert.Empty(Lab.Server.Writes);
-        Lab.Set.Change(static set => set["metadata"]!["annotations"] = new JsonObject { ["consulpets.io/ca-config-map"] = "copy" });
+        Lab.Set.Change(static set =>
+            set["metadata"]!["annotations"] = new JsonObject { ["consulpets.io/ca-config-map"] = "copy" }
+        );
         Assert.Contains("/credentials/ca.crt", (await EnableAsync()).ToJsonString(), StringComparison.Ordinal);
     }
 
@@ -71,12 +85,18 @@ public class BackupTests : FakeClusterTest
         JsonNode pod = cronJob["spec"]!["jobTemplate"]!["spec"]!["template"]!;
         foreach (string field in (string[])["nodeSelector", "securityContext", "imagePullSecrets"])
         {
-            Assert.True(JsonNode.DeepEquals(Lab.Set.Workload["spec"]!["template"]!["spec"]![field], pod["spec"]![field]));
+            Assert.True(
+                JsonNode.DeepEquals(Lab.Set.Workload["spec"]!["template"]!["spec"]![field], pod["spec"]![field])
+            );
         }
 
         Assert.Equal("hashicorp/consul:1.21.4", (string?)pod["spec"]!["containers"]![0]!["image"]);
         Assert.Contains("\"name\":\"consul-token\"", pod["spec"]!["volumes"]!.ToJsonString(), StringComparison.Ordinal);
-        Assert.Contains("http://consul.default.svc:8500", pod["spec"]!["containers"]![0]!["env"]!.ToJsonString(), StringComparison.Ordinal);
+        Assert.Contains(
+            "http://consul.default.svc:8500",
+            pod["spec"]!["containers"]![0]!["env"]!.ToJsonString(),
+            StringComparison.Ordinal
+        );
 
         // A quota can require limits. A request must not exceed them.
         Assert.Equal(
@@ -87,7 +107,9 @@ public class BackupTests : FakeClusterTest
 
         // Otherwise, Services would send requests to these Pods.
         JsonObject selector = Lab.Set.Workload["spec"]!["selector"]!["matchLabels"]!.AsObject();
-        Assert.DoesNotContain(selector, label => (string?)pod["metadata"]!["labels"]![label.Key] == (string?)label.Value);
+        Assert.DoesNotContain(selector, label =>
+            (string?)pod["metadata"]!["labels"]![label.Key] == (string?)label.Value
+        );
     }
 
     [Fact]
@@ -101,7 +123,10 @@ public class BackupTests : FakeClusterTest
         Assert.Equal(("consul", 5), (backups.PetSet, backups.Schedule.Keep));
         Assert.Equal(
             "4Gi",
-            (string?)Lab.Set.Cluster.Find("default", "persistentvolumeclaims", "consul-backup")!["spec"]!["resources"]!["requests"]!["storage"]
+            (string?)
+                Lab.Set.Cluster.Find("default", "persistentvolumeclaims", "consul-backup")!["spec"]!["resources"]![
+                    "requests"
+                ]!["storage"]
         );
     }
 
@@ -119,7 +144,9 @@ public class BackupTests : FakeClusterTest
             }
         );
         await FailsAsync(ErrorId.BackupNotManaged, () => EnableAsync());
-        await FailsAsync(ErrorId.BackupNotEnabled, () => new BackupStopper(Lab.Cluster, "default", "consul").PlanAsync(purgesVolume: true, Token));
+        await FailsAsync(ErrorId.BackupNotEnabled, () =>
+            new BackupStopper(Lab.Cluster, "default", "consul").PlanAsync(purgesVolume: true, Token)
+        );
         await new BackupStopper(Lab.Cluster, "default", "consul").RunAsync(purgesVolume: true, Token);
         Assert.NotNull(Lab.Set.Cluster.Find("default", plural, "consul-backup"));
     }
@@ -127,12 +154,19 @@ public class BackupTests : FakeClusterTest
     [Theory]
     [InlineData(false, "pause the CronJob", "")]
     [InlineData(true, "delete the CronJob, delete the volume", "cronjobs, persistentvolumeclaims")]
-    public async Task Stored_backups_are_deleted_only_on_request_and_after_their_CronJob(bool purges, string plan, string deleted)
+    public async Task Stored_backups_are_deleted_only_on_request_and_after_their_CronJob(
+        bool purges,
+        string plan,
+        string deleted
+    )
     {
         await EnableAsync();
         var stopper = new BackupStopper(Lab.Cluster, "default", "consul");
 
-        Assert.Equal(plan, string.Join(", ", (await stopper.PlanAsync(purges, Token)).Steps.Select(static step => step.Action)));
+        Assert.Equal(
+            plan,
+            string.Join(", ", (await stopper.PlanAsync(purges, Token)).Steps.Select(static step => step.Action))
+        );
         await stopper.RunAsync(purges, Token);
 
         IEnumerable<FakeRequest> deletions = Lab.Server.Writes.Where(static write => write.Method == "DELETE");
@@ -147,7 +181,11 @@ public class BackupTests : FakeClusterTest
         var preparer = new TemplatePreparer(Lab.Cluster);
         Assert.Null((await preparer.ForUpdateAsync(workload, new TemplateChange(), Token)).Backups);
 
-        PreparedTemplate template = await preparer.ForUpdateAsync(workload, new TemplateChange { Image = "hashicorp/consul:1.22.0" }, Token);
+        PreparedTemplate template = await preparer.ForUpdateAsync(
+            workload,
+            new TemplateChange { Image = "hashicorp/consul:1.22.0" },
+            Token
+        );
         await new OperationWriter(Lab.Cluster, template).PrepareAsync(workload, Token);
         ObservedBackups backups = Assert.Single(await new BackupReader(Lab.Api).ReadAsync("default", "consul", Token));
         Assert.Equal("hashicorp/consul:1.22.0", backups.Image);
@@ -167,10 +205,21 @@ public class BackupTests : FakeClusterTest
             Size = 1,
             IsTested = true,
         };
-        var volume = new BackupVolume(Lab.Cluster with { OnWaiting = _ => killed.Cancel() }, backup.Namespace!, backup.PetSet);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => volume.CopyToAsync(backup.Name, Stream.Null, killed.Token));
+        var volume = new BackupVolume(
+            Lab.Cluster with
+            {
+                OnWaiting = _ => killed.Cancel(),
+            },
+            backup.Namespace!,
+            backup.PetSet
+        );
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            volume.CopyToAsync(backup.Name, Stream.Null, killed.Token)
+        );
         JsonNode pod = JsonNode.Parse(
-            Lab.Server.Writes.Single(static write => write is { Method: "POST" } && write.Path.EndsWith("/pods", StringComparison.Ordinal)).Body
+            Lab.Server.Writes.Single(static write =>
+                write is { Method: "POST" } && write.Path.EndsWith("/pods", StringComparison.Ordinal)
+            ).Body
         )!;
         Assert.Equal((string?)cronJob["metadata"]!["uid"], (string?)pod["metadata"]!["ownerReferences"]![0]!["uid"]);
     }

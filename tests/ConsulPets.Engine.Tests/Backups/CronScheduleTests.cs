@@ -15,5 +15,10 @@ public class CronScheduleTests
     [InlineData("0 3 * * *", "Nowhere/Town", null)]
     [InlineData("@every 1h", null, null)]
     public void Next_run_is_that_of_Kubernetes(string schedule, string? zone, string? expected) =>
-        Assert.Equal(expected, CronSchedule.Next(schedule, zone, Thursday)?.UtcDateTime.ToString("MM-dd HH:mm", CultureInfo.InvariantCulture));
+        Assert.Equal(
+            expected,
+            CronSchedule
+                .Next(schedule, zone, Thursday)
+                ?.UtcDateTime.ToString("MM-dd HH:mm", CultureInfo.InvariantCulture)
+        );
 }

@@ -12,7 +12,9 @@ public sealed class DestinationScriptTests : IDisposable
 {
     private const string Key = "not-for-logs";
 
-    private static readonly string? Rclone = Environment.GetEnvironmentVariable("CONSULPETS_TEST_S3")?.Split(Path.PathSeparator)[^1];
+    private static readonly string? Rclone = Environment
+        .GetEnvironmentVariable("CONSULPETS_TEST_S3")
+        ?.Split(Path.PathSeparator)[^1];
 
     private readonly string folder = Directory.CreateTempSubdirectory("consulpets-upload-").FullName;
     private int day;
@@ -20,9 +22,14 @@ public sealed class DestinationScriptTests : IDisposable
     private string Result => File.ReadAllLines($"{folder}/result")[^1];
 
     private string UploadedDays =>
-        string.Concat(BackupReport.Parse(File.ReadAllText($"{folder}/result"), "consul")!.Uploaded!.Select(static name => name[^14]));
+        string.Concat(
+            BackupReport
+                .Parse(File.ReadAllText($"{folder}/result"), "consul")!
+                .Uploaded!.Select(static name => name[^14])
+        );
 
-    private string[] Objects => [.. Directory.GetFiles($"{folder}/bucket", "*", SearchOption.AllDirectories).OrderBy(Path.GetFileName)];
+    private string[] Objects =>
+        [.. Directory.GetFiles($"{folder}/bucket", "*", SearchOption.AllDirectories).OrderBy(Path.GetFileName)];
 
     public void Dispose() => Directory.Delete(folder, recursive: true);
 
@@ -66,7 +73,10 @@ public sealed class DestinationScriptTests : IDisposable
     {
         AddBackup("4");
         AddBackup("6");
-        Run("upload", setup: $"KEEP_REMOTE=9; printf '{state}' >{folder}/.upload-$(echo $DESTINATION | md5sum | cut -c 1-8)");
+        Run(
+            "upload",
+            setup: $"KEEP_REMOTE=9; printf '{state}' >{folder}/.upload-$(echo $DESTINATION | md5sum | cut -c 1-8)"
+        );
         Assert.Equal("2", UploadedDays);
         Assert.Equal(state.Length > 0, Assert.Single(Objects).Contains("0a1b2c3d", StringComparison.Ordinal));
     }
@@ -80,7 +90,11 @@ public sealed class DestinationScriptTests : IDisposable
         Directory.Delete($"{folder}/bucket", recursive: true);
         AddBackup();
         Assert.Equal(1, Run("upload", destination).Code);
-        Assert.StartsWith("failed: The previous upload consul-20260101T030000Z.snap is no longer in", Result, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "failed: The previous upload consul-20260101T030000Z.snap is no longer in",
+            Result,
+            StringComparison.Ordinal
+        );
         Assert.Equal("2", UploadedDays);
         Assert.Equal(1, Run("upload", destination).Code);
         AddBackup();
@@ -97,10 +111,14 @@ public sealed class DestinationScriptTests : IDisposable
     public void Nothing_is_uploaded_if_the_Secret_no_longer_encrypts(string destination, string change, int code)
     {
         const string Remotes =
-            "export ENCRYPTED=true RCLONE_CONFIG_SAFE_TYPE=crypt RCLONE_CONFIG_SAFE_REMOTE=store: RCLONE_CONFIG_SAFE_PASSWORD=$(rclone obscure x) "
-            + "RCLONE_CONFIG_SHORT_TYPE=alias RCLONE_CONFIG_SHORT_REMOTE=safe:";
+            "export ENCRYPTED=true RCLONE_CONFIG_SAFE_TYPE=crypt RCLONE_CONFIG_SAFE_REMOTE=store: "
+            + "RCLONE_CONFIG_SAFE_PASSWORD=$(rclone obscure x) RCLONE_CONFIG_SHORT_TYPE=alias "
+            + "RCLONE_CONFIG_SHORT_REMOTE=safe:";
         AddBackup();
-        Assert.Equal((code, code == 0), (Run("upload", destination, $"{Remotes} {change}").Code, Directory.Exists($"{folder}/bucket")));
+        Assert.Equal(
+            (code, code == 0),
+            (Run("upload", destination, $"{Remotes} {change}").Code, Directory.Exists($"{folder}/bucket"))
+        );
     }
 
     [RcloneTheory]
@@ -153,7 +171,10 @@ public sealed class DestinationScriptTests : IDisposable
         Run("upload");
         AddBackup();
         Run("upload");
-        Assert.Equal(["consul-20260102T030000Z.snap", "consul-20260102T030000Z.yaml"], Objects.Select(Path.GetFileName));
+        Assert.Equal(
+            ["consul-20260102T030000Z.snap", "consul-20260102T030000Z.yaml"],
+            Objects.Select(Path.GetFileName)
+        );
         Assert.Equal(manifest, File.ReadAllText(Objects[1]));
     }
 
@@ -167,7 +188,12 @@ public sealed class DestinationScriptTests : IDisposable
             sleep() { echo pause; unset -f rclone; }
             rclone() { return 1; }
             """;
-        Assert.Equal(pauses, Run("write shop/check", setup: late.ReplaceLineEndings("\n")).Output.Split('\n').Count(static line => line == "pause"));
+        Assert.Equal(
+            pauses,
+            Run("write shop/check", setup: late.ReplaceLineEndings("\n"))
+                .Output.Split('\n')
+                .Count(static line => line == "pause")
+        );
     }
 
     [RcloneTheory]
@@ -232,7 +258,9 @@ public sealed class DestinationScriptTests : IDisposable
     [InlineData(":none,key=hidden:bucket")]
     public void Error_does_not_repeat_a_connection_string(string remote)
     {
-        string setup = $"export RCLONE_CONFIG_SAFE_TYPE=crypt RCLONE_CONFIG_SAFE_REMOTE='{remote}' RCLONE_CONFIG_SAFE_PASSWORD=$(rclone obscure x)";
+        string setup =
+            $"export RCLONE_CONFIG_SAFE_TYPE=crypt RCLONE_CONFIG_SAFE_REMOTE='{remote}' "
+            + "RCLONE_CONFIG_SAFE_PASSWORD=$(rclone obscure x)";
         Assert.Equal(1, Run("list", "safe:", setup).Code);
         Assert.Contains("failed to make remote \"*\"", Result, StringComparison.Ordinal);
     }
@@ -259,17 +287,23 @@ public sealed class DestinationScriptTests : IDisposable
             """;
         Run("write shop/check", "azure:missing", Azure.ReplaceLineEndings("\n"));
         Assert.Equal(
-            "failed: Cannot write to azure:missing: PUT http://127.0.0.1/pets/missing/x RESPONSE 404: 404 The specified container does not exist. "
-                + "ERROR CODE: ContainerNotFound",
+            "failed: Cannot write to azure:missing: PUT http://127.0.0.1/pets/missing/x RESPONSE 404: "
+                + "404 The specified container does not exist. ERROR CODE: ContainerNotFound",
             Result
         );
     }
 
     private void AddBackup(string index = "5", string servers = "1")
     {
-        IEnumerable<string> peers = servers.Select(static digit => $$"""{"Suffrage":0,"ID":"{{new Guid(new string(digit, 32))}}"}""");
-        string meta = $$"""{"ID":"2-{{index}}-1","Index":{{index}},"Configuration":{"Servers":[{{string.Join(',', peers)}}]},"ConfigurationIndex":1}""";
-        using var file = new GZipStream(File.Create($"{folder}/consul-2026010{++day}T030000Z.snap"), CompressionLevel.Fastest);
+        IEnumerable<string> peers = servers.Select(static digit =>
+            $$"""{"Suffrage":0,"ID":"{{new Guid(new string(digit, 32))}}"}"""
+        );
+        string meta =
+            $$"""{"ID":"2-{{index}}-1","Index":{{index}},"Configuration":{"Servers":[{{string.Join(',', peers)}}]},"ConfigurationIndex":1}""";
+        using var file = new GZipStream(
+            File.Create($"{folder}/consul-2026010{++day}T030000Z.snap"),
+            CompressionLevel.Fastest
+        );
         file.Write(Encoding.UTF8.GetBytes($"meta.json\0\0\0{meta}\n\0\0state.bin"));
     }
 
@@ -291,7 +325,10 @@ public sealed class DestinationScriptTests : IDisposable
                 ' '
             ),
         ];
-        var start = new ProcessStartInfo("env", ["-i", .. variables, "sh", "-c", $"exec 2>&1\n{setup}\n{script}", "sh", .. task.Split(' ')])
+        var start = new ProcessStartInfo(
+            "env",
+            ["-i", .. variables, "sh", "-c", $"exec 2>&1\n{setup}\n{script}", "sh", .. task.Split(' ')]
+        )
         {
             RedirectStandardOutput = true,
         };
@@ -304,6 +341,9 @@ public sealed class DestinationScriptTests : IDisposable
     private sealed class RcloneTheoryAttribute : TheoryAttribute
     {
         public RcloneTheoryAttribute() =>
-            Skip = File.Exists(Rclone) || ResultFiles.IsListing ? null : "needs rclone: export CONSULPETS_TEST_S3=\"$(tests/cluster/object-storage.sh)\"";
+            Skip =
+                File.Exists(Rclone) || ResultFiles.IsListing
+                    ? null
+                    : "needs rclone: export CONSULPETS_TEST_S3=\"$(tests/cluster/object-storage.sh)\"";
     }
 }

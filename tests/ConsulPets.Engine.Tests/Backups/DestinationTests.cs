@@ -17,8 +17,16 @@ public class DestinationTests : FakeClusterTest
     public override async Task InitializeAsync()
     {
         await base.InitializeAsync();
-        Lab.Server.On("GET", "/apis/batch/v1", 200, """{"resources":[{"name":"cronjobs","kind":"CronJob","namespaced":true}]}""");
-        Put("secrets", """{"apiVersion":"v1","metadata":{"name":"backups","namespace":"default"},"data":{"RCLONE_CONFIG_SAFE_TYPE":"Y3J5cHQ="}}""");
+        Lab.Server.On(
+            "GET",
+            "/apis/batch/v1",
+            200,
+            """{"resources":[{"name":"cronjobs","kind":"CronJob","namespaced":true}]}"""
+        );
+        Put(
+            "secrets",
+            """{"apiVersion":"v1","metadata":{"name":"backups","namespace":"default"},"data":{"RCLONE_CONFIG_SAFE_TYPE":"Y3J5cHQ="}}"""
+        );
     }
 
     [Theory]
@@ -26,7 +34,9 @@ public class DestinationTests : FakeClusterTest
     [InlineData("s3:consul", "backups", "has no entry RCLONE_CONFIG_S3_TYPE")]
     public async Task Secret_must_define_the_remote(string path, string secret, string reason)
     {
-        ConsulPetsException error = await FailsAsync(ErrorId.DestinationNotUsable, () => EnableAsync(new(path, secret)));
+        ConsulPetsException error = await FailsAsync(ErrorId.DestinationNotUsable, () =>
+            EnableAsync(new(path, secret))
+        );
         Assert.Contains(reason, error.Message, StringComparison.Ordinal);
         Assert.Empty(Lab.Server.Writes);
     }
@@ -34,14 +44,25 @@ public class DestinationTests : FakeClusterTest
     [Fact]
     public async Task Each_container_gets_only_its_own_credentials()
     {
-        Lab.Set.Change(static set => set["metadata"]!["annotations"] = new JsonObject { ["consulpets.io/token-secret"] = "consul-token" });
+        Lab.Set.Change(static set =>
+            set["metadata"]!["annotations"] = new JsonObject { ["consulpets.io/token-secret"] = "consul-token" }
+        );
         Assert.True(await EnableAsync(Given) is { ChecksDestination: true, Schedule.Destination.IsEncrypted: true });
-        (JsonNode backup, JsonNode upload) = (Template["spec"]!["initContainers"]![0]!, Template["spec"]!["containers"]![0]!);
+        (JsonNode backup, JsonNode upload) = (
+            Template["spec"]!["initContainers"]![0]!,
+            Template["spec"]!["containers"]![0]!
+        );
         Assert.Null(backup["envFrom"]);
         Assert.Equal("backups", (string?)upload["envFrom"]![0]!["secretRef"]!["name"]);
         Assert.Contains(backup["volumeMounts"]!.AsArray(), static mount => (string?)mount!["name"] == "credentials");
-        Assert.Equal(["backups", "tmp", "manifest"], upload["volumeMounts"]!.AsArray().Select(static mount => (string?)mount!["name"]));
-        Assert.Equal(("uploader", "uploader"), ((string?)Template["spec"]!["serviceAccountName"], (string?)Template["spec"]!["serviceAccount"]));
+        Assert.Equal(
+            ["backups", "tmp", "manifest"],
+            upload["volumeMounts"]!.AsArray().Select(static mount => (string?)mount!["name"])
+        );
+        Assert.Equal(
+            ("uploader", "uploader"),
+            ((string?)Template["spec"]!["serviceAccountName"], (string?)Template["spec"]!["serviceAccount"])
+        );
     }
 
     [Fact]
@@ -88,11 +109,19 @@ public class DestinationTests : FakeClusterTest
     [InlineData("""{"terminated":{"message":"done\n"}}""", null, 2)]
     [InlineData("""{"terminated":{"message":"failed: Cannot write\n"}}""", "Cannot write", 2)]
     [InlineData("""{"terminated":{"reason":"OOMKilled"}}""", "The upload was interrupted (OOMKilled)", 2)]
-    [InlineData("""{"terminated":{"reason":"Error","message":"sh: No space left\n"}}""", "The upload was interrupted (Error): sh: No space left", 2)]
+    [InlineData(
+        """{"terminated":{"reason":"Error","message":"sh: No space left\n"}}""",
+        "The upload was interrupted (Error): sh: No space left",
+        2
+    )]
     [InlineData("""{"waiting":{"message":"secret not found"}}""", "The upload does not start: secret not found", 2)]
     [InlineData("""{"waiting":{"reason":"PodInitializing"}}""", null, 1)]
     [InlineData("""{"running":{}}""", null, 1)]
-    public async Task Result_of_the_upload_is_reported_with_the_backups_on_the_volume(string state, string? problem, int count)
+    public async Task Result_of_the_upload_is_reported_with_the_backups_on_the_volume(
+        string state,
+        string? problem,
+        int count
+    )
     {
         await EnableAsync(Given);
         AddRun(1, """{"terminated":{"message":"done"}}""");
@@ -108,18 +137,24 @@ public class DestinationTests : FakeClusterTest
     [InlineData("safe:consul", "", false)]
     public async Task Plan_knows_when_the_encryption_ends(string before, string after, bool ends)
     {
-        Lab.Set.Cluster.Change("default", "secrets", "backups", static secret => secret["data"]!["RCLONE_CONFIG_S3_TYPE"] = "czM=");
+        Lab.Set.Cluster.Change("default", "secrets", "backups", static secret =>
+            secret["data"]!["RCLONE_CONFIG_S3_TYPE"] = "czM="
+        );
         await EnableAsync(new(before, "backups"));
         Assert.Equal(ends, (await EnableAsync(new(after))).EndsEncryption);
     }
 
     private void AddRun(int day, string upload)
     {
-        string list = string.Concat(Enumerable.Range(1, day).Select(static number => $"2026010{number}T030000Z.snap 9\\n"));
+        string list = string.Concat(
+            Enumerable.Range(1, day).Select(static number => $"2026010{number}T030000Z.snap 9\\n")
+        );
         Put(
             "pods",
             $$"""
-            { "apiVersion": "v1", "metadata": { "name": "run-{{day}}", "namespace": "default", "labels": {{Template["metadata"]!["labels"]}} },
+            { "apiVersion": "v1", "metadata": { "name": "run-{{day}}", "namespace": "default", "labels": {{Template[
+                "metadata"
+            ]!["labels"]}} },
               "status": {
                 "initContainerStatuses": [{ "name": "backup",
                   "state": { "terminated": { "message": "{{list}}done", "finishedAt": "2026-01-0{{day}}T03:01:00Z" } } }],
@@ -130,13 +165,17 @@ public class DestinationTests : FakeClusterTest
 
     private void Put(string plural, string json) => Lab.Set.Cluster.Put(plural, JsonNode.Parse(json)!.AsObject());
 
-    private async Task<ObservedBackups> ReadAsync() => Assert.Single(await new BackupReader(Lab.Api).ReadAsync("default", "consul", Token));
+    private async Task<ObservedBackups> ReadAsync() =>
+        Assert.Single(await new BackupReader(Lab.Api).ReadAsync("default", "consul", Token));
 
     // The fake runs no Pod that could check the destination.
     private async Task<BackupPlan> EnableAsync(GivenDestination given)
     {
         var scheduler = new BackupScheduler(Lab.Cluster, await Lab.WorkloadAsync());
-        BackupPlan plan = await scheduler.PlanAsync(new BackupSettings(null, null, null, null) { Destination = given }, Token);
+        BackupPlan plan = await scheduler.PlanAsync(
+            new BackupSettings(null, null, null, null) { Destination = given },
+            Token
+        );
         await scheduler.EnableAsync(plan with { ChecksDestination = false }, Token);
         return plan;
     }

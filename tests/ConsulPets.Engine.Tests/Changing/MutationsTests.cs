@@ -38,9 +38,15 @@ public sealed class MutationsTests
     [InlineData("mirror/consul:2", "image consul:2 -> mirror/consul:2")]
     public void Image_of_a_patch_is_intended(string result, string? expected)
     {
-        JsonNode patch = JsonNode.Parse("""{ "spec": { "containers": [{ "name": "consul", "image": "consul:2" }] } }""")!;
+        JsonNode patch = JsonNode.Parse(
+            """{ "spec": { "containers": [{ "name": "consul", "image": "consul:2" }] } }"""
+        )!;
 
-        PodMutation? mutation = Engine.Changing.Mutations.InPod(Parse(Pod), patch.AsObject(), Parse(PodWith("consul:1", result)));
+        PodMutation? mutation = Engine.Changing.Mutations.InPod(
+            Parse(Pod),
+            patch.AsObject(),
+            Parse(PodWith("consul:1", result))
+        );
 
         Assert.Equal(expected, mutation?.Changes);
     }
@@ -52,9 +58,17 @@ public sealed class MutationsTests
     [InlineData(0, "RollingUpdate", 0, false)]
     [InlineData(3, "OnDelete", 0, false)]
     [InlineData(null, "RollingUpdate", 0, true)]
-    public void Any_change_of_a_template_starts_a_rollout_unless_that_is_paused(int? replicas, string type, int partition, bool expected)
+    public void Any_change_of_a_template_starts_a_rollout_unless_that_is_paused(
+        int? replicas,
+        string type,
+        int partition,
+        bool expected
+    )
     {
-        TemplateMutation mutation = Engine.Changing.Mutations.InTemplate(Workload(Pod), Workload(PodWith("blue", "red")))!;
+        TemplateMutation mutation = Engine.Changing.Mutations.InTemplate(
+            Workload(Pod),
+            Workload(PodWith("blue", "red"))
+        )!;
 
         Assert.Equal("metadata.labels.team", mutation.Changes);
         Assert.Equal(expected, mutation.StartsRollout);

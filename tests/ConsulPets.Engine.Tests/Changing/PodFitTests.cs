@@ -6,7 +6,8 @@ namespace ConsulPets.Engine.Tests.Changing;
 public sealed class PodFitTests
 {
     private const string Ratio = "memory max limit to request ratio per Container is 2, but provided ratio is 5.000000";
-    private const string Policy = """admission webhook "validate.kyverno.svc-fail" denied the request: Pods must be in the mesh""";
+    private const string Policy =
+        """admission webhook "validate.kyverno.svc-fail" denied the request: Pods must be in the mesh""";
 
     private readonly JsonObject pod = JsonNode
         .Parse(
@@ -20,9 +21,19 @@ public sealed class PodFitTests
         .AsObject();
 
     [Theory]
-    [InlineData("exceeded quota: q, requested: limits.memory=640Mi, used: limits.memory=1920Mi, limited: limits.memory=2Gi", "100m 128Mi 1 128Mi")]
-    [InlineData("exceeded quota: q, requested: limits.memory=740Mi, used: limits.memory=1Gi, limited: limits.memory=1400Mi", "100m 128Mi 1 276Mi")]
-    [InlineData("exceeded quota: q, requested: cpu=100m,limits.cpu=1, used: cpu=950m,limits.cpu=3, limited: cpu=1,limits.cpu=3500m", "50m 128Mi 500m 640Mi")]
+    [InlineData(
+        "exceeded quota: q, requested: limits.memory=640Mi, used: limits.memory=1920Mi, limited: limits.memory=2Gi",
+        "100m 128Mi 1 128Mi"
+    )]
+    [InlineData(
+        "exceeded quota: q, requested: limits.memory=740Mi, used: limits.memory=1Gi, limited: limits.memory=1400Mi",
+        "100m 128Mi 1 276Mi"
+    )]
+    [InlineData(
+        "exceeded quota: q, requested: cpu=100m,limits.cpu=1, used: cpu=950m,limits.cpu=3, limited: "
+            + "cpu=1,limits.cpu=3500m",
+        "50m 128Mi 500m 640Mi"
+    )]
     [InlineData("minimum memory usage per Container is 700Mi, but request is 128Mi", "100m 700Mi 1 700Mi")]
     [InlineData("maximum cpu usage per Container is 50m, but limit is 1", "50m 128Mi 50m 640Mi")]
     [InlineData("maximum memory usage per Pod is 512Mi, but limit is 775946240", "100m 128Mi 1 412Mi")]
@@ -35,8 +46,12 @@ public sealed class PodFitTests
     }
 
     [Theory]
-    [InlineData("exceeded quota: q, requested: limits.memory=640Mi, used: limits.memory=1921Mi, limited: limits.memory=2Gi")]
-    [InlineData("exceeded quota: q, requested: limits.cpu=1,pods=1, used: limits.cpu=3,pods=3, limited: limits.cpu=3500m,pods=3")]
+    [InlineData(
+        "exceeded quota: q, requested: limits.memory=640Mi, used: limits.memory=1921Mi, limited: limits.memory=2Gi"
+    )]
+    [InlineData(
+        "exceeded quota: q, requested: limits.cpu=1,pods=1, used: limits.cpu=3,pods=3, limited: limits.cpu=3500m,pods=3"
+    )]
     [InlineData("""violates PodSecurity "restricted:latest": runAsNonRoot != true""")]
     [InlineData(Policy)]
     public void Pod_stays_as_it_is_if_no_change_can_help(string reason)
@@ -52,7 +67,12 @@ public sealed class PodFitTests
         var fit = new PodFit(pod);
 
         fit.TryChange(new(Ratio));
-        fit.TryChange(new("exceeded quota: q, requested: requests.memory=320Mi, used: requests.memory=824Mi, limited: requests.memory=1Gi"));
+        fit.TryChange(
+            new(
+                "exceeded quota: q, requested: requests.memory=320Mi, used: requests.memory=824Mi, "
+                    + "limited: requests.memory=1Gi"
+            )
+        );
         fit.TryChange(new(Ratio));
 
         Assert.Equal("100m 200Mi 1 400Mi", Resources());
@@ -71,6 +91,7 @@ public sealed class PodFitTests
     private string Resources()
     {
         JsonNode resources = pod["spec"]!["containers"]![0]!["resources"]!;
-        return $"{resources["requests"]!["cpu"]} {resources["requests"]!["memory"]} {resources["limits"]!["cpu"]} {resources["limits"]!["memory"]}";
+        return $"{resources["requests"]!["cpu"]} {resources["requests"]!["memory"]} {resources["limits"]!["cpu"]} "
+            + $"{resources["limits"]!["memory"]}";
     }
 }

@@ -8,7 +8,8 @@ public sealed class ShortPodTests : FakeClusterTest
         { "phase": "Pending", "conditions": [{ "type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "0/3 nodes are available" }] }
         """;
 
-    private const string Ended = """{ "containerStatuses": [{ "name": "task", "state": { "terminated": { "exitCode": 0, "message": "result" } } }] }""";
+    private const string Ended =
+        """{ "containerStatuses": [{ "name": "task", "state": { "terminated": { "exitCode": 0, "message": "result" } } }] }""";
 
     private readonly TestClock clock = TestClock.Skipping();
 
@@ -31,7 +32,9 @@ public sealed class ShortPodTests : FakeClusterTest
     [Fact]
     public async Task Pod_whose_command_hangs_is_not_reported_as_one_that_does_not_start()
     {
-        ShortPodResult result = await RunAsync(static _ => """{ "containerStatuses": [{ "name": "task", "state": { "running": {} } }] }""");
+        ShortPodResult result = await RunAsync(static _ =>
+            """{ "containerStatuses": [{ "name": "task", "state": { "running": {} } }] }"""
+        );
 
         Assert.Equal(new(null, "the Pod helper does not finish", HasStarted: true), result);
     }
@@ -43,9 +46,15 @@ public sealed class ShortPodTests : FakeClusterTest
         Lab.Server.On("GET", "/api/v1/namespaces/default/pods", call =>
             call.Request.IsWatch
                 ? Task.Delay(Timeout.Infinite, call.Context.RequestAborted)
-                : call.AnswerAsync(200, $$"""{ "metadata": {}, "items": [{{Pod(""" { "name": "proxy" }, """, status(clock.GetElapsedTime(started)))}}] }""")
+                : call.AnswerAsync(
+                    200,
+                    $$"""{ "metadata": {}, "items": [{{Pod(""" { "name": "proxy" }, """, status(clock.GetElapsedTime(started)))}}] }"""
+                )
         );
-        return new ShortPod(Lab.Cluster with { Clock = clock }).RunAsync(JsonNode.Parse(Pod(string.Empty, "{}"))!.AsObject(), Token);
+        return new ShortPod(Lab.Cluster with { Clock = clock }).RunAsync(
+            JsonNode.Parse(Pod(string.Empty, "{}"))!.AsObject(),
+            Token
+        );
 
         static string Pod(string sidecar, string status) =>
             $$"""{ "metadata": { "name": "helper", "namespace": "default" }, "spec": { "containers": [{{sidecar}} { "name": "task" }] }, "status": {{status}} }""";

@@ -18,16 +18,28 @@ public class AutopilotClientTests
     [Fact]
     public void Configuration_is_parsed()
     {
-        Assert.Equal((true, 250, 2, 17), (Settings.CleanupDeadServers, Settings.MaxTrailingLogs, Settings.MinQuorum, Settings.ModifyIndex));
-        Assert.Equal((TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(90)), (Settings.LastContactThreshold, Settings.ServerStabilizationTime));
+        Assert.Equal(
+            (true, 250, 2, 17),
+            (Settings.CleanupDeadServers, Settings.MaxTrailingLogs, Settings.MinQuorum, Settings.ModifyIndex)
+        );
+        Assert.Equal(
+            (TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(90)),
+            (Settings.LastContactThreshold, Settings.ServerStabilizationTime)
+        );
     }
 
     [Fact]
     public async Task Duration_can_be_nanoseconds_and_missing_fields_are_zero()
     {
-        Assert.Equal(TimeSpan.FromMilliseconds(200), (await ReadAsync("""{"LastContactThreshold":200000000}""")).LastContactThreshold);
+        Assert.Equal(
+            TimeSpan.FromMilliseconds(200),
+            (await ReadAsync("""{"LastContactThreshold":200000000}""")).LastContactThreshold
+        );
         AutopilotConfiguration empty = await ReadAsync("{}");
-        Assert.Equal((false, TimeSpan.Zero, 0, 0), (empty.CleanupDeadServers, empty.ServerStabilizationTime, empty.MinQuorum, empty.ModifyIndex));
+        Assert.Equal(
+            (false, TimeSpan.Zero, 0, 0),
+            (empty.CleanupDeadServers, empty.ServerStabilizationTime, empty.MinQuorum, empty.ModifyIndex)
+        );
         Assert.Equal((false, true), (empty.HasMinQuorum, Settings.HasMinQuorum));
     }
 
@@ -35,7 +47,16 @@ public class AutopilotClientTests
     public async Task Write_compares_the_index_and_keeps_unknown_settings()
     {
         var agent = new CannedAgent(200, "true\n");
-        Assert.True(await agent.Client.SetAutopilotConfigurationAsync(Settings with { MinQuorum = 3, LastContactThreshold = TimeSpan.FromSeconds(1) }, Token));
+        Assert.True(
+            await agent.Client.SetAutopilotConfigurationAsync(
+                Settings with
+                {
+                    MinQuorum = 3,
+                    LastContactThreshold = TimeSpan.FromSeconds(1),
+                },
+                Token
+            )
+        );
         Assert.Equal("PUT v1/operator/autopilot/configuration?cas=17", Assert.Single(agent.Requests));
         JsonObject expected = JsonNode.Parse(Configuration)!.AsObject();
         expected["MinQuorum"] = 3;
@@ -71,8 +92,14 @@ public class AutopilotClientTests
         ).Client.AutopilotVerdictAsync(Token);
         Assert.Equal((false, 0), (verdict.Healthy, verdict.FailureTolerance));
         ConsulAutopilotServer one = verdict.Servers[0];
-        Assert.Equal(("one", "a", "10.0.0.1:8300", "Alive", "1.8.7"), (one.Name, one.NodeId, one.Address, one.MemberStatus, one.Version));
-        Assert.Equal((true, true, true, TimeSpan.Zero, 91L), (one.IsLeader, one.IsVoter, one.Healthy, one.LastContact!.Value, one.LastIndex!.Value));
+        Assert.Equal(
+            ("one", "a", "10.0.0.1:8300", "Alive", "1.8.7"),
+            (one.Name, one.NodeId, one.Address, one.MemberStatus, one.Version)
+        );
+        Assert.Equal(
+            (true, true, true, TimeSpan.Zero, 91L),
+            (one.IsLeader, one.IsVoter, one.Healthy, one.LastContact!.Value, one.LastIndex!.Value)
+        );
         ConsulAutopilotServer two = verdict.Servers[1];
         Assert.Equal(("Failed", false), (two.MemberStatus, two.Healthy));
         Assert.Equal((null, null, null), (two.LastContact, two.LastIndex, two.StableSince));
@@ -95,6 +122,9 @@ public class AutopilotClientTests
     {
         var agent = new CannedAgent(200, """{"Success":true}""");
         await agent.Client.TransferLeaderAsync("i&d", Token);
-        Assert.Equal(("POST v1/operator/raft/transfer-leader?id=i%26d", string.Empty), (Assert.Single(agent.Requests), agent.Body));
+        Assert.Equal(
+            ("POST v1/operator/raft/transfer-leader?id=i%26d", string.Empty),
+            (Assert.Single(agent.Requests), agent.Body)
+        );
     }
 }

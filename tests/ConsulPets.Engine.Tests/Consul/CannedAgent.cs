@@ -30,7 +30,10 @@ internal sealed class CannedAgent : HttpMessageHandler
     /// <summary>The body of the last request.</summary>
     public string? Body { get; private set; }
 
-    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    protected override async Task<HttpResponseMessage> SendAsync(
+        HttpRequestMessage request,
+        CancellationToken cancellationToken
+    )
     {
         Requests.Add($"{request.Method} {request.RequestUri!.PathAndQuery[1..]}");
         Body = request.Content is null ? null : await request.Content.ReadAsStringAsync(cancellationToken);

@@ -14,14 +14,23 @@ public class ConsulClientTests
                 """{"Healthy":false,"Servers":[{"ID":"a","Healthy":true,"Voter":true,"StableSince":"2026-11-22T20:00:00Z"},{"ID":"b","Healthy":false,"Voter":false}]}"""
             )
             .HealthAsync(Token);
-        Assert.Equal([new("a", true, true, new DateTimeOffset(2026, 11, 22, 20, 0, 0, TimeSpan.Zero)), new("b", false, false, null)], health);
+        Assert.Equal(
+            [
+                new("a", true, true, new DateTimeOffset(2026, 11, 22, 20, 0, 0, TimeSpan.Zero)),
+                new("b", false, false, null),
+            ],
+            health
+        );
     }
 
     [Fact]
     public async Task Health_has_times_of_the_local_clock()
     {
         DateTimeOffset there = DateTimeOffset.UtcNow.AddMinutes(6);
-        var agent = new CannedAgent(200, $$"""{"Servers":[{"StableSince":"{{there.AddSeconds(-30):O}}"},{"StableSince":"0001-01-01T00:00:00Z"}]}""")
+        var agent = new CannedAgent(
+            200,
+            $$"""{"Servers":[{"StableSince":"{{there.AddSeconds(-30):O}}"},{"StableSince":"0001-01-01T00:00:00Z"}]}"""
+        )
         {
             Date = there,
         };
@@ -33,7 +42,11 @@ public class ConsulClientTests
     [Theory]
     [InlineData(429, "", ErrorId.ConsulBusy)]
     [InlineData(429, "rate limit reached", ErrorId.ConsulBusy)]
-    [InlineData(503, "rate limit exceeded for operation that can only be performed by the leader, try again later", ErrorId.ConsulBusy)]
+    [InlineData(
+        503,
+        "rate limit exceeded for operation that can only be performed by the leader, try again later",
+        ErrorId.ConsulBusy
+    )]
     [InlineData(500, "No cluster leader", ErrorId.NoConsulLeader)]
     [InlineData(500, "rpc error making call: No cluster leader", ErrorId.NoConsulLeader)]
     [InlineData(500, "Raft leader not found in server lookup mapping", ErrorId.NoConsulLeader)]
@@ -82,7 +95,13 @@ public class ConsulClientTests
     [Theory]
     [InlineData(2, 50, 2, 40, 50)]
     [InlineData(0, 0, 2, 50, 50)]
-    public async Task Data_of_a_server_ends_with_its_log_or_its_snapshot(int term, int index, int snapshotTerm, int snapshotIndex, int end)
+    public async Task Data_of_a_server_ends_with_its_log_or_its_snapshot(
+        int term,
+        int index,
+        int snapshotTerm,
+        int snapshotIndex,
+        int end
+    )
     {
         string raft =
             $"\"last_log_term\":\"{term}\",\"last_log_index\":\"{index}\",\"last_snapshot_term\":\"{snapshotTerm}\",\"last_snapshot_index\":\"{snapshotIndex}\"";
@@ -139,7 +158,10 @@ public class ConsulClientTests
         ).Client.MembersAsync(wan: false, Token);
         ObservedMember member = Assert.Single(members);
         Assert.True(isFiltered);
-        Assert.Equal(("a", "10.0.0.1", 8301, ConsulMemberStatus.Failed, 2), (member.Name, member.Address, member.Port, member.Status, member.Protocol));
+        Assert.Equal(
+            ("a", "10.0.0.1", 8301, ConsulMemberStatus.Failed, 2),
+            (member.Name, member.Address, member.Port, member.Status, member.Protocol)
+        );
         Assert.Equal(("i", true, "1.21.4", "dc9"), (member.NodeId, member.IsServer, member.Build, member.Datacenter));
         IReadOnlyList<ObservedPeer> peers = await Client(
                 200,

@@ -44,7 +44,10 @@ public class DirectConnectionTests
     public void Invalid_address_is_rejected(string text)
     {
         using EnvironmentVariables variables = Only();
-        Assert.Equal(ErrorId.AddressInvalid, Assert.Throws<ConsulPetsException>(() => ConsulAddress.Parse(text)).ErrorId);
+        Assert.Equal(
+            ErrorId.AddressInvalid,
+            Assert.Throws<ConsulPetsException>(() => ConsulAddress.Parse(text)).ErrorId
+        );
     }
 
     [Fact]
@@ -61,7 +64,13 @@ public class DirectConnectionTests
         var address = ConsulAddress.Parse(ConsulAddress.FromEnvironment()!);
         Assert.Equal(
             (Path.GetFullPath("ca"), Path.GetFullPath("cert"), Path.GetFullPath("key"), "name", true),
-            (address.Tls.CAFile, address.Tls.CertificateFile, address.Tls.KeyFile, address.Tls.ServerName, address.Tls.SkipVerification)
+            (
+                address.Tls.CAFile,
+                address.Tls.CertificateFile,
+                address.Tls.KeyFile,
+                address.Tls.ServerName,
+                address.Tls.SkipVerification
+            )
         );
         using EnvironmentVariables none = Only();
         Assert.Null(ConsulAddress.FromEnvironment());
@@ -87,7 +96,10 @@ public class DirectConnectionTests
 
             using (Only(("CONSUL_HTTP_TOKEN_FILE", file + ".none")))
             {
-                Assert.Equal(ErrorId.TokenFileUnreadable, Assert.Throws<ConsulPetsException>(ConsulAddress.TokenFromEnvironment).ErrorId);
+                Assert.Equal(
+                    ErrorId.TokenFileUnreadable,
+                    Assert.Throws<ConsulPetsException>(ConsulAddress.TokenFromEnvironment).ErrorId
+                );
             }
 
             using (Only())
@@ -104,7 +116,9 @@ public class DirectConnectionTests
     [Fact]
     public async Task Token_is_sent_in_the_header()
     {
-        await using FakeApiServer server = await FakeApiServer.StartAsync(new FakeApiServerOptions { PlainHttp = true });
+        await using FakeApiServer server = await FakeApiServer.StartAsync(
+            new FakeApiServerOptions { PlainHttp = true }
+        );
         server.On("GET", "/v1/agent/members", static call =>
         {
             call.Context.Response.Headers["X-Consul-Results-Filtered-By-ACLs"] = "true";
@@ -116,7 +130,9 @@ public class DirectConnectionTests
         Assert.True(response.IsFiltered);
         Assert.Equal("secret", server.Requests[^1].Headers["x-consul-token"]);
         Assert.DoesNotContain("secret", server.Requests[^1].PathAndQuery, StringComparison.Ordinal);
-        await AgentConnection.To(new ConsulAddress { Server = server.Address }, null).SendAsync(HttpMethod.Get, "v1/agent/members", null, Token);
+        await AgentConnection
+            .To(new ConsulAddress { Server = server.Address }, null)
+            .SendAsync(HttpMethod.Get, "v1/agent/members", null, Token);
         Assert.False(server.Requests[^1].Headers.ContainsKey("x-consul-token"));
     }
 
@@ -127,7 +143,9 @@ public class DirectConnectionTests
         try
         {
             string socket = Path.Combine(folder, "s");
-            await using FakeApiServer server = await FakeApiServer.StartAsync(new FakeApiServerOptions { UnixSocket = socket });
+            await using FakeApiServer server = await FakeApiServer.StartAsync(
+                new FakeApiServerOptions { UnixSocket = socket }
+            );
             server.On("GET", "/v1/status/leader", 200, "\"10.0.0.1:8300\"");
             using EnvironmentVariables variables = Only(("CONSUL_HTTP_SSL", "true"));
             AgentConnection agent = AgentConnection.To(ConsulAddress.Parse($"unix://{socket}"), null);
@@ -147,12 +165,27 @@ public class DirectConnectionTests
     [InlineData(FakeServerCertificate.WrongHost, false, false, false)]
     [InlineData(FakeServerCertificate.WrongHost, false, true, false)]
     [InlineData(FakeServerCertificate.WrongHost, true, false, true)]
-    public Task Server_certificate_needs_the_right_CA_name_and_time(FakeServerCertificate certificate, bool skip, bool isIntermediate, bool isReached) =>
-        VerifyAsync(new FakeApiServerOptions { Certificate = certificate, CAIsIntermediate = isIntermediate }, skip, null, isReached);
+    public Task Server_certificate_needs_the_right_CA_name_and_time(
+        FakeServerCertificate certificate,
+        bool skip,
+        bool isIntermediate,
+        bool isReached
+    ) =>
+        VerifyAsync(
+            new FakeApiServerOptions { Certificate = certificate, CAIsIntermediate = isIntermediate },
+            skip,
+            null,
+            isReached
+        );
 
     [Fact]
     public Task Server_name_can_be_specified() =>
-        VerifyAsync(new FakeApiServerOptions { Certificate = FakeServerCertificate.WrongHost }, false, "elsewhere.example", true);
+        VerifyAsync(
+            new FakeApiServerOptions { Certificate = FakeServerCertificate.WrongHost },
+            false,
+            "elsewhere.example",
+            true
+        );
 
     private static async Task VerifyAsync(FakeApiServerOptions options, bool skip, string? name, bool isReached)
     {
@@ -184,14 +217,20 @@ public class DirectConnectionTests
     [Fact]
     public async Task Parallel_requests_all_report_the_untrusted_certificate()
     {
-        await using FakeApiServer server = await FakeApiServer.StartAsync(new FakeApiServerOptions { Certificate = FakeServerCertificate.WrongHost });
+        await using FakeApiServer server = await FakeApiServer.StartAsync(
+            new FakeApiServerOptions { Certificate = FakeServerCertificate.WrongHost }
+        );
         string ca = Path.Combine(server.Folder, "ca.pem");
         await File.WriteAllTextAsync(ca, server.CA.Pem);
         AgentConnection agent = Agent(server.Address, new ConsulTls { CAFile = ca });
         await Task.WhenAll(
             Enumerable
                 .Range(0, 16)
-                .Select(_ => FailsAsync(ErrorId.ConsulCertificateNotTrusted, () => agent.SendAsync(HttpMethod.Get, "v1/agent/members", null, Token)))
+                .Select(_ =>
+                    FailsAsync(ErrorId.ConsulCertificateNotTrusted, () =>
+                        agent.SendAsync(HttpMethod.Get, "v1/agent/members", null, Token)
+                    )
+                )
         );
     }
 
@@ -208,7 +247,9 @@ public class DirectConnectionTests
         }
 
         AgentConnection agent = Agent(new Uri("https://127.0.0.1:1/"), new ConsulTls { CAFile = file });
-        ConsulPetsException exception = await FailsAsync(ErrorId.TlsFileUnreadable, () => agent.SendAsync(HttpMethod.Get, "v1/agent/members", null, Token));
+        ConsulPetsException exception = await FailsAsync(ErrorId.TlsFileUnreadable, () =>
+            agent.SendAsync(HttpMethod.Get, "v1/agent/members", null, Token)
+        );
         Assert.Contains(file, exception.Message, StringComparison.Ordinal);
         if (content is not null)
         {
@@ -216,5 +257,6 @@ public class DirectConnectionTests
         }
     }
 
-    private static AgentConnection Agent(Uri server, ConsulTls tls) => AgentConnection.To(new ConsulAddress { Server = server, Tls = tls }, null);
+    private static AgentConnection Agent(Uri server, ConsulTls tls) =>
+        AgentConnection.To(new ConsulAddress { Server = server, Tls = tls }, null);
 }

@@ -51,12 +51,16 @@ public sealed class LargeBodyTests : FakeClusterTest
             using var reader = new StreamReader(accepted.GetStream());
             while (await reader.ReadLineAsync() is { Length: > 0 }) { }
 
-            await accepted.GetStream().WriteAsync("HTTP/1.1 500 Error\r\nContent-Length: 17\r\n\r\nNo cluster leader"u8.ToArray());
+            await accepted
+                .GetStream()
+                .WriteAsync("HTTP/1.1 500 Error\r\nContent-Length: 17\r\n\r\nNo cluster leader"u8.ToArray());
             Assert.Empty(await reader.ReadToEndAsync());
         });
         using var http = new HttpClient { BaseAddress = new Uri($"http://{server.LocalEndpoint}/") };
         using var snapshot = new MemoryStream(new byte[50_000_000]);
-        await FailsAsync(ErrorId.NoConsulLeader, () => new ConsulClient(Agent(ConsulRoute.Direct, http)).RestoreSnapshotAsync(snapshot, default));
+        await FailsAsync(ErrorId.NoConsulLeader, () =>
+            new ConsulClient(Agent(ConsulRoute.Direct, http)).RestoreSnapshotAsync(snapshot, default)
+        );
         await answered;
     }
 
@@ -88,12 +92,20 @@ public sealed class LargeBodyTests : FakeClusterTest
     }
 
     private static AgentConnection Agent(ConsulRoute via, HttpClient http, TimeSpan? longestSilence = null) =>
-        new("consul-0", via, _ => Task.FromResult(http), "secret") { LongestSilence = longestSilence ?? TimeSpan.FromMinutes(1) };
+        new("consul-0", via, _ => Task.FromResult(http), "secret")
+        {
+            LongestSilence = longestSilence ?? TimeSpan.FromMinutes(1),
+        };
 
     private HttpClient Client(ConsulRoute via) =>
         via switch
         {
-            ConsulRoute.ApiProxy => AgentHttpClient.ThroughApiServer(Lab.Connection, "default", "consul-0", new ConsulPort("http", 8500)),
+            ConsulRoute.ApiProxy => AgentHttpClient.ThroughApiServer(
+                Lab.Connection,
+                "default",
+                "consul-0",
+                new ConsulPort("http", 8500)
+            ),
             ConsulRoute.PortForward => AgentHttpClient.ThroughPortForward(
                 new PodPort(_ => Task.FromResult(Lab.Connection), "default", "consul-0", 8500),
                 new ConsulPort("http", 8500),

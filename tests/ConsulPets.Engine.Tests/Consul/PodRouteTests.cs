@@ -30,7 +30,9 @@ public sealed class PodRouteTests : FakeClusterTest
         Assert.True((await Lab.ObserveAsync()).Consul!.HasLeader);
         int tried = ProxyRequests().Count();
         Assert.Equal(3, (await Lab.ObserveAsync(new ConsulQuestions(EveryServer: true))).Servers.Count);
-        Assert.All(ProxyRequests().Skip(tried), static probe => Assert.EndsWith("status/leader", probe.Path, StringComparison.Ordinal));
+        Assert.All(ProxyRequests().Skip(tried), static probe =>
+            Assert.EndsWith("status/leader", probe.Path, StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -65,7 +67,12 @@ public sealed class PodRouteTests : FakeClusterTest
     [InlineData("GET", 504, "text/html", true)]
     [InlineData("PUT", 504, "text/html", false)]
     [InlineData("PUT", 413, "text/plain", false)]
-    public async Task Port_forward_repeats_only_a_request_that_an_ingress_stopped_without_effect(string method, int status, string type, bool isRepeated)
+    public async Task Port_forward_repeats_only_a_request_that_an_ingress_stopped_without_effect(
+        string method,
+        int status,
+        string type,
+        bool isRepeated
+    )
     {
         Lab.Server.On(method, ".*/proxy/v1/kv/a", call => call.AnswerAsync(status, "limit", type));
         agent.On(method, "/v1/kv/a", 200, "true");
@@ -79,7 +86,11 @@ public sealed class PodRouteTests : FakeClusterTest
         Lab.Server.On("PUT", ".*/proxy/v1/kv/a", static call => call.AnswerAsync(413, "<html></html>", "text/html"));
         forward.Problem = "nothing listens";
         ConsulPetsException error = await Assert.ThrowsAsync<ConsulPetsException>(() => SendAsync("PUT"));
-        Assert.StartsWith("A proxy in front of the API server rejects the request as too large", error.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "A proxy in front of the API server rejects the request as too large",
+            error.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -112,9 +123,15 @@ public sealed class PodRouteTests : FakeClusterTest
     private async Task<ConsulResponse> SendAsync(string method)
     {
         ObservedWorkload set = await Lab.WorkloadAsync();
-        var connection = AgentConnection.ThroughApiServer(Lab.Cluster.Api, set.Namespace, (await Lab.Observer.PodsAsync(set, Token))[0], null);
+        var connection = AgentConnection.ThroughApiServer(
+            Lab.Cluster.Api,
+            set.Namespace,
+            (await Lab.Observer.PodsAsync(set, Token))[0],
+            null
+        );
         return await connection.SendAsync(new HttpMethod(method), "v1/kv/a", null, Token);
     }
 
-    private IEnumerable<FakeRequest> ProxyRequests() => Lab.Server.Requests.Where(static request => request.Path.Contains("/proxy/", StringComparison.Ordinal));
+    private IEnumerable<FakeRequest> ProxyRequests() =>
+        Lab.Server.Requests.Where(static request => request.Path.Contains("/proxy/", StringComparison.Ordinal));
 }

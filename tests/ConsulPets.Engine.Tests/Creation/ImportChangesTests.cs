@@ -7,7 +7,10 @@ namespace ConsulPets.Engine.Tests.Creation;
 public class ImportChangesTests
 {
     [Theory]
-    [InlineData("""{"labels":{"app.kubernetes.io/managed-by":"Helm"},"annotations":{"meta.helm.sh/release-name":"infra"}}""", "the Helm release 'infra'")]
+    [InlineData(
+        """{"labels":{"app.kubernetes.io/managed-by":"Helm"},"annotations":{"meta.helm.sh/release-name":"infra"}}""",
+        "the Helm release 'infra'"
+    )]
     [InlineData("""{"labels":{"heritage":"Tiller","release":"old"}}""", "the Helm release 'old'")]
     [InlineData("""{"labels":{"app.kubernetes.io/managed-by":"Helm","helm.toolkit.fluxcd.io/name":"x"}}""", "Flux")]
     [InlineData("""{"annotations":{"argocd.argoproj.io/tracking-id":"x"}}""", "Argo CD")]
@@ -23,27 +26,36 @@ public class ImportChangesTests
         Assert.Equal(["Service", "StatefulSet"], adoption.Objects.Select(static item => item.Live.Resource.Kind));
         Assert.All(adoption.Objects, static item => Assert.NotNull(item.Desired));
         Assert.NotNull(adoption.Budget);
-        Assert.Contains(adoption.Steps, static step => step.Action == "leave unchanged:" && step.Target == "ConfigMap consul-config");
+        Assert.Contains(adoption.Steps, static step =>
+            step.Action == "leave unchanged:" && step.Target == "ConfigMap consul-config"
+        );
     }
 
     [Fact]
     public void A_Helm_release_gets_only_missing_fields()
     {
         const string Helm = """{"app.kubernetes.io/managed-by":"Helm"}""";
-        ImportedObject only = Assert.Single(ImportChanges.Of(Set(Helm, """{"type":"RollingUpdate"}"""), "consul-token").Objects);
+        ImportedObject only = Assert.Single(
+            ImportChanges.Of(Set(Helm, """{"type":"RollingUpdate"}"""), "consul-token").Objects
+        );
         Assert.Null(only.Desired);
         Assert.Equal(
             """{"spec":{"updateStrategy":{"type":"RollingUpdate","rollingUpdate":{"partition":0}}},"metadata":{"annotations":{"consulpets.io/token-secret":"consul-token"}}}""",
             only.Patch!.ToJsonString()
         );
-        Assert.Empty(ImportChanges.Of(Set(Helm, """{"type":"RollingUpdate","rollingUpdate":{"partition":0}}"""), null).Objects);
+        Assert.Empty(
+            ImportChanges.Of(Set(Helm, """{"type":"RollingUpdate","rollingUpdate":{"partition":0}}"""), null).Objects
+        );
     }
 
     [Fact]
     public void An_unfinished_update_stays_paused()
     {
         const string Paused = """{"type":"RollingUpdate","rollingUpdate":{"partition":3}}""";
-        OperationState update = GivenOperation.State(OperationKind.Update, "new", partition: 3) with { TemplateHash = "new" };
+        OperationState update = GivenOperation.State(OperationKind.Update, "new", partition: 3) with
+        {
+            TemplateHash = "new",
+        };
         var annotations = new JsonObject { [OperationAnnotation.Name] = OperationAnnotation.Write(update) };
         ImportChanges adoption = ImportChanges.Of(Set("{}", Paused, annotations.ToJsonString()), null);
         Assert.Equal(Paused, adoption.Objects[^1].Desired!["spec"]!["updateStrategy"]!.ToJsonString());
@@ -52,8 +64,14 @@ public class ImportChangesTests
     private static PetSetObjects Set(string labels, string strategy, string annotations = "{}") =>
         new(
             [
-                new LiveObject(KubernetesResource.ConfigMaps, Json($$$"""{"metadata":{"name":"consul-config","labels":{{{labels}}}}}""")),
-                new LiveObject(KubernetesResource.Services, Json($$$"""{"metadata":{"name":"consul","labels":{{{labels}}}},"spec":{}}""")),
+                new LiveObject(
+                    KubernetesResource.ConfigMaps,
+                    Json($$$"""{"metadata":{"name":"consul-config","labels":{{{labels}}}}}""")
+                ),
+                new LiveObject(
+                    KubernetesResource.Services,
+                    Json($$$"""{"metadata":{"name":"consul","labels":{{{labels}}}},"spec":{}}""")
+                ),
                 new LiveObject(
                     KubernetesResource.StatefulSets,
                     Json(

@@ -10,12 +10,18 @@ public class PetSetCreatorTests : FakeClusterTest
     private static readonly PetSetSpecification Fresh = new() { Name = "fresh", Namespace = "default" };
     private static readonly CreationChoices NoChoices = new(false, false, false);
 
-    private Task<ObservedWorkload> CreateAsync(GivenSettings? given = null, CreationChoices? choices = null) => CreateAsync("fresh", given ?? new(), choices);
+    private Task<ObservedWorkload> CreateAsync(GivenSettings? given = null, CreationChoices? choices = null) =>
+        CreateAsync("fresh", given ?? new(), choices);
 
     private async Task<ObservedWorkload> CreateAsync(string name, GivenSettings given, CreationChoices? choices = null)
     {
         var creator = new PetSetCreator(Lab.Cluster);
-        CreationPlan plan = await creator.PlanAsync(given.Over(Fresh with { Name = name }), given, choices ?? NoChoices, Token);
+        CreationPlan plan = await creator.PlanAsync(
+            given.Over(Fresh with { Name = name }),
+            given,
+            choices ?? NoChoices,
+            Token
+        );
         return await creator.CreateAsync(plan, choices ?? NoChoices, Token);
     }
 
@@ -35,7 +41,8 @@ public class PetSetCreatorTests : FakeClusterTest
         }
     }
 
-    private string ServerFile() => (string)Lab.Set.Cluster.Find("default", "configmaps", "fresh-server")!["data"]!["server.json"]!;
+    private string ServerFile() =>
+        (string)Lab.Set.Cluster.Find("default", "configmaps", "fresh-server")!["data"]!["server.json"]!;
 
     [Fact]
     public async Task Plan_writes_nothing_and_creation_writes_every_object()
@@ -45,8 +52,14 @@ public class PetSetCreatorTests : FakeClusterTest
         Assert.Empty(Lab.Server.Writes);
         Assert.Equal(6, Lab.Server.Requests.Count(static request => request is { IsDryRun: true, Method: "PATCH" }));
         ObservedWorkload created = await creator.CreateAsync(plan, NoChoices, Token);
-        Assert.Equal(("fresh", PetSetKind.StatefulSet, 3, true), (created.Name, created.Kind, created.Replicas, created.IsOurs));
-        Assert.Equal(plan.Steps.Select(static step => step.Target), Lab.Server.Writes.Select(static write => write.Path.Split('/')[^1]));
+        Assert.Equal(
+            ("fresh", PetSetKind.StatefulSet, 3, true),
+            (created.Name, created.Kind, created.Replicas, created.IsOurs)
+        );
+        Assert.Equal(
+            plan.Steps.Select(static step => step.Target),
+            Lab.Server.Writes.Select(static write => write.Path.Split('/')[^1])
+        );
     }
 
     [Fact]
@@ -54,10 +67,14 @@ public class PetSetCreatorTests : FakeClusterTest
     {
         await CreateAsync();
         string[] first = [.. Lab.Server.Writes.Select(static write => write.Body)];
-        string version = (string)Lab.Set.Cluster.Find("default", "statefulsets", "fresh")!["metadata"]!["resourceVersion"]!;
+        string version = (string)
+            Lab.Set.Cluster.Find("default", "statefulsets", "fresh")!["metadata"]!["resourceVersion"]!;
         await CreateAsync();
         Assert.Equal([.. first, .. first], Lab.Server.Writes.Select(static write => write.Body));
-        Assert.Equal(version, (string)Lab.Set.Cluster.Find("default", "statefulsets", "fresh")!["metadata"]!["resourceVersion"]!);
+        Assert.Equal(
+            version,
+            (string)Lab.Set.Cluster.Find("default", "statefulsets", "fresh")!["metadata"]!["resourceVersion"]!
+        );
     }
 
     [Fact]
@@ -66,7 +83,9 @@ public class PetSetCreatorTests : FakeClusterTest
         var given = new GivenSettings { License = new("Secret", "license", "key") };
         await BootstrapAsync(given);
         await CreateAsync(given);
-        await FailsAsync(ErrorId.PetSetExists, () => CreateAsync(given with { License = new("Secret", "other", "key") }));
+        await FailsAsync(ErrorId.PetSetExists, () =>
+            CreateAsync(given with { License = new("Secret", "other", "key") })
+        );
     }
 
     [Fact]
@@ -81,11 +100,18 @@ public class PetSetCreatorTests : FakeClusterTest
     [Theory]
     [InlineData(null, null)]
     [InlineData("hashicorp/consul:1.21.4", ErrorId.PetSetExists)]
-    public async Task Creation_recognizes_a_running_set_with_a_wrong_image_and_deletes_nothing(string? image, ErrorId? errorId)
+    public async Task Creation_recognizes_a_running_set_with_a_wrong_image_and_deletes_nothing(
+        string? image,
+        ErrorId? errorId
+    )
     {
         Lab.Set.Change(static set => set["spec"]!["template"]!["spec"]!["containers"]![0]!["image"] = "nginx");
         Task<ObservedWorkload> create() =>
-            CreateAsync("consul", new() { Template = new TemplateChange { Image = image } }, new CreationChoices(false, PurgeVolumes: true, Force: true));
+            CreateAsync(
+                "consul",
+                new() { Template = new TemplateChange { Image = image } },
+                new CreationChoices(false, PurgeVolumes: true, Force: true)
+            );
         if (errorId is null)
         {
             Assert.Equal(Lab.Set.Uid, (await create()).Uid);
@@ -93,18 +119,29 @@ public class PetSetCreatorTests : FakeClusterTest
         else
         {
             ConsulPetsException refused = await FailsAsync(errorId.Value, create);
-            Assert.Contains($"Update-ConsulPetSet consul -Image {image}", refused.RecommendedAction, StringComparison.Ordinal);
+            Assert.Contains(
+                $"Update-ConsulPetSet consul -Image {image}",
+                refused.RecommendedAction,
+                StringComparison.Ordinal
+            );
         }
 
-        Assert.DoesNotContain(Lab.Server.Writes, static write => write.Method == "DELETE" || write.Path.Contains("/statefulsets", StringComparison.Ordinal));
+        Assert.DoesNotContain(Lab.Server.Writes, static write =>
+            write.Method == "DELETE" || write.Path.Contains("/statefulsets", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
     public async Task Set_with_any_image_name_is_created_and_found()
     {
         const string Image = "registry.example/infra/service-discovery:1.22.0";
-        ObservedWorkload created = await CreateAsync(new GivenSettings { Template = new TemplateChange { Image = Image } });
-        Assert.Equal((Image, created.Uid), (created.Image, (await Lab.Observer.GetWorkloadAsync("default", "fresh", Token)).Uid));
+        ObservedWorkload created = await CreateAsync(
+            new GivenSettings { Template = new TemplateChange { Image = Image } }
+        );
+        Assert.Equal(
+            (Image, created.Uid),
+            (created.Image, (await Lab.Observer.GetWorkloadAsync("default", "fresh", Token)).Uid)
+        );
     }
 
     [Theory]
@@ -133,7 +170,11 @@ public class PetSetCreatorTests : FakeClusterTest
         }
         else
         {
-            Assert.Contains("Resize-ConsulPetSet fresh", (await FailsAsync(errorId.Value, create)).RecommendedAction, StringComparison.Ordinal);
+            Assert.Contains(
+                "Resize-ConsulPetSet fresh",
+                (await FailsAsync(errorId.Value, create)).RecommendedAction,
+                StringComparison.Ordinal
+            );
         }
 
         Assert.Equal(before, ServerFile());
@@ -145,7 +186,9 @@ public class PetSetCreatorTests : FakeClusterTest
     {
         await BootstrapAsync();
         Lab.Set.Cluster.Change("default", "statefulsets", "fresh", static set => set["spec"]!["replicas"] = 5);
-        await FailsAsync(ErrorId.PetSetExists, () => CreateAsync(new GivenSettings { Replicas = 5, Datacenter = "elsewhere" }));
+        await FailsAsync(ErrorId.PetSetExists, () =>
+            CreateAsync(new GivenSettings { Replicas = 5, Datacenter = "elsewhere" })
+        );
     }
 
     [Fact]
@@ -157,7 +200,9 @@ public class PetSetCreatorTests : FakeClusterTest
             set["spec"]!["replicas"] = 0;
             set["metadata"]!["generation"] = 2;
         });
-        ConsulPetsException exception = await FailsAsync(ErrorId.PetSetExists, () => CreateAsync(new GivenSettings { Replicas = 3 }));
+        ConsulPetsException exception = await FailsAsync(ErrorId.PetSetExists, () =>
+            CreateAsync(new GivenSettings { Replicas = 3 })
+        );
         Assert.Contains("Resume-ConsulPetSet fresh", exception.RecommendedAction, StringComparison.Ordinal);
     }
 
@@ -167,12 +212,22 @@ public class PetSetCreatorTests : FakeClusterTest
     [InlineData(ErrorId.FieldConflict, "kubectl")]
     [InlineData(ErrorId.FieldConflict, "helm")]
     [InlineData(ErrorId.FieldConflict, "consulpets", "helm")]
-    public async Task Values_of_another_command_are_replaced_in_a_set_that_has_not_started(ErrorId? errorId, params string[] managers)
+    public async Task Values_of_another_command_are_replaced_in_a_set_that_has_not_started(
+        ErrorId? errorId,
+        params string[] managers
+    )
     {
         await CreateAsync();
-        Lab.Server.FailNext(1, "PATCH", ".*/statefulsets/fresh", 409, KubernetesStatus.Conflict(".spec.replicas", managers).ToJsonString());
+        Lab.Server.FailNext(
+            1,
+            "PATCH",
+            ".*/statefulsets/fresh",
+            409,
+            KubernetesStatus.Conflict(".spec.replicas", managers).ToJsonString()
+        );
         var given = new GivenSettings { Replicas = 5 };
-        Task<CreationPlan> plan() => new PetSetCreator(Lab.Cluster).PlanAsync(given.Over(Fresh), given, NoChoices, Token);
+        Task<CreationPlan> plan() =>
+            new PetSetCreator(Lab.Cluster).PlanAsync(given.Over(Fresh), given, NoChoices, Token);
         if (errorId is { } expected)
         {
             await FailsAsync(expected, plan);
@@ -207,7 +262,11 @@ public class PetSetCreatorTests : FakeClusterTest
         Task<ObservedWorkload> create() => CreateAsync(WithImage, new CreationChoices(adopt, purge, false));
         if (errorId is not null)
         {
-            Assert.Contains("data-fresh-0", (await FailsAsync(errorId.Value, create)).Message, StringComparison.Ordinal);
+            Assert.Contains(
+                "data-fresh-0",
+                (await FailsAsync(errorId.Value, create)).Message,
+                StringComparison.Ordinal
+            );
             Assert.Empty(Lab.Server.Writes);
             return;
         }
@@ -224,11 +283,18 @@ public class PetSetCreatorTests : FakeClusterTest
         claim["metadata"]!["name"] = "data-fresh-0";
         claim["status"] = new JsonObject { ["phase"] = "Bound" };
         Lab.Set.Cluster.Put("persistentvolumeclaims", claim);
-        Lab.Server.On("POST", "/api/v1/namespaces/default/pods", 403, KubernetesStatus.Make(403, "Forbidden", "failed quota: q").ToJsonString());
+        Lab.Server.On(
+            "POST",
+            "/api/v1/namespaces/default/pods",
+            403,
+            KubernetesStatus.Make(403, "Forbidden", "failed quota: q").ToJsonString()
+        );
         var creator = new PetSetCreator(Lab.Cluster);
         var adopt = new CreationChoices(AdoptVolumes: true, PurgeVolumes: false, Force: false);
         CreationPlan plan = await creator.PlanAsync(Fresh, WithImage, adopt, Token);
-        Assert.Contains(plan.Steps, static step => (step.Action, step.Target) == ("let Consul start on", "data-fresh-0"));
+        Assert.Contains(plan.Steps, static step =>
+            (step.Action, step.Target) == ("let Consul start on", "data-fresh-0")
+        );
         await creator.CreateAsync(plan, adopt, Token);
         string warning = Assert.Single(Lab.Warnings);
         Assert.Contains("data-fresh-0 was not checked", warning, StringComparison.Ordinal);
@@ -248,21 +314,28 @@ public class PetSetCreatorTests : FakeClusterTest
             Lab.Set.Cluster.Put("persistentvolumeclaims", claim);
         }
 
-        Task<ObservedWorkload> create() => CreateAsync(WithImage with { Replicas = replicas }, new CreationChoices(true, false, force));
+        Task<ObservedWorkload> create() =>
+            CreateAsync(WithImage with { Replicas = replicas }, new CreationChoices(true, false, force));
         if (errorId is null)
         {
             await create();
             return;
         }
 
-        Assert.Contains("-Replicas 5", (await FailsAsync(errorId.Value, create)).RecommendedAction, StringComparison.Ordinal);
+        Assert.Contains(
+            "-Replicas 5",
+            (await FailsAsync(errorId.Value, create)).RecommendedAction,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public async Task Volumes_of_running_servers_are_not_purged()
     {
         Lab.Set.OrphanPods();
-        ConsulPetsException refused = await FailsAsync(ErrorId.VolumesInUse, () => CreateAsync("consul", new(), new CreationChoices(false, true, false)));
+        ConsulPetsException refused = await FailsAsync(ErrorId.VolumesInUse, () =>
+            CreateAsync("consul", new(), new CreationChoices(false, true, false))
+        );
         Assert.Contains("consul-0, consul-1, consul-2", refused.Message, StringComparison.Ordinal);
         Assert.Empty(Lab.Server.Writes);
     }
@@ -288,9 +361,14 @@ public class PetSetCreatorTests : FakeClusterTest
     [InlineData("standard", false, null)]
     [InlineData("nowhere", false, ErrorId.StorageClassNotFound)]
     [InlineData("nowhere", true, null)]
-    public async Task Missing_storage_class_is_reported_before_anything_is_written(string storageClass, bool ephemeral, ErrorId? errorId)
+    public async Task Missing_storage_class_is_reported_before_anything_is_written(
+        string storageClass,
+        bool ephemeral,
+        ErrorId? errorId
+    )
     {
-        Task<ObservedWorkload> create() => CreateAsync(new GivenSettings { StorageClass = storageClass, Ephemeral = ephemeral });
+        Task<ObservedWorkload> create() =>
+            CreateAsync(new GivenSettings { StorageClass = storageClass, Ephemeral = ephemeral });
         if (errorId is null)
         {
             await create();
@@ -305,15 +383,26 @@ public class PetSetCreatorTests : FakeClusterTest
     [Fact]
     public async Task Unreadable_storage_class_is_not_checked()
     {
-        Lab.Server.FailNext(1, "GET", ".*/storageclasses/.*", 403, KubernetesStatus.Make(403, "Forbidden", "User \"creator\" cannot get it").ToJsonString());
+        Lab.Server.FailNext(
+            1,
+            "GET",
+            ".*/storageclasses/.*",
+            403,
+            KubernetesStatus.Make(403, "Forbidden", "User \"creator\" cannot get it").ToJsonString()
+        );
         await CreateAsync(new GivenSettings { StorageClass = "standard" });
-        Assert.Contains(Lab.Details, static detail => detail.Contains("cannot check the StorageClass 'standard'", StringComparison.Ordinal));
+        Assert.Contains(Lab.Details, static detail =>
+            detail.Contains("cannot check the StorageClass 'standard'", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
     public async Task Optional_field_is_omitted_if_the_cluster_does_not_have_it()
     {
-        Lab.Set.Cluster.UndeclaredFields.UnionWith([".spec.minReadySeconds", ".spec.persistentVolumeClaimRetentionPolicy"]);
+        Lab.Set.Cluster.UndeclaredFields.UnionWith([
+            ".spec.minReadySeconds",
+            ".spec.persistentVolumeClaimRetentionPolicy",
+        ]);
         await CreateAsync();
         JsonNode spec = Lab.Set.Cluster.Find("default", "statefulsets", "fresh")!["spec"]!;
         Assert.Null(spec["minReadySeconds"]);
@@ -344,13 +433,22 @@ public class PetSetCreatorTests : FakeClusterTest
         }
 
         await CreateAsync();
-        Assert.Equal(apiVersion, (string?)Lab.Set.Cluster.Find("default", "poddisruptionbudgets", "fresh")?["apiVersion"]);
+        Assert.Equal(
+            apiVersion,
+            (string?)Lab.Set.Cluster.Find("default", "poddisruptionbudgets", "fresh")?["apiVersion"]
+        );
     }
 
     [Fact]
     public async Task Conflict_with_another_manager_is_found_by_the_dry_run()
     {
-        Lab.Server.FailNext(1, "PATCH", ".*/statefulsets/fresh", 409, KubernetesStatus.Conflict(".spec.replicas", "helm").ToJsonString());
+        Lab.Server.FailNext(
+            1,
+            "PATCH",
+            ".*/statefulsets/fresh",
+            409,
+            KubernetesStatus.Conflict(".spec.replicas", "helm").ToJsonString()
+        );
         await FailsAsync(ErrorId.FieldConflict, () => CreateAsync());
         Assert.Empty(Lab.Server.Writes);
     }

@@ -18,10 +18,13 @@ public sealed class PetSetImporterTests
         Assert.NotNull(changes.Budget);
         lab.Server.On("PATCH", "/apis/apps/v1/namespaces/default/statefulsets/consul", async call =>
         {
-            lab.Set.Cluster.Change("default", "leases", "consul-consulpets", static lease => lease["spec"]!["holderIdentity"] = "somebody else");
+            lab.Set.Cluster.Change("default", "leases", "consul-consulpets", static lease =>
+                lease["spec"]!["holderIdentity"] = "somebody else"
+            );
 
             // The request ends when the command has noticed.
-            await Task.Delay(Timeout.Infinite, call.Context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(Timeout.Infinite, call.Context.RequestAborted)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         });
         await FailsAsync(ErrorId.LeaseLost, () => importer.ImportAsync(workload, changes, Token));
         Assert.Empty(lab.Set.Cluster.All("poddisruptionbudgets"));
@@ -35,7 +38,9 @@ public sealed class PetSetImporterTests
         var importer = new PetSetImporter(lab.Cluster);
         ImportChanges changes = await importer.PlanAsync(workload, Token);
         JsonObject applied = lab.Set.Workload;
-        applied["metadata"]!["managedFields"] = JsonNode.Parse("""[{"manager":"kubectl-client-side-apply","operation":"Update","fieldsV1":{"f:spec":{}}}]""");
+        applied["metadata"]!["managedFields"] = JsonNode.Parse(
+            """[{"manager":"kubectl-client-side-apply","operation":"Update","fieldsV1":{"f:spec":{}}}]"""
+        );
         lab.Server.On("PATCH", ".*/statefulsets/consul", call =>
             call.Context.Request.ContentType!.Contains("apply-patch", StringComparison.Ordinal)
                 ? call.AnswerAsync(applied)
@@ -49,12 +54,16 @@ public sealed class PetSetImporterTests
     /// <summary>Kubernetes evicts no Pod that two disruption budgets select.</summary>
     [Theory]
     [InlineData("{}")]
-    [InlineData("""{"matchExpressions":[{"key":"app.kubernetes.io/component","operator":"In","values":["server","client"]}]}""")]
+    [InlineData(
+        """{"matchExpressions":[{"key":"app.kubernetes.io/component","operator":"In","values":["server","client"]}]}"""
+    )]
     public async Task Second_disruption_budget_is_never_created(string selector)
     {
         await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
         lab.Set.AddBudget("everything");
-        lab.Set.Cluster.Change("default", "poddisruptionbudgets", "everything", budget => budget["spec"]!["selector"] = JsonNode.Parse(selector));
+        lab.Set.Cluster.Change("default", "poddisruptionbudgets", "everything", budget =>
+            budget["spec"]!["selector"] = JsonNode.Parse(selector)
+        );
         Assert.Null((await new PetSetImporter(lab.Cluster).PlanAsync(await lab.WorkloadAsync(), Token)).Budget);
 
         var creator = new PetSetCreator(lab.Cluster);

@@ -22,7 +22,10 @@ public class PetSetRemoverTests() : FakeClusterTest(TestClock.Skipping())
     {
         await RemoveAsync(keepPets, purgeVolumes);
         Assert.Empty(Lab.Set.Cluster.All("statefulsets"));
-        Assert.Equal((pods, claims), (Lab.Set.Cluster.All("pods").Count, Lab.Set.Cluster.All("persistentvolumeclaims").Count));
+        Assert.Equal(
+            (pods, claims),
+            (Lab.Set.Cluster.All("pods").Count, Lab.Set.Cluster.All("persistentvolumeclaims").Count)
+        );
     }
 
     [Fact]
@@ -45,7 +48,13 @@ public class PetSetRemoverTests() : FakeClusterTest(TestClock.Skipping())
         ];
         Assert.Equal("statefulsets/fresh", deleted[0]);
         Assert.Equal(
-            ["configmaps/fresh-server", "poddisruptionbudgets/fresh", "serviceaccounts/fresh", "services/fresh", "services/fresh-client"],
+            [
+                "configmaps/fresh-server",
+                "poddisruptionbudgets/fresh",
+                "serviceaccounts/fresh",
+                "services/fresh",
+                "services/fresh-client",
+            ],
             deleted.Skip(1).Order(StringComparer.Ordinal)
         );
         Assert.NotNull(Lab.Set.Cluster.Find("default", "services", "by-hand"));
@@ -72,7 +81,10 @@ public class PetSetRemoverTests() : FakeClusterTest(TestClock.Skipping())
         await remover.RemoveAsync(plan, waits: true, TimeSpan.FromSeconds(30), Token);
 
         Assert.Equal(["data-consul-0", "data-consul-1", "data-consul-2"], plan.Claims);
-        Assert.Equal("data-consul-3", (string?)Assert.Single(Lab.Set.Cluster.All("persistentvolumeclaims"))["metadata"]!["name"]);
+        Assert.Equal(
+            "data-consul-3",
+            (string?)Assert.Single(Lab.Set.Cluster.All("persistentvolumeclaims"))["metadata"]!["name"]
+        );
     }
 
     [Fact]
@@ -100,7 +112,9 @@ public class PetSetRemoverTests() : FakeClusterTest(TestClock.Skipping())
     [Fact]
     public async Task Unknown_set_is_not_found()
     {
-        await FailsAsync(ErrorId.PetSetNotFound, () => new PetSetRemover(Lab.Cluster).PlanAsync("default", "nobody", false, true, Token));
+        await FailsAsync(ErrorId.PetSetNotFound, () =>
+            new PetSetRemover(Lab.Cluster).PlanAsync("default", "nobody", false, true, Token)
+        );
     }
 
     [Fact]
@@ -109,17 +123,24 @@ public class PetSetRemoverTests() : FakeClusterTest(TestClock.Skipping())
         var remover = new PetSetRemover(Lab.Cluster);
         RemovalPlan plan = await remover.PlanAsync("default", "consul", false, false, Token);
         Lab.Set.Cluster.OnDeleted = (plural, item) => Lab.Set.Cluster.Put(plural, item);
-        ConsulPetsException exception = await FailsAsync(ErrorId.WaitTimedOut, () => remover.RemoveAsync(plan, waits: true, TimeSpan.Zero, Token));
+        ConsulPetsException exception = await FailsAsync(ErrorId.WaitTimedOut, () =>
+            remover.RemoveAsync(plan, waits: true, TimeSpan.Zero, Token)
+        );
         Assert.Contains("consul-0, consul-1, consul-2", exception.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>After a change of the retention policy, the controller releases only the claims of running Pods.</summary>
+    /// <summary>
+    /// After a change of the retention policy, the controller releases only the claims of running Pods.
+    /// </summary>
     [Theory]
     [InlineData("StatefulSet")]
     [InlineData("Pod")]
     public async Task Volumes_that_Kubernetes_would_delete_with_their_owner_remain(string owner)
     {
-        string uid = owner == "Pod" ? (string)Lab.Set.Cluster.Find("default", "pods", "consul-2")!["metadata"]!["uid"]! : Lab.Set.Uid;
+        string uid =
+            owner == "Pod"
+                ? (string)Lab.Set.Cluster.Find("default", "pods", "consul-2")!["metadata"]!["uid"]!
+                : Lab.Set.Uid;
         Lab.Set.AddClaim(3);
         foreach (string claim in (string[])["data-consul-2", "data-consul-3"])
         {
@@ -150,7 +171,10 @@ public class PetSetRemoverTests() : FakeClusterTest(TestClock.Skipping())
         Lab.Set.Change(static set =>
         {
             set["metadata"]!["labels"]!["app.kubernetes.io/managed-by"] = "consulpets";
-            set["spec"]!["template"] = new JsonObject { ["spec"] = new JsonObject { ["containers"] = new JsonArray(new JsonObject { ["image"] = "nginx" }) } };
+            set["spec"]!["template"] = new JsonObject
+            {
+                ["spec"] = new JsonObject { ["containers"] = new JsonArray(new JsonObject { ["image"] = "nginx" }) },
+            };
         });
         await RemoveAsync();
         Assert.Empty(Lab.Set.Cluster.All("statefulsets"));

@@ -18,13 +18,17 @@ public class SurroundingsTests : FakeClusterTest
         {
             set["spec"]!["updateStrategy"] = new JsonObject { ["type"] = "OnDelete" };
             set["spec"]!["template"]!["spec"]!["nodeSelector"] = new JsonObject { ["disk"] = "ssd" };
-            set["spec"]!["template"]!["spec"]!["tolerations"] = JsonNode.Parse("""[{"key":"dedicated","effect":"NoSchedule"},{"operator":"Exists"}]""");
+            set["spec"]!["template"]!["spec"]!["tolerations"] = JsonNode.Parse(
+                """[{"key":"dedicated","effect":"NoSchedule"},{"operator":"Exists"}]"""
+            );
             set["spec"]!["template"]!["spec"]!["affinity"] = JsonNode.Parse(
                 """{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"zone","operator":"In","values":["a","b"]}],"matchFields":[{"key":"metadata.name","operator":"NotIn","values":["worker-9"]}]}]}}}"""
             );
         });
         Lab.Set.Cluster.Change(string.Empty, "nodes", "worker-2", static node =>
-            node["spec"] = JsonNode.Parse("""{"unschedulable":true,"taints":[{"key":"dedicated","value":"db","effect":"NoSchedule"}]}""")
+            node["spec"] = JsonNode.Parse(
+                """{"unschedulable":true,"taints":[{"key":"dedicated","value":"db","effect":"NoSchedule"}]}"""
+            )
         );
         Lab.Set.Cluster.Change(string.Empty, "nodes", "worker-3", static node =>
             node["status"] = JsonNode.Parse("""{"conditions":[{"type":"Ready","status":"Unknown"}]}""")
@@ -43,13 +47,18 @@ public class SurroundingsTests : FakeClusterTest
         Assert.Equal([new ObservedTaint("dedicated", "db", "NoSchedule")], around.Nodes.Value![1].Taints);
         Assert.Equal("ssd", around.Placement.NodeSelector["disk"]);
         Assert.Equal(
-            [new ObservedToleration("dedicated", "Equal", "", "NoSchedule"), new ObservedToleration("", "Exists", "", "")],
+            [
+                new ObservedToleration("dedicated", "Equal", "", "NoSchedule"),
+                new ObservedToleration("", "Exists", "", ""),
+            ],
             around.Placement.Tolerations
         );
         LabelSelector term = Assert.Single(around.Placement.NodeAffinity);
         Assert.Equal(
             ["zone In a,b", "metadata.name NotIn worker-9"],
-            term.Requirements.Select(static demand => $"{demand.Key} {demand.Operator} {string.Join(',', demand.Values)}")
+            term.Requirements.Select(static demand =>
+                $"{demand.Key} {demand.Operator} {string.Join(',', demand.Values)}"
+            )
         );
         Assert.Empty(Lab.Server.Writes);
     }
@@ -85,14 +94,24 @@ public class SurroundingsTests : FakeClusterTest
         """[{"maxSkew":1,"topologyKey":"zone","whenUnsatisfiable":"ScheduleAnyway","labelSelector":{"matchLabels":{"app.kubernetes.io/name":"consul"}}}]""",
         "Preferred zone"
     )]
-    public async Task Only_spreading_rules_about_the_sets_own_Pods_are_read(string affinity, string spread, string expected)
+    public async Task Only_spreading_rules_about_the_sets_own_Pods_are_read(
+        string affinity,
+        string spread,
+        string expected
+    )
     {
         Lab.Set.Change(set =>
         {
             set["spec"]!["template"]!["spec"]!["affinity"] = JsonNode.Parse(affinity);
             set["spec"]!["template"]!["spec"]!["topologySpreadConstraints"] = JsonNode.Parse(spread);
         });
-        Assert.Equal(expected, string.Join(' ', (await ReadAsync()).Placement.Rules.Select(static rule => $"{rule.Form} {rule.TopologyKey}")));
+        Assert.Equal(
+            expected,
+            string.Join(
+                ' ',
+                (await ReadAsync()).Placement.Rules.Select(static rule => $"{rule.Form} {rule.TopologyKey}")
+            )
+        );
     }
 
     [Theory]
@@ -105,21 +124,35 @@ public class SurroundingsTests : FakeClusterTest
         int before = Lab.Server.Requests.Count;
         await new DiagnosisReader(Lab.Cluster, observation).SurroundingsAsync(Token);
 
-        // The workload, nodes, the kinds of policy, batch, and Argo CD, budgets, CronJobs, Autopilot's configuration, and revisions.
-        // The mesh CA and the Services need two requests each. Each server gets one for df, three ordinary reads, and one for its log.
-        // If a response takes more than half a second, the route to the Pod is tested with a request for the leader.
+        // The workload, nodes, the kinds of policy, batch, and Argo CD, budgets, CronJobs, Autopilot's configuration,
+        // and revisions. The mesh CA and the Services need two requests each. Each server gets one for df, three
+        // ordinary reads, and one for its log. If a response takes more than half a second, the route to the Pod is
+        // tested with a request for the leader.
         IEnumerable<FakeRequest> sent = Lab.Server.Requests.Skip(before);
-        Assert.Equal(15 + (5 * replicas), sent.Count(static request => !request.Path.EndsWith("/status/leader", StringComparison.Ordinal)));
+        Assert.Equal(
+            15 + (5 * replicas),
+            sent.Count(static request => !request.Path.EndsWith("/status/leader", StringComparison.Ordinal))
+        );
     }
 
     [Theory]
     [InlineData("/api/v1/nodes", 403, "Nodes", "verb 'list' on 'nodes' in the cluster")]
     [InlineData("/api/v1/nodes", 500, "Nodes", "Cannot read the nodes")]
-    [InlineData("/apis/policy/v1/.*", 403, "Budget", "verb 'list' on 'poddisruptionbudgets.policy' in namespace 'default'")]
+    [InlineData(
+        "/apis/policy/v1/.*",
+        403,
+        "Budget",
+        "verb 'list' on 'poddisruptionbudgets.policy' in namespace 'default'"
+    )]
     [InlineData("/apis/policy", 500, "Budget", "Cannot read the disruption budgets")]
     [InlineData("/apis/policy/v1/.*", 429, "Budget", "Cannot read the disruption budgets")]
     [InlineData(".*/autopilot/configuration", 403, "MinQuorum", "Cannot read Autopilot's configuration")]
-    [InlineData(".*/persistentvolumeclaims", 403, "Volumes", "verb 'list' on 'persistentvolumeclaims' in namespace 'default'")]
+    [InlineData(
+        ".*/persistentvolumeclaims",
+        403,
+        "Volumes",
+        "verb 'list' on 'persistentvolumeclaims' in namespace 'default'"
+    )]
     [InlineData(".*/proxy/v1/.*", 403, "Consul", "verb 'get' on 'pods/proxy' in namespace 'default'")]
     public async Task Refused_request_fails_only_its_own_part(string path, int status, string check, string detail)
     {
@@ -132,7 +165,10 @@ public class SurroundingsTests : FakeClusterTest
         IReadOnlyList<ConsulPetSetCheck> checks = await CheckWithRetryAsync();
 
         ConsulPetSetCheck found = checks.Single(candidate => candidate.Name == check);
-        Assert.True(found.Result == (status == 403 && check != "Consul" ? CheckResult.Skipped : CheckResult.Unknown), found.ToString());
+        Assert.True(
+            found.Result == (status == 403 && check != "Consul" ? CheckResult.Skipped : CheckResult.Unknown),
+            found.ToString()
+        );
         Assert.Contains(detail, found.Detail, StringComparison.Ordinal);
         if (check != "Consul")
         {
@@ -165,7 +201,9 @@ public class SurroundingsTests : FakeClusterTest
         Lab.Set.Consul.Leader = null;
         PetSetSurroundings around = await ReadAsync();
         Assert.Equal(ErrorId.NoConsulLeader, around.Autopilot.Failure?.ErrorId);
-        Assert.DoesNotContain(Lab.Server.Requests, static request => request.Path.EndsWith("autopilot/configuration", StringComparison.Ordinal));
+        Assert.DoesNotContain(Lab.Server.Requests, static request =>
+            request.Path.EndsWith("autopilot/configuration", StringComparison.Ordinal)
+        );
     }
 
     [Theory]
@@ -175,7 +213,9 @@ public class SurroundingsTests : FakeClusterTest
     {
         Lab.Set.Cluster.Groups["policy"] = [version];
         Lab.Set.AddBudget("all");
-        Lab.Set.Cluster.Change("default", "poddisruptionbudgets", "all", static budget => budget["spec"]!["selector"] = new JsonObject());
+        Lab.Set.Cluster.Change("default", "poddisruptionbudgets", "all", static budget =>
+            budget["spec"]!["selector"] = new JsonObject()
+        );
         PetSetSurroundings around = await ReadAsync();
         Assert.Equal(covers, around.Budgets.Value!.Single().Selector is not null);
         Assert.Equal(version != "v1", around.BudgetsAreBeta);
@@ -193,7 +233,9 @@ public class SurroundingsTests : FakeClusterTest
     {
         PetSetObservation observation = await Lab.ObserveAsync();
         Lab.Set.Cluster.Remove("default", "statefulsets", "consul");
-        await FailsAsync(ErrorId.PetSetNotFound, () => new DiagnosisReader(Lab.Cluster, observation).SurroundingsAsync(Token));
+        await FailsAsync(ErrorId.PetSetNotFound, () =>
+            new DiagnosisReader(Lab.Cluster, observation).SurroundingsAsync(Token)
+        );
     }
 
     [Fact]
@@ -205,7 +247,9 @@ public class SurroundingsTests : FakeClusterTest
             pod["status"]!["initContainerStatuses"] = JsonNode.Parse(
                 """[{"name":"setup","image":"sha256:abc","state":{"waiting":{"reason":"ErrImageNeverPull","message":"not there"}}}]"""
             );
-            pod["status"]!["containerStatuses"]![0]!["state"] = JsonNode.Parse("""{"waiting":{"reason":"PodInitializing"}}""");
+            pod["status"]!["containerStatuses"]![0]!["state"] = JsonNode.Parse(
+                """{"waiting":{"reason":"PodInitializing"}}"""
+            );
         });
         Assert.Equal(
             [
@@ -216,11 +260,15 @@ public class SurroundingsTests : FakeClusterTest
         );
     }
 
-    private async Task<PetSetSurroundings> ReadAsync() => await new DiagnosisReader(Lab.Cluster, await Lab.ObserveAsync()).SurroundingsAsync(Token);
+    private async Task<PetSetSurroundings> ReadAsync() =>
+        await new DiagnosisReader(Lab.Cluster, await Lab.ObserveAsync()).SurroundingsAsync(Token);
 
     private async Task<IReadOnlyList<ConsulPetSetCheck>> CheckWithRetryAsync()
     {
         PetSetObservation observation = await Lab.ObserveAsync(new ConsulQuestions(ToleratesRefusal: true));
-        return PetSetChecks.Run(observation, await new DiagnosisReader(Lab.Cluster, observation).SurroundingsAsync(Token));
+        return PetSetChecks.Run(
+            observation,
+            await new DiagnosisReader(Lab.Cluster, observation).SurroundingsAsync(Token)
+        );
     }
 }

@@ -15,7 +15,12 @@ public class AgentTrustReaderTests : FakeClusterTest
     [InlineData("previous next old new", true, false, false)]
     [InlineData("broken", true, false, false)]
     [InlineData("", true, false, false)]
-    public async Task Agent_is_judged_by_the_certificates_that_its_Pod_mounts(string mounted, bool isVerified, bool lacksNextCA, bool hasPreviousCertificate)
+    public async Task Agent_is_judged_by_the_certificates_that_its_Pod_mounts(
+        string mounted,
+        bool isVerified,
+        bool lacksNextCA,
+        bool hasPreviousCertificate
+    )
     {
         DateTimeOffset now = DateTimeOffset.UtcNow;
         using CertificateAuthority previous = CertificateAuthority.Create("consul", now);
@@ -43,7 +48,12 @@ public class AgentTrustReaderTests : FakeClusterTest
         Lab.Set.Consul.Settings["VerifyIncomingRPC"] = isVerified;
         PetSetObservation set = await Lab.Cluster.Observer.ObserveAsync(await Lab.WorkloadAsync(), default, Token);
 
-        var reader = new AgentTrustReader(Lab.Cluster, set, X509Certificate2.CreateFromPem(files["previous"]), X509Certificate2.CreateFromPem(files["next"]));
+        var reader = new AgentTrustReader(
+            Lab.Cluster,
+            set,
+            X509Certificate2.CreateFromPem(files["previous"]),
+            X509Certificate2.CreateFromPem(files["next"])
+        );
 
         Assert.Equal([new AgentTrust("agent-1", lacksNextCA, hasPreviousCertificate)], await reader.ReadAsync(Token));
     }

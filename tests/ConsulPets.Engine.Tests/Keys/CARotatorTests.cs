@@ -15,13 +15,25 @@ public class CARotatorTests : FakeClusterTest
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=own", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: false, 0, critical: true));
+        request.CertificateExtensions.Add(
+            new X509BasicConstraintsExtension(
+                certificateAuthority: true,
+                hasPathLengthConstraint: false,
+                0,
+                critical: true
+            )
+        );
         if (hasIdentifier)
         {
-            request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+            request.CertificateExtensions.Add(
+                new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false)
+            );
         }
 
-        using X509Certificate2 ca = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(begin), DateTimeOffset.UtcNow.AddDays(end));
+        using X509Certificate2 ca = request.CreateSelfSigned(
+            DateTimeOffset.UtcNow.AddDays(begin),
+            DateTimeOffset.UtcNow.AddDays(end)
+        );
         ConsulPetsException refused = Assert.Throws<ConsulPetsException>(() =>
             CertificateAuthority.Load(ca.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem())
         );
@@ -35,15 +47,25 @@ public class CARotatorTests : FakeClusterTest
         Lab.Set.Change(static set =>
         {
             set["metadata"]!["annotations"] = new JsonObject { ["consulpets.io/ca-config-map"] = "consul-ca" };
-            set["spec"]!["template"]!["spec"]!["volumes"] = JsonNode.Parse("""[{"name":"secrets","secret":{"secretName":"consul-server-secrets"}}]""");
+            set["spec"]!["template"]!["spec"]!["volumes"] = JsonNode.Parse(
+                """[{"name":"secrets","secret":{"secretName":"consul-server-secrets"}}]"""
+            );
         });
         Lab.Set.Cluster.Put(
             "configmaps",
-            JsonNode.Parse("""{"metadata":{"name":"consul-ca","namespace":"default","labels":{"argocd.argoproj.io/instance":"consul"}}}""")!.AsObject()
+            JsonNode
+                .Parse(
+                    """{"metadata":{"name":"consul-ca","namespace":"default","labels":{"argocd.argoproj.io/instance":"consul"}}}"""
+                )!
+                .AsObject()
         );
         var rotator = new CARotator(Lab.Cluster, await Lab.WorkloadAsync(), ca: null);
         ConsulPetsException refused = await FailsAsync(ErrorId.SecretIsManaged, () => rotator.PlanAsync(Token));
-        Assert.Contains("ConfigMap 'default/consul-ca', because it belongs to Argo CD", refused.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "ConfigMap 'default/consul-ca', because it belongs to Argo CD",
+            refused.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -62,7 +84,9 @@ public class CARotatorTests : FakeClusterTest
     public async Task CA_without_a_stored_key_must_be_specified()
     {
         var store = new CAStore(Lab.Api, await Lab.WorkloadAsync());
-        ConsulPetsException refused = await FailsAsync(ErrorId.CAKeyRequired, () => store.LoadAsync(supplied: null, Token));
+        ConsulPetsException refused = await FailsAsync(ErrorId.CAKeyRequired, () =>
+            store.LoadAsync(supplied: null, Token)
+        );
         Assert.Contains("-CAKey", refused.RecommendedAction, StringComparison.Ordinal);
     }
 }

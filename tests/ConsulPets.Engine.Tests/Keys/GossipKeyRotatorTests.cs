@@ -14,7 +14,9 @@ public class GossipKeyRotatorTests : FakeClusterTest
 
     private static readonly string[] Rotation =
     [
-        .. Enum.GetNames<GossipKeyStep>().Except([nameof(GossipKeyStep.Correct), nameof(GossipKeyStep.Share)]).Select(static step => $"{step} consul"),
+        .. Enum.GetNames<GossipKeyStep>()
+            .Except([nameof(GossipKeyStep.Correct), nameof(GossipKeyStep.Share)])
+            .Select(static step => $"{step} consul"),
     ];
 
     private const string ChartSecret = "consul-gossip-encryption-key";
@@ -24,23 +26,33 @@ public class GossipKeyRotatorTests : FakeClusterTest
         (Lab.Set.Consul.GossipKeys[First], Lab.Set.Consul.PrimaryKey) = (3, First);
         const string Volumes = """[{"name":"secrets","secret":{"secretName":"consul-server-secrets"}}]""";
         Lab.Set.Change(static set => set["spec"]!["template"]!["spec"]!["volumes"] = JsonNode.Parse(Volumes));
-        Lab.Set.PutSecret("consul-server-secrets", "secrets.json", $$"""{"encrypt":"{{First}}","acl":{"tokens":{"agent":"kept"} } }""");
+        Lab.Set.PutSecret(
+            "consul-server-secrets",
+            "secrets.json",
+            $$"""{"encrypt":"{{First}}","acl":{"tokens":{"agent":"kept"} } }"""
+        );
     }
 
     // HashiCorp's Helm chart stores the key alone, and passes it as an environment variable.
     private void StoreKeyOfChart()
     {
         (Lab.Set.Consul.GossipKeys[First], Lab.Set.Consul.PrimaryKey) = (3, First);
-        const string Variables = """[{"name":"GOSSIP_KEY","valueFrom":{"secretKeyRef":{"name":"consul-gossip-encryption-key","key":"key"}}}]""";
-        Lab.Set.Change(static set => set["spec"]!["template"]!["spec"]!["containers"]![0]!["env"] = JsonNode.Parse(Variables));
+        const string Variables =
+            """[{"name":"GOSSIP_KEY","valueFrom":{"secretKeyRef":{"name":"consul-gossip-encryption-key","key":"key"}}}]""";
+        Lab.Set.Change(static set =>
+            set["spec"]!["template"]!["spec"]!["containers"]![0]!["env"] = JsonNode.Parse(Variables)
+        );
         Lab.Set.PutSecret(ChartSecret, "key", First);
     }
 
-    private JsonObject Data() => Lab.Set.Cluster.Find("default", "secrets", "consul-server-secrets")!["data"]!.AsObject();
+    private JsonObject Data() =>
+        Lab.Set.Cluster.Find("default", "secrets", "consul-server-secrets")!["data"]!.AsObject();
 
-    private JsonNode Configuration() => JsonNode.Parse(Encoding.UTF8.GetString(Convert.FromBase64String((string)Data()["secrets.json"]!)))!;
+    private JsonNode Configuration() =>
+        JsonNode.Parse(Encoding.UTF8.GetString(Convert.FromBase64String((string)Data()["secrets.json"]!)))!;
 
-    private string[] Keyring() => JsonSerializer.Deserialize<string[]>(Convert.FromBase64String((string)Data()["gossip-keyring"]!))!;
+    private string[] Keyring() =>
+        JsonSerializer.Deserialize<string[]>(Convert.FromBase64String((string)Data()["gossip-keyring"]!))!;
 
     private void AssertRotated()
     {
@@ -52,7 +64,9 @@ public class GossipKeyRotatorTests : FakeClusterTest
         Assert.Equal([key], Keyring());
         Assert.Equal([key], Lab.Set.Consul.GossipKeys.Keys);
         Assert.Equal(key, Lab.Set.Consul.PrimaryKey);
-        Assert.DoesNotContain(Lab.Server.Requests, request => request.PathAndQuery.Contains(key, StringComparison.Ordinal));
+        Assert.DoesNotContain(Lab.Server.Requests, request =>
+            request.PathAndQuery.Contains(key, StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -60,7 +74,10 @@ public class GossipKeyRotatorTests : FakeClusterTest
     {
         StoreKey();
         var written = new List<string>();
-        await new GossipKeyRotator(Lab.Cluster with { OnWritten = written.Add }, await Lab.WorkloadAsync()).RunAsync(ProgressTimeout, Token);
+        await new GossipKeyRotator(Lab.Cluster with { OnWritten = written.Add }, await Lab.WorkloadAsync()).RunAsync(
+            ProgressTimeout,
+            Token
+        );
         Assert.Equal(Rotation, written);
         AssertRotated();
     }
@@ -70,7 +87,10 @@ public class GossipKeyRotatorTests : FakeClusterTest
     {
         StoreKey();
         Lab.Server.FailNext(1, "GET", ".*/v1/operator/keyring", 500, "WAN error: 2/3 nodes reported success");
-        Assert.Equal(GossipKeyStep.Save, (await new GossipKeyRotator(Lab.Cluster, await Lab.WorkloadAsync()).PlanAsync(Token)).First.Step);
+        Assert.Equal(
+            GossipKeyStep.Save,
+            (await new GossipKeyRotator(Lab.Cluster, await Lab.WorkloadAsync()).PlanAsync(Token)).First.Step
+        );
     }
 
     [Fact]
@@ -85,7 +105,10 @@ public class GossipKeyRotatorTests : FakeClusterTest
         OperationDecision refused = (await Lab.PrepareAsync(reset)).First;
         Assert.Equal(ErrorId.GossipKeyDiffers, refused.Refusal?.ErrorId);
         var written = new List<string>();
-        await new GossipKeyRotator(Lab.Cluster with { OnWritten = written.Add }, await Lab.WorkloadAsync()).RunAsync(ProgressTimeout, Token);
+        await new GossipKeyRotator(Lab.Cluster with { OnWritten = written.Add }, await Lab.WorkloadAsync()).RunAsync(
+            ProgressTimeout,
+            Token
+        );
         Assert.Equal(["Correct consul"], written);
         Assert.Equal(Used, (string)Configuration()["encrypt"]!);
         Assert.Equal(2, Data().Count);
@@ -121,7 +144,13 @@ public class GossipKeyRotatorTests : FakeClusterTest
         Assert.Contains(Keyring()[0], Lab.Set.Consul.GossipKeys.Keys);
         if (last != Rotation[^1])
         {
-            await new GossipKeyRotator(Lab.Cluster with { OnWritten = written.Add }, await Lab.WorkloadAsync()).RunAsync(ProgressTimeout, Token);
+            await new GossipKeyRotator(
+                Lab.Cluster with
+                {
+                    OnWritten = written.Add,
+                },
+                await Lab.WorkloadAsync()
+            ).RunAsync(ProgressTimeout, Token);
         }
 
         Assert.Equal(Rotation, written);
@@ -135,9 +164,14 @@ public class GossipKeyRotatorTests : FakeClusterTest
     {
         StoreKeyOfChart();
         await new GossipKeyRotator(Lab.Cluster, await Lab.WorkloadAsync()).RunAsync(ProgressTimeout, Token);
-        KeyValuePair<string, JsonNode?> entry = Assert.Single(Lab.Set.Cluster.Find("default", "secrets", ChartSecret)!["data"]!.AsObject());
+        KeyValuePair<string, JsonNode?> entry = Assert.Single(
+            Lab.Set.Cluster.Find("default", "secrets", ChartSecret)!["data"]!.AsObject()
+        );
         Assert.Equal("key", entry.Key);
-        Assert.Equal([Encoding.UTF8.GetString(Convert.FromBase64String((string)entry.Value!))], Lab.Set.Consul.GossipKeys.Keys);
+        Assert.Equal(
+            [Encoding.UTF8.GetString(Convert.FromBase64String((string)entry.Value!))],
+            Lab.Set.Consul.GossipKeys.Keys
+        );
         Assert.NotEqual(First, Lab.Set.Consul.PrimaryKey);
     }
 
@@ -146,7 +180,9 @@ public class GossipKeyRotatorTests : FakeClusterTest
     {
         StoreKeyOfChart();
         Lab.Set.Cluster.Change("default", "secrets", ChartSecret, static secret =>
-            secret["metadata"]!["ownerReferences"] = JsonNode.Parse("""[{"kind":"ExternalSecret","name":"gossip","controller":true}]""")
+            secret["metadata"]!["ownerReferences"] = JsonNode.Parse(
+                """[{"kind":"ExternalSecret","name":"gossip","controller":true}]"""
+            )
         );
         var rotator = new GossipKeyRotator(Lab.Cluster, await Lab.WorkloadAsync());
         ConsulPetsException refused = await FailsAsync(ErrorId.SecretIsManaged, () => rotator.PlanAsync(Token));

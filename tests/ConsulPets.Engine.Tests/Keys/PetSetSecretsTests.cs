@@ -18,7 +18,10 @@ public class PetSetSecretsTests : FakeClusterTest
     };
     private static readonly CreationChoices NoChoices = new(false, false, false);
 
-    private async Task<ObservedWorkload> CreateAsync(PetSetSpecification? specification = null, CreationChoices? choices = null)
+    private async Task<ObservedWorkload> CreateAsync(
+        PetSetSpecification? specification = null,
+        CreationChoices? choices = null
+    )
     {
         var creator = new PetSetCreator(Lab.Cluster);
         CreationPlan plan = await creator.PlanAsync(specification ?? Secure, new(), choices ?? NoChoices, Token);
@@ -26,10 +29,17 @@ public class PetSetSecretsTests : FakeClusterTest
     }
 
     private string Entry(string secret, string entry) =>
-        Encoding.UTF8.GetString(Convert.FromBase64String((string)Lab.Set.Cluster.Find("default", "secrets", secret)!["data"]![entry]!));
+        Encoding.UTF8.GetString(
+            Convert.FromBase64String((string)Lab.Set.Cluster.Find("default", "secrets", secret)!["data"]![entry]!)
+        );
 
     private Dictionary<string, string> Kept() =>
-        Lab.Set.Cluster.All("secrets").ToDictionary(static secret => (string)secret["metadata"]!["name"]!, static secret => secret["data"]!.ToJsonString());
+        Lab
+            .Set.Cluster.All("secrets")
+            .ToDictionary(
+                static secret => (string)secret["metadata"]!["name"]!,
+                static secret => secret["data"]!.ToJsonString()
+            );
 
     [Fact]
     public async Task Secret_values_are_only_in_Secrets()
@@ -50,7 +60,9 @@ public class PetSetSecretsTests : FakeClusterTest
         [
             token,
             (string)configuration["encrypt"]!,
-            .. ((string[])["fresh-ca/ca.key", "fresh-server-secrets/tls.key"]).Select(place => Entry(place.Split('/')[0], place.Split('/')[1]).Split('\n')[1]),
+            .. ((string[])["fresh-ca/ca.key", "fresh-server-secrets/tls.key"]).Select(place =>
+                Entry(place.Split('/')[0], place.Split('/')[1]).Split('\n')[1]
+            ),
         ];
         foreach (
             FakeRequest write in Lab.Server.Requests.Where(static request =>
@@ -61,7 +73,9 @@ public class PetSetSecretsTests : FakeClusterTest
             Assert.All(secrets, secret => Assert.DoesNotContain(secret, write.Body, StringComparison.Ordinal));
         }
 
-        Assert.All(Lab.Details, detail => Assert.All(secrets, secret => Assert.DoesNotContain(secret, detail, StringComparison.Ordinal)));
+        Assert.All(Lab.Details, detail =>
+            Assert.All(secrets, secret => Assert.DoesNotContain(secret, detail, StringComparison.Ordinal))
+        );
     }
 
     [Fact]
@@ -72,28 +86,63 @@ public class PetSetSecretsTests : FakeClusterTest
         string old = configuration.ToJsonString();
         configuration["acl"]!["tokens"]!.AsObject().Remove("agent_master");
         Lab.Set.Cluster.Change("default", "secrets", "fresh-server-secrets", secret =>
-            secret["data"]!["secrets.json"] = Convert.ToBase64String(Encoding.UTF8.GetBytes(configuration.ToJsonString()))
+            secret["data"]!["secrets.json"] = Convert.ToBase64String(
+                Encoding.UTF8.GetBytes(configuration.ToJsonString())
+            )
         );
 
-        PreparedTemplate template = await new TemplatePreparer(Lab.Cluster).ForUpdateAsync(created, new TemplateChange(), Token);
+        PreparedTemplate template = await new TemplatePreparer(Lab.Cluster).ForUpdateAsync(
+            created,
+            new TemplateChange(),
+            Token
+        );
         await new OperationWriter(Lab.Cluster, template).PrepareAsync(created, Token);
         JsonNode updated = JsonNode.Parse(Entry("fresh-server-secrets", "secrets.json"))!;
         Assert.True(Guid.TryParse((string?)updated["acl"]!["tokens"]!["agent_master"], out _));
-        updated["acl"]!["tokens"]!["agent_master"] = JsonNode.Parse(old)!["acl"]!["tokens"]!["agent_master"]!.DeepClone();
+        updated["acl"]!["tokens"]!["agent_master"] = JsonNode.Parse(old)!["acl"]!["tokens"]![
+            "agent_master"
+        ]!.DeepClone();
         Assert.Equal(old, updated.ToJsonString());
-        Assert.False((await new TemplatePreparer(Lab.Cluster).ForUpdateAsync(created, new TemplateChange(), Token)).AddsRecoveryToken);
+        Assert.False(
+            (
+                await new TemplatePreparer(Lab.Cluster).ForUpdateAsync(created, new TemplateChange(), Token)
+            ).AddsRecoveryToken
+        );
     }
 
     [Fact]
     public async Task The_CA_issues_the_servers_certificate_with_the_required_names()
     {
         await CreateAsync();
-        using X509Certificate2 certificate = X509Certificate2.CreateFromPem(Entry("fresh-server-secrets", "tls.crt"), Entry("fresh-server-secrets", "tls.key"));
-        using var chain = new X509Chain { ChainPolicy = { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck } };
-        chain.ChainPolicy.CustomTrustStore.ImportFromPem((string)Lab.Set.Cluster.Find("default", "configmaps", "fresh-ca")!["data"]!["ca.crt"]!);
-        Assert.True(chain.Build(certificate), string.Join(", ", chain.ChainStatus.Select(static status => status.StatusInformation)));
-        Assert.All(["server.dc1.consul", "localhost", "fresh.default.svc", "fresh-client", "consul-0.fresh.default.svc", "127.0.0.1"], name =>
-            Assert.True(certificate.MatchesHostname(name), name)
+        using X509Certificate2 certificate = X509Certificate2.CreateFromPem(
+            Entry("fresh-server-secrets", "tls.crt"),
+            Entry("fresh-server-secrets", "tls.key")
+        );
+        using var chain = new X509Chain
+        {
+            ChainPolicy =
+            {
+                TrustMode = X509ChainTrustMode.CustomRootTrust,
+                RevocationMode = X509RevocationMode.NoCheck,
+            },
+        };
+        chain.ChainPolicy.CustomTrustStore.ImportFromPem(
+            (string)Lab.Set.Cluster.Find("default", "configmaps", "fresh-ca")!["data"]!["ca.crt"]!
+        );
+        Assert.True(
+            chain.Build(certificate),
+            string.Join(", ", chain.ChainStatus.Select(static status => status.StatusInformation))
+        );
+        Assert.All(
+            [
+                "server.dc1.consul",
+                "localhost",
+                "fresh.default.svc",
+                "fresh-client",
+                "consul-0.fresh.default.svc",
+                "127.0.0.1",
+            ],
+            name => Assert.True(certificate.MatchesHostname(name), name)
         );
     }
 
@@ -120,7 +169,9 @@ public class PetSetSecretsTests : FakeClusterTest
                 }
             },
         };
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => new PetSetCreator(new ClusterConnection(api)).CreateAsync(plan, NoChoices, killed.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            new PetSetCreator(new ClusterConnection(api)).CreateAsync(plan, NoChoices, killed.Token)
+        );
         Dictionary<string, string> kept = Kept();
         Assert.Equal(Math.Min(writes, 3), kept.Count);
         await CreateAsync();
@@ -146,7 +197,9 @@ public class PetSetSecretsTests : FakeClusterTest
     public async Task A_Secret_of_another_application_is_not_used_or_deleted(bool purges)
     {
         Lab.Set.PutSecret("fresh-token", "token", "an account's");
-        await FailsAsync(ErrorId.SecretNotManaged, () => CreateAsync(choices: NoChoices with { PurgeVolumes = purges }));
+        await FailsAsync(ErrorId.SecretNotManaged, () =>
+            CreateAsync(choices: NoChoices with { PurgeVolumes = purges })
+        );
         Assert.Empty(Lab.Server.Writes);
     }
 
@@ -181,11 +234,24 @@ public class PetSetSecretsTests : FakeClusterTest
         CreationChoices choices = NoChoices with { Authority = new SuppliedCA(own.Certificate, own.Key) };
         await CreateAsync(choices: choices);
         Assert.Equal(own.Certificate, Entry("fresh-ca", "ca.crt"));
-        Assert.DoesNotContain(Lab.Set.Cluster.All("secrets"), static secret => secret["data"]!.AsObject().ContainsKey("ca.key"));
+        Assert.DoesNotContain(Lab.Set.Cluster.All("secrets"), static secret =>
+            secret["data"]!.AsObject().ContainsKey("ca.key")
+        );
         await CreateAsync(choices: choices);
-        await FailsAsync(ErrorId.SecretsDiffer, () => CreateAsync(choices: NoChoices with { Authority = new SuppliedCA(other.Certificate, other.Key) }));
+        await FailsAsync(ErrorId.SecretsDiffer, () =>
+            CreateAsync(choices: NoChoices with { Authority = new SuppliedCA(other.Certificate, other.Key) })
+        );
         await FailsAsync(ErrorId.CACertificateInvalid, () =>
-            CreateAsync(Secure with { Name = "another" }, NoChoices with { Authority = new SuppliedCA(own.Certificate, other.Key) })
+            CreateAsync(
+                Secure with
+                {
+                    Name = "another",
+                },
+                NoChoices with
+                {
+                    Authority = new SuppliedCA(own.Certificate, other.Key),
+                }
+            )
         );
     }
 
@@ -196,7 +262,9 @@ public class PetSetSecretsTests : FakeClusterTest
     [InlineData("""{ "connect": { "ca_provider": "vault", "ca_config": { "token": "c2VjcmV0" } } }""")]
     public async Task A_secret_in_ServerConfig_is_rejected(string configuration)
     {
-        ConsulPetsException refused = await FailsAsync(ErrorId.ServerConfigSecret, () => CreateAsync(Secure with { ServerConfigJson = configuration }));
+        ConsulPetsException refused = await FailsAsync(ErrorId.ServerConfigSecret, () =>
+            CreateAsync(Secure with { ServerConfigJson = configuration })
+        );
         Assert.DoesNotContain("c2VjcmV0", refused.Message, StringComparison.Ordinal);
         Assert.Empty(Lab.Server.Writes);
     }
@@ -207,7 +275,9 @@ public class PetSetSecretsTests : FakeClusterTest
     [InlineData("""{ "datacenter": "dc2" }""")]
     public async Task Setting_that_the_certificate_does_not_match_is_rejected(string configuration)
     {
-        await FailsAsync(ErrorId.ServerConfigInvalid, () => CreateAsync(Secure with { ServerConfigJson = configuration }));
+        await FailsAsync(ErrorId.ServerConfigInvalid, () =>
+            CreateAsync(Secure with { ServerConfigJson = configuration })
+        );
         Assert.Empty(Lab.Server.Writes);
     }
 

@@ -57,20 +57,27 @@ internal sealed class FakeClusterFixture : IAsyncDisposable
     public async Task<PetSetObservation> ObserveAsync(ConsulQuestions questions = default) =>
         await Observer.ObserveAsync(await WorkloadAsync(), questions, Token);
 
-    /// <summary>Prepares an operation that keeps the template. One with a hash continues the rollout of the present template.</summary>
+    /// <summary>
+    /// Prepares an operation that keeps the template. One with a hash continues the rollout of the present template.
+    /// </summary>
     public async Task<PreparedRollout> PrepareAsync(OperationRequest request)
     {
         var preparer = new RolloutPreparer(Cluster, request.Waivers != Waivers.None);
         ObservedWorkload workload = await WorkloadAsync();
         return await (
-            request.TemplateHash is null ? preparer.PrepareAsync(workload, request, null, Token) : preparer.UpdateAsync(workload, request, new(), Token)
+            request.TemplateHash is null
+                ? preparer.PrepareAsync(workload, request, null, Token)
+                : preparer.UpdateAsync(workload, request, new(), Token)
         );
     }
 
     public static async Task<ConsulPetsException> FailsAsync(ErrorId errorId, Func<Task> action)
     {
         ConsulPetsException exception = await Assert.ThrowsAsync<ConsulPetsException>(action);
-        Assert.True(errorId == exception.ErrorId, $"expected {errorId}, and it is {exception.ErrorId}: {exception.Message}");
+        Assert.True(
+            errorId == exception.ErrorId,
+            $"expected {errorId}, and it is {exception.ErrorId}: {exception.Message}"
+        );
         return exception;
     }
 

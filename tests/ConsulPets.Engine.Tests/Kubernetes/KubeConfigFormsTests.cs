@@ -5,11 +5,15 @@ using System.Text.Json;
 
 namespace ConsulPets.Engine.Tests.Kubernetes;
 
-/// <summary>What the API server receives, and what the user reads, for the keys that clouds and people write into a kubeconfig.</summary>
+/// <summary>
+/// What the API server receives, and what the user reads, for the keys that clouds and people write into a kubeconfig.
+/// </summary>
 public sealed class KubeConfigFormsTests : IAsyncLifetime
 {
     private const string Trusting = "server: '@server', certificate-authority: ca.pem";
-    private const string Plugin = "exec: { apiVersion: client.authentication.k8s.io/v1, provideClusterInfo: true, command: sh, args: ['@folder/plugin'] }";
+    private const string Plugin =
+        "exec: { apiVersion: client.authentication.k8s.io/v1, provideClusterInfo: true, command: sh, args: "
+        + "['@folder/plugin'] }";
     private FakeApiServer server = null!;
 
     public Task InitializeAsync() => StartAsync(new FakeApiServerOptions());
@@ -21,7 +25,11 @@ public sealed class KubeConfigFormsTests : IAsyncLifetime
     [InlineData("as: jürgen", "Impersonate-User", "jürgen")]
     [InlineData("as: jane, as-uid: '7'", "Impersonate-Uid", "7")]
     [InlineData("as: jane, as-user-extra: { acme.com/project: [a, b] }", "Impersonate-Extra-acme.com%2Fproject", "a|b")]
-    [InlineData("auth-provider: { name: oidc, config: { id-token: a.eyJleHAiOjQxMDI0NDQ4MDB9.c } }", "Authorization", "Bearer a.eyJleHAiOjQxMDI0NDQ4MDB9.c")]
+    [InlineData(
+        "auth-provider: { name: oidc, config: { id-token: a.eyJleHAiOjQxMDI0NDQ4MDB9.c } }",
+        "Authorization",
+        "Bearer a.eyJleHAiOjQxMDI0NDQ4MDB9.c"
+    )]
     [InlineData("token: \"abc\\n\"", "Authorization", "Bearer abc")]
     [InlineData("<<: [{ token: merged }, { token: later }]", "Authorization", "Bearer merged")]
     [InlineData("username: a, password: b", "Authorization", "Basic YTpi")]
@@ -49,10 +57,22 @@ public sealed class KubeConfigFormsTests : IAsyncLifetime
             call.Context.Response.Headers.ProxyAuthenticate = "Basic";
             return call.AnswerAsync(407, string.Empty);
         });
-        using KubernetesConnection connection = Open($"{Trusting}, proxy-url: 'http://a:s3cret%40@{proxy.Address.Authority}'", "token: t");
-        Assert.DoesNotContain("s3cret", (await FailsAsync(ErrorId.ClusterUnreachable, () => GetAsync(connection))).ToString(), StringComparison.Ordinal);
+        using KubernetesConnection connection = Open(
+            $"{Trusting}, proxy-url: 'http://a:s3cret%40@{proxy.Address.Authority}'",
+            "token: t"
+        );
+        Assert.DoesNotContain(
+            "s3cret",
+            (await FailsAsync(ErrorId.ClusterUnreachable, () => GetAsync(connection))).ToString(),
+            StringComparison.Ordinal
+        );
         await FailsAsync(ErrorId.ClusterUnreachable, () => SocketAsync(connection));
-        Assert.Equal(2, proxy.Requests.Count(static request => request.Headers.GetValueOrDefault("proxy-authorization") == "Basic YTpzM2NyZXRA"));
+        Assert.Equal(
+            2,
+            proxy.Requests.Count(static request =>
+                request.Headers.GetValueOrDefault("proxy-authorization") == "Basic YTpzM2NyZXRA"
+            )
+        );
         Assert.Empty(server.Requests);
     }
 
@@ -67,23 +87,48 @@ public sealed class KubeConfigFormsTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(@"server: '@server', certificate-authority: 'C:\me\ca.crt'", "", @"certificate-authority of cluster 'c'.*'C:\\me\\ca.crt'")]
-    [InlineData("server: '@server', certificate-authority-data: DATA+OMITTED", "", "certificate-authority-data of cluster 'c'.*--raw")]
-    [InlineData("server: '@server', certificate-authority: config", "", "certificate-authority of cluster 'c'.*no certificate")]
+    [InlineData(
+        @"server: '@server', certificate-authority: 'C:\me\ca.crt'",
+        "",
+        @"certificate-authority of cluster 'c'.*'C:\\me\\ca.crt'"
+    )]
+    [InlineData(
+        "server: '@server', certificate-authority-data: DATA+OMITTED",
+        "",
+        "certificate-authority-data of cluster 'c'.*--raw"
+    )]
+    [InlineData(
+        "server: '@server', certificate-authority: config",
+        "",
+        "certificate-authority of cluster 'c'.*no certificate"
+    )]
     [InlineData("server: '@server '", "", "server of cluster 'c'.*space")]
     [InlineData("", "", "server of cluster 'c' is missing")]
     [InlineData($"{Trusting}, proxy-url: 'ftp://a:s3cret@127.0.0.1:@port'", "", "proxy-url of cluster 'c'")]
     [InlineData(Trusting, "client-certificate: ca.pem", "client-key of user 'u' is missing")]
     [InlineData(Trusting, "client-certificate: ca.pem, client-key: ca.pem", "client-key of user 'u'")]
-    [InlineData(Trusting, "client-certificate: ca.pem, client-key-data: s3cret!", "client-key-data of user 'u'.*base64")]
+    [InlineData(
+        Trusting,
+        "client-certificate: ca.pem, client-key-data: s3cret!",
+        "client-key-data of user 'u'.*base64"
+    )]
     [InlineData(Trusting, "as-groups: [a]", "as of user 'u' is missing")]
     [InlineData(Trusting, "as: \"a\\nb\"", "as of user 'u'.*line break")]
     [InlineData(Trusting, "token: \"s3cret\\nb\"", "token of user 'u'.*line break")]
     [InlineData(Trusting, "auth-provider: { name: gcp }", "auth-provider of user 'u'.*gke-gcloud-auth-plugin")]
-    [InlineData(Trusting, "auth-provider: { name: oidc, config: { id-token: a.eyJleHAiOjF9.s3cret } }", "id-token of user 'u'.*expired.*kubectl")]
+    [InlineData(
+        Trusting,
+        "auth-provider: { name: oidc, config: { id-token: a.eyJleHAiOjF9.s3cret } }",
+        "id-token of user 'u'.*expired.*kubectl"
+    )]
     [InlineData(Trusting, "", "no cluster 'C'", "cluster: C, user: u")]
     [InlineData(Trusting, "", "no user 'U'", "cluster: c, user: U")]
-    public void Error_names_the_file_the_context_and_the_key(string cluster, string user, string expected, string context = "cluster: c, user: u")
+    public void Error_names_the_file_the_context_and_the_key(
+        string cluster,
+        string user,
+        string expected,
+        string context = "cluster: c, user: u"
+    )
     {
         var error = Assert.Throws<ConsulPetsException>(() => Open(cluster, user, context));
         Assert.Equal(ErrorId.KubeConfigInvalid, error.ErrorId);
@@ -95,7 +140,11 @@ public sealed class KubeConfigFormsTests : IAsyncLifetime
     [InlineData(Plugin, "echo s3cret; echo 'Run: cloud login' >&2; exit 3", "code 3.*Run: cloud login")]
     [InlineData(Plugin, "echo s3cret", "ExecCredential")]
     [InlineData(Plugin, "echo '{\"status\":{}}'", "ExecCredential")]
-    [InlineData("exec: { apiVersion: v1, command: none-such-plugin, installHint: See the portal. }", "", "none-such-plugin.*See the portal")]
+    [InlineData(
+        "exec: { apiVersion: v1, command: none-such-plugin, installHint: See the portal. }",
+        "",
+        "none-such-plugin.*See the portal"
+    )]
     public async Task Failed_plugin_is_reported_in_its_own_words(string user, string script, string expected)
     {
         Write("plugin", script);
@@ -136,7 +185,10 @@ public sealed class KubeConfigFormsTests : IAsyncLifetime
         void Answer(string user, DateTime? expirationTimestamp)
         {
             using X509Certificate2 pair = server.CA.Client(user, isExpired: false);
-            (string clientCertificateData, string clientKeyData) = (pair.ExportCertificatePem(), pair.GetECDsaPrivateKey()!.ExportECPrivateKeyPem());
+            (string clientCertificateData, string clientKeyData) = (
+                pair.ExportCertificatePem(),
+                pair.GetECDsaPrivateKey()!.ExportECPrivateKeyPem()
+            );
             var status = new
             {
                 clientCertificateData,
@@ -163,7 +215,10 @@ public sealed class KubeConfigFormsTests : IAsyncLifetime
         Assert.Equal(200, (await agent.SendAsync(HttpMethod.Get, "version", null, Token)).Status);
 
         Export(isExpired: true);
-        using KubernetesConnection connection = Open("server: '@server', certificate-authority: ca.cer", "client-certificate: me.cer, client-key: me.key");
+        using KubernetesConnection connection = Open(
+            "server: '@server', certificate-authority: ca.cer",
+            "client-certificate: me.cer, client-key: me.key"
+        );
         Assert.Equal(HttpStatusCode.Unauthorized, await GetAsync(connection));
         Export(isExpired: false);
         Assert.Equal(HttpStatusCode.OK, await GetAsync(connection));
@@ -173,13 +228,20 @@ public sealed class KubeConfigFormsTests : IAsyncLifetime
             using X509Certificate2 pair = server.CA.Client("me", isExpired);
             File.WriteAllBytes(files[0], X509Certificate2.CreateFromPem(server.CA.Pem).RawData);
             File.WriteAllBytes(files[1], pair.RawData);
-            File.WriteAllBytes(files[2], isExpired ? pair.GetECDsaPrivateKey()!.ExportECPrivateKey() : pair.GetECDsaPrivateKey()!.ExportPkcs8PrivateKey());
+            File.WriteAllBytes(
+                files[2],
+                isExpired
+                    ? pair.GetECDsaPrivateKey()!.ExportECPrivateKey()
+                    : pair.GetECDsaPrivateKey()!.ExportPkcs8PrivateKey()
+            );
         }
     }
 
-    private static Task<HttpStatusCode> GetAsync(KubernetesConnection connection) => KubernetesConnectionTests.GetAsync(connection);
+    private static Task<HttpStatusCode> GetAsync(KubernetesConnection connection) =>
+        KubernetesConnectionTests.GetAsync(connection);
 
-    private static Task<ClientWebSocket> SocketAsync(KubernetesConnection connection) => PodSocket.ConnectAsync(connection, "a", "b", "exec", "", Token);
+    private static Task<ClientWebSocket> SocketAsync(KubernetesConnection connection) =>
+        PodSocket.ConnectAsync(connection, "a", "b", "exec", "", Token);
 
     private async Task StartAsync(FakeApiServerOptions options)
     {
@@ -203,7 +265,12 @@ public sealed class KubeConfigFormsTests : IAsyncLifetime
             clusters: [{ name: c, cluster: { {{cluster}} } }]
             users: [{ name: u, user: { {{user}} } }]
             """;
-        Write("config", text.Replace("@server", "https://127.0.0.1:@port").Replace("@port", $"{server.Address.Port}").Replace("@folder", server.Folder));
+        Write(
+            "config",
+            text.Replace("@server", "https://127.0.0.1:@port")
+                .Replace("@port", $"{server.Address.Port}")
+                .Replace("@folder", server.Folder)
+        );
         return Connect(Path.Combine(server.Folder, "config"));
     }
 }

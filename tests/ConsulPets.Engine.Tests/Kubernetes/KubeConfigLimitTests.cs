@@ -48,7 +48,8 @@ public sealed class KubeConfigLimitTests : IDisposable
         string text = kind switch
         {
             "nesting" => $"{Valid}x:\n{Repeat("- ", 100_000)}a",
-            "aliases" => $"{Valid}x: &x0 a\n{string.Concat(Enumerable.Range(0, 9).Select(static at => $"x{at}: &x{at + 1} [{Repeat($"*x{at},", 10)}]\n"))}",
+            "aliases" => $"{Valid}x: &x0 a\n"
+                + $"{string.Concat(Enumerable.Range(0, 9).Select(static at => $"x{at}: &x{at + 1} [{Repeat($"*x{at},", 10)}]\n"))}",
             "later anchor" => $"{Valid}x: *y\ny: &y a",
             _ => Valid + new string(' ', 16 * 1024 * 1024),
         };
@@ -61,7 +62,11 @@ public sealed class KubeConfigLimitTests : IDisposable
     public async Task Oversized_certificate_or_token_file_is_refused()
     {
         await File.WriteAllTextAsync(file, new string('a', 17 * 1024 * 1024));
-        Assert.Contains("16 MiB", Assert.Throws<IOException>(() => PemText.Read(file)).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "16 MiB",
+            Assert.Throws<IOException>(() => PemText.Read(file)).Message,
+            StringComparison.Ordinal
+        );
         await Assert.ThrowsAsync<IOException>(() => new TokenFile(file).ReadAsync(default));
     }
 

@@ -17,7 +17,13 @@ public sealed class KubeConfigLoaderTests : IDisposable
         return path;
     }
 
-    private static string Text(string context, string server, string? current = null, string more = "", string user = "    token: t") =>
+    private static string Text(
+        string context,
+        string server,
+        string? current = null,
+        string more = "",
+        string user = "    token: t"
+    ) =>
         $"""
             apiVersion: v1
             kind: Config
@@ -47,7 +53,10 @@ public sealed class KubeConfigLoaderTests : IDisposable
         );
         var choice = new ClusterChoice(null, null);
         Assert.Equal("http://third", KubeConfigLoader.Load(choice).Endpoint.Server.ToString().TrimEnd('/'));
-        Assert.Equal("http://first", KubeConfigLoader.Load(choice with { Context = "a" }).Endpoint.Server.ToString().TrimEnd('/'));
+        Assert.Equal(
+            "http://first",
+            KubeConfigLoader.Load(choice with { Context = "a" }).Endpoint.Server.ToString().TrimEnd('/')
+        );
         Assert.Equal(["a", "b"], KubeConfigLoader.ContextNames(choice));
         Assert.Equal([Path.Combine(folder, "none"), first, second, third], KubeConfigLoader.Files(choice));
     }
@@ -56,7 +65,10 @@ public sealed class KubeConfigLoaderTests : IDisposable
     public void Specified_file_takes_precedence_over_the_variable()
     {
         using var variables = new EnvironmentVariables(("KUBECONFIG", Write("variable", Text("v", "http://v", "v"))));
-        Assert.Equal("n", KubeConfigLoader.Load(new ClusterChoice(Write("named", Text("n", "http://n", "n")), null)).Context);
+        Assert.Equal(
+            "n",
+            KubeConfigLoader.Load(new ClusterChoice(Write("named", Text("n", "http://n", "n")), null)).Context
+        );
     }
 
     [Fact]
@@ -65,8 +77,13 @@ public sealed class KubeConfigLoaderTests : IDisposable
         using var ca = new FakeCA("beside-the-file");
         Write("deep/ca.pem", ca.Pem);
         string path = Write("deep/config", Text("a", "https://localhost", "a", "certificate-authority: ca.pem"));
-        using var variables = new EnvironmentVariables(("KUBECONFIG", Write("other", Text("o", "http://o")) + Path.PathSeparator + path));
-        Assert.Equal("CN=beside-the-file", Assert.Single(KubeConfigLoader.Load(new ClusterChoice(null, null)).Endpoint.CACertificates!).Subject);
+        using var variables = new EnvironmentVariables(
+            ("KUBECONFIG", Write("other", Text("o", "http://o")) + Path.PathSeparator + path)
+        );
+        Assert.Equal(
+            "CN=beside-the-file",
+            Assert.Single(KubeConfigLoader.Load(new ClusterChoice(null, null)).Endpoint.CACertificates!).Subject
+        );
     }
 
     /// <summary>The path is relative to the kubeconfig, and the file takes precedence over the field "token".</summary>
@@ -77,7 +94,10 @@ public sealed class KubeConfigLoaderTests : IDisposable
     public async Task Token_file_is_read_for_each_request(string beside)
     {
         Write("deep/token", "first\n");
-        var choice = new ClusterChoice(Write("deep/config", Text("a", "https://localhost", "a", user: $"    tokenFile: token{beside}")), null);
+        var choice = new ClusterChoice(
+            Write("deep/config", Text("a", "https://localhost", "a", user: $"    tokenFile: token{beside}")),
+            null
+        );
         ClusterAccess access = KubeConfigLoader.Load(choice);
         Assert.Equal(beside.Contains("as:", StringComparison.Ordinal) ? 1 : 0, access.Impersonation.Count);
         async Task<string?> SentAsync() => (await access.Credentials.GetAsync(null, Token)).Authorization;
@@ -102,7 +122,10 @@ public sealed class KubeConfigLoaderTests : IDisposable
             Write("token", content);
         }
 
-        var choice = new ClusterChoice(Write("config", Text("a", "https://localhost:1", "a", user: "    tokenFile: token")), null);
+        var choice = new ClusterChoice(
+            Write("config", Text("a", "https://localhost:1", "a", user: "    tokenFile: token")),
+            null
+        );
         using var connection = new KubernetesConnection(KubeConfigLoader.Load(choice), choice);
         using var request = new HttpRequestMessage(HttpMethod.Get, connection.Server);
         ConsulPetsException exception = await FailsAsync(ErrorId.CredentialPluginFailed, () =>
@@ -118,9 +141,15 @@ public sealed class KubeConfigLoaderTests : IDisposable
         using var next = new FakeCA("next");
         Write("ca.pem", old.Pem + "\n" + next.Pem);
         ClusterAccess access = KubeConfigLoader.Load(
-            new ClusterChoice(Write("config", Text("a", "https://localhost", "a", "certificate-authority: ca.pem")), null)
+            new ClusterChoice(
+                Write("config", Text("a", "https://localhost", "a", "certificate-authority: ca.pem")),
+                null
+            )
         );
-        Assert.Equal(["CN=old", "CN=next"], access.Endpoint.CACertificates!.Cast<X509Certificate2>().Select(static certificate => certificate.Subject));
+        Assert.Equal(
+            ["CN=old", "CN=next"],
+            access.Endpoint.CACertificates!.Cast<X509Certificate2>().Select(static certificate => certificate.Subject)
+        );
     }
 
     [Theory]
@@ -128,7 +157,9 @@ public sealed class KubeConfigLoaderTests : IDisposable
     [InlineData(null, "has no current context")]
     public void Unknown_context_is_reported_with_the_existing_ones(string? context, string message)
     {
-        var exception = Assert.Throws<ConsulPetsException>(() => KubeConfigLoader.Load(new ClusterChoice(Write("config", Text("a", "http://a")), context)));
+        var exception = Assert.Throws<ConsulPetsException>(() =>
+            KubeConfigLoader.Load(new ClusterChoice(Write("config", Text("a", "http://a")), context))
+        );
         Assert.Equal((ErrorId.ContextNotFound, true), (exception.ErrorId, exception.EndsCommand));
         Assert.Contains(message, exception.Message, StringComparison.Ordinal);
         Assert.EndsWith("one of these: a.", exception.RecommendedAction, StringComparison.Ordinal);
@@ -137,7 +168,9 @@ public sealed class KubeConfigLoaderTests : IDisposable
     [Fact]
     public void Missing_file_is_reported()
     {
-        var exception = Assert.Throws<ConsulPetsException>(() => KubeConfigLoader.Load(new ClusterChoice(Path.Combine(folder, "none"), null)));
+        var exception = Assert.Throws<ConsulPetsException>(() =>
+            KubeConfigLoader.Load(new ClusterChoice(Path.Combine(folder, "none"), null))
+        );
         Assert.Equal(ErrorId.KubeConfigNotFound, exception.ErrorId);
         Assert.Contains(Path.Combine(folder, "none"), exception.Message, StringComparison.Ordinal);
     }
@@ -148,9 +181,17 @@ public sealed class KubeConfigLoaderTests : IDisposable
     [InlineData(null, null, "gone", ErrorId.KubeConfigNotFound)]
     [InlineData(null, "staging", "gone", ErrorId.KubeConfigNotFound)]
     [InlineData(null, null, "", ErrorId.KubeConfigInvalid)]
-    public void Account_of_the_Pod_never_replaces_a_chosen_cluster(string? file, string? context, string? variable, ErrorId error)
+    public void Account_of_the_Pod_never_replaces_a_chosen_cluster(
+        string? file,
+        string? context,
+        string? variable,
+        ErrorId error
+    )
     {
-        using var variables = new EnvironmentVariables(("KUBECONFIG", variable is null ? null : Path.Combine(folder, variable)), ("HOME", folder));
+        using var variables = new EnvironmentVariables(
+            ("KUBECONFIG", variable is null ? null : Path.Combine(folder, variable)),
+            ("HOME", folder)
+        );
         var choice = new ClusterChoice(file is null ? null : Path.Combine(folder, file), context);
         var exception = Assert.Throws<ConsulPetsException>(() => KubeConfigLoader.Load(choice, isInPod: true));
         Assert.Equal((error, true), (exception.ErrorId, exception.EndsCommand));
@@ -177,7 +218,9 @@ public sealed class KubeConfigLoaderTests : IDisposable
     public void Unexpected_content_is_rejected(string text) =>
         Assert.Equal(
             ErrorId.KubeConfigInvalid,
-            Assert.Throws<ConsulPetsException>(() => KubeConfigLoader.Load(new ClusterChoice(Write("other", text), null))).ErrorId
+            Assert
+                .Throws<ConsulPetsException>(() => KubeConfigLoader.Load(new ClusterChoice(Write("other", text), null)))
+                .ErrorId
         );
 
     [Fact]
@@ -191,7 +234,9 @@ public sealed class KubeConfigLoaderTests : IDisposable
     private void AssertHasNoContext(string text) =>
         Assert.Equal(
             ErrorId.ContextNotFound,
-            Assert.Throws<ConsulPetsException>(() => KubeConfigLoader.Load(new ClusterChoice(Write("empty", text), null))).ErrorId
+            Assert
+                .Throws<ConsulPetsException>(() => KubeConfigLoader.Load(new ClusterChoice(Write("empty", text), null)))
+                .ErrorId
         );
 
     [Theory]
@@ -200,7 +245,11 @@ public sealed class KubeConfigLoaderTests : IDisposable
     public void Context_without_its_cluster_is_rejected(string text) =>
         Assert.Equal(
             ErrorId.KubeConfigInvalid,
-            Assert.Throws<ConsulPetsException>(() => KubeConfigLoader.Load(new ClusterChoice(Write("config", text), null))).ErrorId
+            Assert
+                .Throws<ConsulPetsException>(() =>
+                    KubeConfigLoader.Load(new ClusterChoice(Write("config", text), null))
+                )
+                .ErrorId
         );
 
     [Theory]
@@ -208,7 +257,9 @@ public sealed class KubeConfigLoaderTests : IDisposable
     [InlineData(null, "default")]
     public async Task Namespace_comes_from_the_context_and_is_default_otherwise(string? written, string read)
     {
-        await using FakeApiServer server = await FakeApiServer.StartAsync(new FakeApiServerOptions { PlainHttp = true });
+        await using FakeApiServer server = await FakeApiServer.StartAsync(
+            new FakeApiServerOptions { PlainHttp = true }
+        );
         string path = server.WriteKubeConfig(new FakeKubeConfigOptions { FileName = "second", Namespace = written });
         Assert.Equal(read, KubeConfigLoader.Load(new ClusterChoice(path, null)).Namespace);
     }
@@ -229,7 +280,9 @@ public sealed class KubeConfigLoaderTests : IDisposable
 
     private static async Task<string[]> ArgumentsOfPluginAsync(string[] arguments)
     {
-        await using FakeApiServer server = await FakeApiServer.StartAsync(new FakeApiServerOptions { Token = "from-the-plugin" });
+        await using FakeApiServer server = await FakeApiServer.StartAsync(
+            new FakeApiServerOptions { Token = "from-the-plugin" }
+        );
         string path = server.WriteKubeConfig(
             new FakeKubeConfigOptions
             {

@@ -5,7 +5,9 @@ using System.Text.Json;
 
 namespace ConsulPets.Engine.Tests.Kubernetes;
 
-/// <summary>Compares what a server receives from the module with what kubectl reads from the same random files.</summary>
+/// <summary>
+/// Compares what a server receives from the module with what kubectl reads from the same random files.
+/// </summary>
 [Collection(EnvironmentVariables.Collection)]
 public sealed class KubectlAgreementTests
 {
@@ -15,9 +17,15 @@ public sealed class KubectlAgreementTests
     [Trait(Tier.Trait, Tier.CI)]
     public async Task Module_and_kubectl_choose_the_same_server_user_and_certificates()
     {
-        await using FakeApiServer server = await FakeApiServer.StartAsync(new FakeApiServerOptions { DemandClientCertificate = true });
+        await using FakeApiServer server = await FakeApiServer.StartAsync(
+            new FakeApiServerOptions { DemandClientCertificate = true }
+        );
         server.On("GET", ".*", static call =>
-            call.TextAsync(200, $"{call.Request.Path} {call.Request.Headers["authorization"]} {call.Context.Connection.ClientCertificate!.Thumbprint}")
+            call.TextAsync(
+                200,
+                $"{call.Request.Path} {call.Request.Headers["authorization"]} "
+                    + $"{call.Context.Connection.ClientCertificate!.Thumbprint}"
+            )
         );
         int connected = 0;
         for (int seed = 0; seed < 40; seed++)
@@ -45,14 +53,27 @@ public sealed class KubectlAgreementTests
         }
         catch (ConsulPetsException error)
         {
-            return error.ErrorId is ErrorId.KubeConfigInvalid or ErrorId.ContextNotFound ? "refused" : error.ErrorId.ToString();
+            return error.ErrorId is ErrorId.KubeConfigInvalid or ErrorId.ContextNotFound
+                ? "refused"
+                : error.ErrorId.ToString();
         }
     }
 
     private static async Task<string> KubectlAsync(string? context, string ca)
     {
-        string[] arguments = ["config", "view", "--minify", "--raw", "--flatten", "--output=json", $"--context={context}"];
-        using Process kubectl = Process.Start(new ProcessStartInfo("kubectl", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        string[] arguments =
+        [
+            "config",
+            "view",
+            "--minify",
+            "--raw",
+            "--flatten",
+            "--output=json",
+            $"--context={context}",
+        ];
+        using Process kubectl = Process.Start(
+            new ProcessStartInfo("kubectl", arguments) { RedirectStandardOutput = true, RedirectStandardError = true }
+        )!;
         string output = await kubectl.StandardOutput.ReadToEndAsync();
         await kubectl.WaitForExitAsync();
         if (kubectl.ExitCode != 0)
@@ -66,7 +87,8 @@ public sealed class KubectlAgreementTests
             ? $"{path} Bearer {Text("user", "token")} {certificate.Thumbprint}"
             : nameof(ErrorId.ClusterCertificateNotTrusted);
 
-        string? Text(string kind, string key) => JsonElement.Parse(output).Items($"{kind}s").Single().TextOrNull(kind, key);
+        string? Text(string kind, string key) =>
+            JsonElement.Parse(output).Items($"{kind}s").Single().TextOrNull(kind, key);
         string Pem(string kind, string key) => Encoding.UTF8.GetString(Convert.FromBase64String(Text(kind, key)!));
     }
 
@@ -76,25 +98,47 @@ public sealed class KubectlAgreementTests
         using var other = new FakeCA("other");
         string text =
             $"apiVersion: v1\nkind: Config\ncurrent-context: {(Rarely() ? "''" : Name())}\n"
-            + List("context", () => [$"cluster: {Name()}", $"user: {Name()}", $"namespace: {(Rarely() ? "null" : $"n{random.Next()}")}"])
-            + List("cluster", () => [$"server: '{server.Address}{random.Next()}'", Pem("certificate-authority", Rarely() ? other.Pem : server.CA.Pem)])
+            + List("context", () =>
+                [$"cluster: {Name()}", $"user: {Name()}", $"namespace: {(Rarely() ? "null" : $"n{random.Next()}")}"]
+            )
+            + List("cluster", () =>
+                [
+                    $"server: '{server.Address}{random.Next()}'",
+                    Pem("certificate-authority", Rarely() ? other.Pem : server.CA.Pem),
+                ]
+            )
             + List("user", User);
         string path = Path.Combine(folder, "config");
-        File.WriteAllText(path, text.ReplaceLineEndings(Rarely() ? "\r\n" : "\n"), Rarely() ? Encoding.Unicode : new UTF8Encoding(Rarely()));
+        File.WriteAllText(
+            path,
+            text.ReplaceLineEndings(Rarely() ? "\r\n" : "\n"),
+            Rarely() ? Encoding.Unicode : new UTF8Encoding(Rarely())
+        );
         return path;
 
         bool Rarely() => random.Next(6) == 0;
         string Name() => $"'{Names[random.Next(Names.Length)]}'";
-        string Map(string[] fields) => Rarely() ? $"{{ <<: {{ {string.Join(", ", fields)} }} }}" : "\n    " + string.Join("\n    ", fields);
+        string Map(string[] fields) =>
+            Rarely() ? $"{{ <<: {{ {string.Join(", ", fields)} }} }}" : "\n    " + string.Join("\n    ", fields);
         string List(string kind, Func<string[]> fields) =>
             $"{kind}s:\n"
-            + string.Concat(Names.OrderBy(_ => random.Next()).Where(_ => !Rarely()).Select(name => $"- name: {name}\n  {kind}: {Map(fields())}\n"));
+            + string.Concat(
+                Names
+                    .OrderBy(_ => random.Next())
+                    .Where(_ => !Rarely())
+                    .Select(name => $"- name: {name}\n  {kind}: {Map(fields())}\n")
+            );
 
         string[] User()
         {
             using X509Certificate2 pair = server.CA.Client("me", isExpired: false);
             string key = pair.GetECDsaPrivateKey()!.ExportECPrivateKeyPem();
-            return [$"token: t{random.Next()}", Pem("client-certificate", pair.ExportCertificatePem()), Pem("client-key", key)];
+            return
+            [
+                $"token: t{random.Next()}",
+                Pem("client-certificate", pair.ExportCertificatePem()),
+                Pem("client-key", key),
+            ];
         }
 
         string Pem(string key, string pem)

@@ -10,7 +10,10 @@ public class KubernetesApiTests : FakeClusterTest
         new(
             "consul-0",
             ConsulRoute.ApiProxy,
-            _ => Task.FromResult(AgentHttpClient.ThroughApiServer(api.Connection, "default", "consul-0", new("http", 8500))),
+            _ =>
+                Task.FromResult(
+                    AgentHttpClient.ThroughApiServer(api.Connection, "default", "consul-0", new("http", 8500))
+                ),
             null
         );
 
@@ -28,10 +31,20 @@ public class KubernetesApiTests : FakeClusterTest
                     ? JsonNode.Parse(body)!
                     : null!
             ));
-        IReadOnlyList<JsonElement> list = await Lab.Api.ListAsync(KubernetesResource.Pods, "default", "app=consul", "spec.nodeName=w", Token);
+        IReadOnlyList<JsonElement> list = await Lab.Api.ListAsync(
+            KubernetesResource.Pods,
+            "default",
+            "app=consul",
+            "spec.nodeName=w",
+            Token
+        );
         Assert.Equal([1, 2, 3], list.Select(static item => item.GetProperty("n").GetInt32()));
         Assert.All(Lab.Server.Requests, static request =>
-            Assert.Contains("labelSelector=app%3Dconsul&fieldSelector=spec.nodeName%3Dw&limit=500", request.Query, StringComparison.Ordinal)
+            Assert.Contains(
+                "labelSelector=app%3Dconsul&fieldSelector=spec.nodeName%3Dw&limit=500",
+                request.Query,
+                StringComparison.Ordinal
+            )
         );
     }
 
@@ -39,7 +52,10 @@ public class KubernetesApiTests : FakeClusterTest
     public async Task Objects_of_a_page_arrive_before_its_end_and_a_missing_end_is_an_error()
     {
         int[] sizes = [10, 200_000, .. Enumerable.Range(9000, 30)];
-        string items = string.Join(',', sizes.Select(static size => $$"""{"metadata":{"name":"{{new string('x', size)}}"},"items":[{}]}"""));
+        string items = string.Join(
+            ',',
+            sizes.Select(static size => $$"""{"metadata":{"name":"{{new string('x', size)}}"},"items":[{}]}""")
+        );
         Lab.Server.On("GET", "/api/v1/pods", 200, $$"""{"items":[{{items}},""");
         var names = new List<string>();
 
@@ -55,7 +71,11 @@ public class KubernetesApiTests : FakeClusterTest
     [InlineData("get", "3600", 1)]
     [InlineData("create", "0", 4)]
     [InlineData("evict", "0", 1)]
-    public async Task Throttled_request_is_repeated_unless_it_stops_a_server(string verb, string retryAfter, int requests)
+    public async Task Throttled_request_is_repeated_unless_it_stops_a_server(
+        string verb,
+        string retryAfter,
+        int requests
+    )
     {
         Lab.Server.On("*", "/api/v1/.*", call =>
         {
@@ -79,7 +99,9 @@ public class KubernetesApiTests : FakeClusterTest
     public async Task Response_without_JSON_is_rejected(string body)
     {
         Lab.Server.On("GET", "/api/v1/namespaces", 200, body);
-        await FailsAsync(ErrorId.ClusterUnreachable, () => Lab.Api.ListAsync(KubernetesResource.Namespaces, null, null, null, Token));
+        await FailsAsync(ErrorId.ClusterUnreachable, () =>
+            Lab.Api.ListAsync(KubernetesResource.Namespaces, null, null, null, Token)
+        );
     }
 
     [Fact]
@@ -94,7 +116,9 @@ public class KubernetesApiTests : FakeClusterTest
     [Fact]
     public async Task Object_with_another_UID_is_not_deleted()
     {
-        await FailsAsync(ErrorId.KubernetesConflict, () => Lab.Api.DeleteAsync(KubernetesResource.Pods, "default", "consul-1", "another", Token));
+        await FailsAsync(ErrorId.KubernetesConflict, () =>
+            Lab.Api.DeleteAsync(KubernetesResource.Pods, "default", "consul-1", "another", Token)
+        );
         Assert.NotNull(Lab.Set.Cluster.Find("default", "pods", "consul-1"));
     }
 
@@ -106,7 +130,9 @@ public class KubernetesApiTests : FakeClusterTest
             "POST",
             ".*/eviction",
             429,
-            KubernetesStatus.Make(429, "TooManyRequests", "Cannot evict pod as it would violate the pod's disruption budget.").ToJsonString()
+            KubernetesStatus
+                .Make(429, "TooManyRequests", "Cannot evict pod as it would violate the pod's disruption budget.")
+                .ToJsonString()
         );
         string uid = (string)Lab.Set.Cluster.Find("default", "pods", "consul-1")!["metadata"]!["uid"]!;
         ConsulPetsException exception = await FailsAsync(ErrorId.DisruptionBudgetExceeded, () =>
@@ -117,7 +143,11 @@ public class KubernetesApiTests : FakeClusterTest
         var body = JsonNode.Parse(Lab.Server.Writes[^1].Body)!;
         Assert.Equal(
             ("policy/v1beta1", "Eviction", uid),
-            ((string)body["apiVersion"]!, (string)body["kind"]!, (string)body["deleteOptions"]!["preconditions"]!["uid"]!)
+            (
+                (string)body["apiVersion"]!,
+                (string)body["kind"]!,
+                (string)body["deleteOptions"]!["preconditions"]!["uid"]!
+            )
         );
     }
 
@@ -125,7 +155,9 @@ public class KubernetesApiTests : FakeClusterTest
     public async Task Apply_sends_the_field_manager_and_a_dry_run_stores_nothing()
     {
         JsonObject manifest = JsonNode
-            .Parse("""{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"c","namespace":"default"},"data":{"a":"b"}}""")!
+            .Parse(
+                """{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"c","namespace":"default"},"data":{"a":"b"}}"""
+            )!
             .AsObject();
         await Lab.Api.ApplyAsync(KubernetesResource.ConfigMaps, manifest, force: false, dryRun: true, Token);
         Assert.Null(Lab.Set.Cluster.Find("default", "configmaps", "c"));
@@ -133,7 +165,11 @@ public class KubernetesApiTests : FakeClusterTest
         await Lab.Api.ApplyAsync(KubernetesResource.ConfigMaps, manifest, force: true, dryRun: false, Token);
         Assert.NotNull(Lab.Set.Cluster.Find("default", "configmaps", "c"));
         Assert.Equal("?fieldManager=consulpets&force=true", Lab.Server.Writes[^1].Query);
-        Assert.StartsWith("application/apply-patch+yaml", Lab.Server.Writes[^1].Headers["content-type"], StringComparison.Ordinal);
+        Assert.StartsWith(
+            "application/apply-patch+yaml",
+            Lab.Server.Writes[^1].Headers["content-type"],
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -153,23 +189,37 @@ public class KubernetesApiTests : FakeClusterTest
             """
         );
         var events = new List<string>();
-        await foreach ((string type, JsonElement item) in Lab.Api.WatchAsync(KubernetesResource.Pods, "default", null, null, Token))
+        await foreach (
+            (string type, JsonElement item) in Lab.Api.WatchAsync(KubernetesResource.Pods, "default", null, null, Token)
+        )
         {
             events.Add($"{type} {item.GetProperty("n")}");
         }
 
         Assert.Equal(["ADDED 1", "MODIFIED 3"], events);
-        Lab.Server.On("GET", "/api/v1/namespaces/default/pods", 410, KubernetesStatus.Make(410, "Expired", "too old resource version").ToJsonString());
+        Lab.Server.On(
+            "GET",
+            "/api/v1/namespaces/default/pods",
+            410,
+            KubernetesStatus.Make(410, "Expired", "too old resource version").ToJsonString()
+        );
         await FailsAsync(ErrorId.KubernetesRequestFailed, async () =>
         {
-            await foreach ((string, JsonElement) _ in Lab.Api.WatchAsync(KubernetesResource.Pods, "default", null, null, Token)) { }
+            await foreach (
+                (string, JsonElement) _ in Lab.Api.WatchAsync(KubernetesResource.Pods, "default", null, null, Token)
+            ) { }
         });
     }
 
     [Fact]
     public async Task Preferred_version_is_first_and_an_unknown_group_has_none()
     {
-        Lab.Server.On("GET", "/apis/policy", 200, """{"preferredVersion":{"version":"v1"},"versions":[{"version":"v1beta1"},{"version":"v1"}]}""");
+        Lab.Server.On(
+            "GET",
+            "/apis/policy",
+            200,
+            """{"preferredVersion":{"version":"v1"},"versions":[{"version":"v1beta1"},{"version":"v1"}]}"""
+        );
         Assert.Equal(["v1", "v1beta1"], await Lab.Api.ServedVersionsAsync("policy", Token));
         Assert.Empty(await Lab.Api.ServedVersionsAsync("nothing.example", Token));
     }
@@ -182,14 +232,20 @@ public class KubernetesApiTests : FakeClusterTest
     [InlineData(403, false, null)]
     [InlineData(500, false, null)]
     [InlineData(429, false, null)]
-    public async Task Status_object_is_an_error_of_the_API_server_and_plain_text_is_Consuls(int code, bool isStatus, ErrorId? errorId)
+    public async Task Status_object_is_an_error_of_the_API_server_and_plain_text_is_Consuls(
+        int code,
+        bool isStatus,
+        ErrorId? errorId
+    )
     {
         Lab.Server.FailNext(
             1,
             "PUT",
             ".*/proxy/v1/.*",
             code,
-            isStatus ? KubernetesStatus.Make(code, "Reason", "User \"reader\" cannot do this").ToJsonString() : "Permission denied"
+            isStatus
+                ? KubernetesStatus.Make(code, "Reason", "User \"reader\" cannot do this").ToJsonString()
+                : "Permission denied"
         );
         Task<ConsulResponse> call() => Agent(Lab.Api).SendAsync(HttpMethod.Put, "v1/agent/reload", null, Token);
         if (errorId is null)
@@ -209,7 +265,8 @@ public class KubernetesApiTests : FakeClusterTest
         Lab.Server.Delay("GET", ".*/proxy/.*", new TaskCompletionSource().Task);
         using var request = new HttpRequestMessage(HttpMethod.Get, "v1/agent/self");
         ConsulPetsException exception = await FailsAsync(ErrorId.PodUnreachable, () =>
-            Agent(Lab.Api).SendAsync(request, HttpCompletionOption.ResponseHeadersRead, TimeSpan.FromMilliseconds(50), Token)
+            Agent(Lab.Api)
+                .SendAsync(request, HttpCompletionOption.ResponseHeadersRead, TimeSpan.FromMilliseconds(50), Token)
         );
         Assert.False(exception.EndsCommand);
     }
@@ -221,7 +278,15 @@ public class KubernetesApiTests : FakeClusterTest
         var api = new KubernetesApi(Lab.Connection) { OnRequest = told.Add };
         await api.FindAsync(KubernetesResource.Namespaces, null, "default", Token);
         ObservedPod pod = (await Lab.Observer.PodsAsync(await Lab.WorkloadAsync(), Token))[0];
-        await AgentConnection.ThroughApiServer(api, "default", pod, null).SendAsync(HttpMethod.Get, "v1/status/leader", null, Token);
-        Assert.Equal(["GET api/v1/namespaces/default", "GET api/v1/namespaces/default/pods/http:consul-0:8500/proxy/v1/status/leader"], told);
+        await AgentConnection
+            .ThroughApiServer(api, "default", pod, null)
+            .SendAsync(HttpMethod.Get, "v1/status/leader", null, Token);
+        Assert.Equal(
+            [
+                "GET api/v1/namespaces/default",
+                "GET api/v1/namespaces/default/pods/http:consul-0:8500/proxy/v1/status/leader",
+            ],
+            told
+        );
     }
 }

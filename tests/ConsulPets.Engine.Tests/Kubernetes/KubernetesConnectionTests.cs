@@ -30,16 +30,24 @@ public class KubernetesConnectionTests
     [InlineData(FakeServerCertificate.Expired, false, "NotTimeValid")]
     [InlineData(FakeServerCertificate.Good, true, null)]
     [InlineData(FakeServerCertificate.Expired, true, "NotTimeValid")]
-    public async Task Certificate_of_the_right_CA_needs_the_right_host_and_time(FakeServerCertificate certificate, bool isIntermediate, string? problem)
+    public async Task Certificate_of_the_right_CA_needs_the_right_host_and_time(
+        FakeServerCertificate certificate,
+        bool isIntermediate,
+        string? problem
+    )
     {
-        await using FakeApiServer server = await StartAsync(new FakeApiServerOptions { Certificate = certificate, CAIsIntermediate = isIntermediate });
+        await using FakeApiServer server = await StartAsync(
+            new FakeApiServerOptions { Certificate = certificate, CAIsIntermediate = isIntermediate }
+        );
         if (problem is null)
         {
             Assert.Equal(HttpStatusCode.OK, await GetAsync(server.KubeConfig));
             return;
         }
 
-        ConsulPetsException exception = await FailsAsync(ErrorId.ClusterCertificateNotTrusted, () => GetAsync(server.KubeConfig));
+        ConsulPetsException exception = await FailsAsync(ErrorId.ClusterCertificateNotTrusted, () =>
+            GetAsync(server.KubeConfig)
+        );
         Assert.Contains(problem, exception.Message, StringComparison.Ordinal);
         Assert.True(exception.EndsCommand);
         Assert.Empty(server.Requests);
@@ -50,11 +58,17 @@ public class KubernetesConnectionTests
     {
         using var other = new FakeCA("other");
         await using FakeApiServer server = await StartAsync(new FakeApiServerOptions());
-        string path = server.WriteKubeConfig(new FakeKubeConfigOptions { FileName = "other", CACertificates = other.Pem });
+        string path = server.WriteKubeConfig(
+            new FakeKubeConfigOptions { FileName = "other", CACertificates = other.Pem }
+        );
 
         // Several requests wait for one connection, and the user can see the error of any of them.
         using KubernetesConnection connection = FakeClusterFixture.Connect(path);
-        await Task.WhenAll(Enumerable.Range(0, 16).Select(_ => FailsAsync(ErrorId.ClusterCertificateNotTrusted, () => GetAsync(connection))));
+        await Task.WhenAll(
+            Enumerable
+                .Range(0, 16)
+                .Select(_ => FailsAsync(ErrorId.ClusterCertificateNotTrusted, () => GetAsync(connection)))
+        );
         Assert.Empty(server.Requests);
     }
 
@@ -63,17 +77,25 @@ public class KubernetesConnectionTests
     {
         using var other = new FakeCA("other");
         await using FakeApiServer server = await StartAsync(new FakeApiServerOptions());
-        string path = server.WriteKubeConfig(new FakeKubeConfigOptions { FileName = "bundle", CACertificates = other.Pem + "\n" + server.CA.Pem });
+        string path = server.WriteKubeConfig(
+            new FakeKubeConfigOptions { FileName = "bundle", CACertificates = other.Pem + "\n" + server.CA.Pem }
+        );
         Assert.Equal(HttpStatusCode.OK, await GetAsync(path));
     }
 
     [Fact]
     public async Task Server_name_can_differ_from_the_address()
     {
-        await using FakeApiServer server = await StartAsync(new FakeApiServerOptions { Certificate = FakeServerCertificate.WrongHost });
+        await using FakeApiServer server = await StartAsync(
+            new FakeApiServerOptions { Certificate = FakeServerCertificate.WrongHost }
+        );
         Assert.Equal(
             HttpStatusCode.OK,
-            await GetAsync(server.WriteKubeConfig(new FakeKubeConfigOptions { FileName = "named", TlsServerName = "elsewhere.example" }))
+            await GetAsync(
+                server.WriteKubeConfig(
+                    new FakeKubeConfigOptions { FileName = "named", TlsServerName = "elsewhere.example" }
+                )
+            )
         );
     }
 
@@ -84,7 +106,9 @@ public class KubernetesConnectionTests
         await using FakeApiServer server = await StartAsync(new FakeApiServerOptions { PlainHttp = true });
         Assert.Equal(
             HttpStatusCode.OK,
-            await GetAsync(server.WriteKubeConfig(new FakeKubeConfigOptions { FileName = "anonymous", Account = FakeAccount.None }))
+            await GetAsync(
+                server.WriteKubeConfig(new FakeKubeConfigOptions { FileName = "anonymous", Account = FakeAccount.None })
+            )
         );
     }
 
@@ -116,7 +140,9 @@ public class KubernetesConnectionTests
     [InlineData(FakeAccount.Token, ErrorId.KubernetesUnauthorized)]
     public async Task Rejected_credentials_are_reported_with_the_reason(FakeAccount account, ErrorId? errorId)
     {
-        await using FakeApiServer server = await StartAsync(new FakeApiServerOptions { DemandClientCertificate = true });
+        await using FakeApiServer server = await StartAsync(
+            new FakeApiServerOptions { DemandClientCertificate = true }
+        );
         using KubernetesConnection connection = FakeClusterFixture.Connect(
             server.WriteKubeConfig(new FakeKubeConfigOptions { FileName = "account", Account = account })
         );
@@ -138,7 +164,9 @@ public class KubernetesConnectionTests
     {
         FakeApiServer server = await StartAsync(new FakeApiServerOptions());
         await using FakeApiServer kept = await FakeApiServer.StartAsync();
-        string path = kept.WriteKubeConfig(new FakeKubeConfigOptions { FileName = "away", Server = server.Address.ToString() });
+        string path = kept.WriteKubeConfig(
+            new FakeKubeConfigOptions { FileName = "away", Server = server.Address.ToString() }
+        );
         await server.DisposeAsync();
         ConsulPetsException exception = await FailsAsync(ErrorId.ClusterUnreachable, () => GetAsync(path));
         Assert.Equal((ErrorKind.ConnectionError, true), (exception.Kind, exception.EndsCommand));
@@ -153,7 +181,9 @@ public class KubernetesConnectionTests
         server.Delay("GET", "/slow", never.Task);
         using KubernetesConnection connection = FakeClusterFixture.Connect(server.KubeConfig);
         using var slow = new HttpRequestMessage(HttpMethod.Get, "slow");
-        await FailsAsync(ErrorId.ClusterUnreachable, () => connection.SendAsync(slow, TimeSpan.FromMilliseconds(50), Token));
+        await FailsAsync(ErrorId.ClusterUnreachable, () =>
+            connection.SendAsync(slow, TimeSpan.FromMilliseconds(50), Token)
+        );
         using var cancelled = new CancellationTokenSource();
         using var again = new HttpRequestMessage(HttpMethod.Get, "slow");
         Task call = connection.SendAsync(again, TimeSpan.FromSeconds(30), cancelled.Token);

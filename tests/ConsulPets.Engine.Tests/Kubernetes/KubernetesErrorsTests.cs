@@ -31,7 +31,11 @@ public sealed class KubernetesErrorsTests : IAsyncLifetime
     [InlineData(500, ErrorId.KubernetesRequestFailed, ErrorKind.ResourceUnavailable)]
     [InlineData(503, ErrorId.KubernetesRequestFailed, ErrorKind.ResourceUnavailable)]
     [InlineData(504, ErrorId.KubernetesRequestFailed, ErrorKind.ResourceUnavailable)]
-    public void Each_status_code_has_its_error_with_the_message_of_the_API_server(int code, ErrorId errorId, ErrorKind kind)
+    public void Each_status_code_has_its_error_with_the_message_of_the_API_server(
+        int code,
+        ErrorId errorId,
+        ErrorKind kind
+    )
     {
         ConsulPetsException exception = KubernetesErrors.FromStatus(
             connection,
@@ -46,11 +50,16 @@ public sealed class KubernetesErrorsTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("exceeded quota: compute, requested: requests.memory=1Gi, used: requests.memory=3Gi, limited: requests.memory=3Gi")]
+    [InlineData(
+        "exceeded quota: compute, requested: requests.memory=1Gi, used: requests.memory=3Gi, "
+            + "limited: requests.memory=3Gi"
+    )]
     [InlineData("violates PodSecurity \"restricted:latest\": runAsNonRoot != true")]
     public void Rejection_by_a_policy_is_not_reported_as_a_missing_permission(string reason)
     {
-        string body = KubernetesStatus.Make(403, "Forbidden", $"pods \"consul-0\" is forbidden: {reason}").ToJsonString();
+        string body = KubernetesStatus
+            .Make(403, "Forbidden", $"pods \"consul-0\" is forbidden: {reason}")
+            .ToJsonString();
         ConsulPetsException exception = KubernetesErrors.FromStatus(connection, Call, HttpStatusCode.Forbidden, body);
         Assert.Equal(ErrorId.KubernetesInvalid, exception.ErrorId);
         Assert.Contains(reason, exception.Message, StringComparison.Ordinal);
@@ -61,7 +70,11 @@ public sealed class KubernetesErrorsTests : IAsyncLifetime
     [InlineData("", "the API server returned status 502")]
     [InlineData("[1]", "[1]")]
     public void Short_response_of_a_proxy_is_quoted(string body, string message) =>
-        Assert.Contains(message, KubernetesErrors.FromStatus(connection, Call, HttpStatusCode.BadGateway, body).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            message,
+            KubernetesErrors.FromStatus(connection, Call, HttpStatusCode.BadGateway, body).Message,
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public void Long_response_of_a_proxy_is_not_quoted() =>
@@ -107,7 +120,10 @@ public sealed class KubernetesErrorsTests : IAsyncLifetime
             "no"
         );
         Assert.Contains($"list statefulsets.apps {where}", exception.Message, StringComparison.Ordinal);
-        Assert.Equal($"Ask an administrator for the verb 'list' on 'statefulsets.apps' {where}.", exception.RecommendedAction);
+        Assert.Equal(
+            $"Ask an administrator for the verb 'list' on 'statefulsets.apps' {where}.",
+            exception.RecommendedAction
+        );
     }
 
     [Theory]
@@ -121,22 +137,36 @@ public sealed class KubernetesErrorsTests : IAsyncLifetime
     {
         string message = $" \"\" is invalid: patch: Invalid value: \"{body}\": quantities must match";
         string status = KubernetesStatus.Make(422, "Invalid", message).ToJsonString();
-        ConsulPetsException exception = KubernetesErrors.FromStatus(connection, Call, HttpStatusCode.UnprocessableEntity, status);
-        Assert.EndsWith("Invalid value: (the request): quantities must match.", exception.Message, StringComparison.Ordinal);
+        ConsulPetsException exception = KubernetesErrors.FromStatus(
+            connection,
+            Call,
+            HttpStatusCode.UnprocessableEntity,
+            status
+        );
+        Assert.EndsWith(
+            "Invalid value: (the request): quantities must match.",
+            exception.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void Very_long_rejection_keeps_its_start_and_its_reason()
     {
-        string status = KubernetesStatus.Make(422, "Invalid", $"spec: Invalid value: {new string('x', 50_000)}: the field is immutable").ToJsonString();
-        string message = KubernetesErrors.FromStatus(connection, Call, HttpStatusCode.UnprocessableEntity, status).Message;
+        string status = KubernetesStatus
+            .Make(422, "Invalid", $"spec: Invalid value: {new string('x', 50_000)}: the field is immutable")
+            .ToJsonString();
+        string message = KubernetesErrors
+            .FromStatus(connection, Call, HttpStatusCode.UnprocessableEntity, status)
+            .Message;
         Assert.Matches(@"spec: Invalid value: x{1,1000} \.\.\. x{1,1000}: the field is immutable\.$", message);
     }
 
     [Fact]
     public void Missing_namespace_leads_to_the_command_that_creates_it()
     {
-        const string Status = """{"kind":"Status","message":"namespaces \"infra\" not found","details":{"name":"infra","kind":"namespaces"}}""";
+        const string Status =
+            """{"kind":"Status","message":"namespaces \"infra\" not found","details":{"name":"infra","kind":"namespaces"}}""";
         ConsulPetsException exception = KubernetesErrors.FromStatus(connection, Call, HttpStatusCode.NotFound, Status);
         Assert.Equal(ErrorId.KubernetesNotFound, exception.ErrorId);
         Assert.Contains("create namespace infra", exception.RecommendedAction, StringComparison.Ordinal);

@@ -14,7 +14,10 @@ public class MergePatchTests
             JsonObject from = Any(random, 3);
             JsonObject to = Any(random, 3);
             JsonObject patched = Patched(from, MergePatch.Between(from, to));
-            Assert.True(JsonNode.DeepEquals(to, patched), string.Create(CultureInfo.InvariantCulture, $"seed {seed}: {from} to {to} gave {patched}"));
+            Assert.True(
+                JsonNode.DeepEquals(to, patched),
+                string.Create(CultureInfo.InvariantCulture, $"seed {seed}: {from} to {to} gave {patched}")
+            );
             Assert.Empty(MergePatch.Between(to, to));
         }
     }
@@ -24,7 +27,10 @@ public class MergePatchTests
     [InlineData("""{"a":[1,2]}""", """{"a":[2]}""", """{"a":[2]}""")]
     [InlineData("""{"a":{"b":1}}""", """{"a":"text"}""", """{"a":"text"}""")]
     public void A_patch_contains_only_differences(string from, string to, string patch) =>
-        Assert.Equal(patch, MergePatch.Between(JsonNode.Parse(from)!.AsObject(), JsonNode.Parse(to)!.AsObject()).ToJsonString());
+        Assert.Equal(
+            patch,
+            MergePatch.Between(JsonNode.Parse(from)!.AsObject(), JsonNode.Parse(to)!.AsObject()).ToJsonString()
+        );
 
     // RFC 7386, section 2.
     private static JsonObject Patched(JsonObject target, JsonObject patch)
@@ -38,7 +44,9 @@ public class MergePatchTests
             }
             else
             {
-                result[name] = value is JsonObject part ? Patched(result[name] as JsonObject ?? [], part) : value.DeepClone();
+                result[name] = value is JsonObject part
+                    ? Patched(result[name] as JsonObject ?? [], part)
+                    : value.DeepClone();
             }
         }
 

@@ -43,16 +43,25 @@ public sealed class PortForwardTests : FakeClusterTest, IDisposable
         Assert.Equal((1, 1), (kubelet.Dialled, kubelet.Open));
         FakeRequest put = pod.Requests.Single(static request => request.Method == "PUT");
         Assert.Equal(("secret", "?flags=1"), (put.Headers["x-consul-token"], put.Query));
-        Assert.Contains("/api/v1/namespaces/default/pods/consul-0/portforward", Lab.Server.Requests.Single().Path, StringComparison.Ordinal);
+        Assert.Contains(
+            "/api/v1/namespaces/default/pods/consul-0/portforward",
+            Lab.Server.Requests.Single().Path,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public async Task Parallel_requests_share_a_few_connections_which_are_closed_at_the_end()
     {
-        Assert.All(await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => LeaderAsync())), static answer => Assert.Equal(200, answer.Status));
+        Assert.All(await Task.WhenAll(Enumerable.Range(0, 50).Select(_ => LeaderAsync())), static answer =>
+            Assert.Equal(200, answer.Status)
+        );
         Assert.InRange(kubelet.Most, 1, AgentHttpClient.MostPortForwards);
         http.Dispose();
-        Assert.True(SpinWait.SpinUntil(() => kubelet.Open == 0, TimeSpan.FromSeconds(10)), $"{kubelet.Open} connections are left");
+        Assert.True(
+            SpinWait.SpinUntil(() => kubelet.Open == 0, TimeSpan.FromSeconds(10)),
+            $"{kubelet.Open} connections are left"
+        );
         Assert.Equal(ErrorId.PodUnreachable, (await Assert.ThrowsAsync<ConsulPetsException>(LeaderAsync)).ErrorId);
     }
 
@@ -98,10 +107,22 @@ public sealed class PortForwardTests : FakeClusterTest, IDisposable
     [InlineData(404, "NotFound", ErrorId.KubernetesNotFound)]
     public async Task Refused_port_forward_has_the_error_of_the_API_server(int status, string reason, ErrorId errorId)
     {
-        Lab.Server.FailNext(1, "GET", ".*/portforward", status, KubernetesStatus.Make(status, reason, "User \"reader\" cannot do this").ToJsonString());
+        Lab.Server.FailNext(
+            1,
+            "GET",
+            ".*/portforward",
+            status,
+            KubernetesStatus.Make(status, reason, "User \"reader\" cannot do this").ToJsonString()
+        );
         ConsulPetsException failure = await Assert.ThrowsAsync<ConsulPetsException>(LeaderAsync);
         Assert.Equal(errorId, failure.ErrorId);
-        Assert.True(status != 403 || failure.RecommendedAction.Contains("'get' and 'create' on 'pods/portforward'", StringComparison.Ordinal));
+        Assert.True(
+            status != 403
+                || failure.RecommendedAction.Contains(
+                    "'get' and 'create' on 'pods/portforward'",
+                    StringComparison.Ordinal
+                )
+        );
         Assert.Equal(200, (await LeaderAsync()).Status);
     }
 

@@ -16,7 +16,10 @@ public sealed class WindowsRulesTests : IDisposable
     [InlineData("a;;\"b;c\";d", "a|b;c|d")]
     [InlineData("\"open", "open")]
     public void Quotation_marks_in_KUBECONFIG_are_removed(string list, string expected) =>
-        Assert.Equal(expected.Split('|').Select(static file => Path.GetFullPath(file)), KubeConfigFiles.InList(list, isWindows: true));
+        Assert.Equal(
+            expected.Split('|').Select(static file => Path.GetFullPath(file)),
+            KubeConfigFiles.InList(list, isWindows: true)
+        );
 
     [Theory]
     [InlineData("home", "drive", "profile")]
@@ -24,7 +27,12 @@ public sealed class WindowsRulesTests : IDisposable
     [InlineData("profile")]
     public void First_home_folder_with_a_kubeconfig_is_used(params string[] homes)
     {
-        string[] files = [.. homes.Select(home => Path.Combine(Directory.CreateDirectory(Path.Combine(folder, home, ".kube")).FullName, "config"))];
+        string[] files =
+        [
+            .. homes.Select(home =>
+                Path.Combine(Directory.CreateDirectory(Path.Combine(folder, home, ".kube")).FullName, "config")
+            ),
+        ];
         Array.ForEach(files, static file => File.WriteAllText(file, string.Empty));
         using var variables = new EnvironmentVariables(
             ("HOME", Path.Combine(folder, "home")),
@@ -40,7 +48,9 @@ public sealed class WindowsRulesTests : IDisposable
     {
         using var key = RSA.Create(2048);
         var request = new CertificateRequest("CN=user", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
-        X509Certificate2 copy = StoredKeys.Store(request.CreateSelfSigned(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1)));
+        X509Certificate2 copy = StoredKeys.Store(
+            request.CreateSelfSigned(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1))
+        );
         Assert.True(copy.HasPrivateKey);
         StoredKeys.RemoveAll();
         Assert.Equal(IntPtr.Zero, copy.Handle);

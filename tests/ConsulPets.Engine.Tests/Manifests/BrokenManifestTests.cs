@@ -8,7 +8,12 @@ namespace ConsulPets.Engine.Tests.Manifests;
 /// <summary>An invalid manifest causes one error with the problem and its position.</summary>
 public partial class BrokenManifestTests
 {
-    private static readonly ErrorId[] Ids = [ErrorId.ManifestInvalid, ErrorId.ManifestNotRendered, ErrorId.ManifestNotConvertible];
+    private static readonly ErrorId[] Ids =
+    [
+        ErrorId.ManifestInvalid,
+        ErrorId.ManifestNotRendered,
+        ErrorId.ManifestNotConvertible,
+    ];
 
     // Manifest, position, and part of the message.
     public static TheoryData<string, string, string> HandMade =>
@@ -99,7 +104,9 @@ public partial class BrokenManifestTests
     private static readonly (string Name, Func<string, string, string, string?> Break)[] Defects =
     [
         ("indented by a tab", static (indentation, key, value) => indentation.Length == 0 ? null : $"\t{key}: {value}"),
-        ("there twice", static (indentation, key, value) => $"{indentation}{key}: {value}\n{indentation}{key}: {value}"),
+        ("there twice", static (indentation, key, value) =>
+            $"{indentation}{key}: {value}\n{indentation}{key}: {value}"
+        ),
         ("never closed by a double quotation mark", static (indentation, key, _) => $"{indentation}{key}: \"open"),
         ("never closed by a bracket", static (indentation, key, _) => $"{indentation}{key}: [a, b"),
         ("a template", static (indentation, key, _) => $"{indentation}{key}: {{{{ .Values.{key} }}}}"),
@@ -128,7 +135,10 @@ public partial class BrokenManifestTests
 
                 foreach ((string name, Func<string, string, string, string?> create) in Defects)
                 {
-                    if (create(line.Groups["indentation"].Value, line.Groups["key"].Value, line.Groups["value"].Value) is not { } broken)
+                    if (
+                        create(line.Groups["indentation"].Value, line.Groups["key"].Value, line.Groups["value"].Value)
+                        is not { } broken
+                    )
                     {
                         continue;
                     }
@@ -137,7 +147,10 @@ public partial class BrokenManifestTests
                     try
                     {
                         ConsulPetsException exception = Broken(text);
-                        int told = int.Parse(Place().Match(exception.Message).Groups["line"].Value, CultureInfo.InvariantCulture);
+                        int told = int.Parse(
+                            Place().Match(exception.Message).Groups["line"].Value,
+                            CultureInfo.InvariantCulture
+                        );
                         Assert.InRange(told, index + 1, index + 3);
                     }
                     catch (Xunit.Sdk.XunitException failure)
@@ -156,7 +169,12 @@ public partial class BrokenManifestTests
     [Fact]
     public void A_truncated_manifest_is_converted_or_causes_one_clear_error()
     {
-        foreach (int length in Enumerable.Range(0, Examples.PetSet.Length).OrderBy(static length => length % 10).Take(Tier.Cases(Examples.PetSet.Length)))
+        foreach (
+            int length in Enumerable
+                .Range(0, Examples.PetSet.Length)
+                .OrderBy(static length => length % 10)
+                .Take(Tier.Cases(Examples.PetSet.Length))
+        )
         {
             try
             {
@@ -203,7 +221,9 @@ public partial class BrokenManifestTests
         Assert.Contains("nested", Broken(new string('[', 5_000_000)).Message, StringComparison.Ordinal);
         Assert.Contains(
             "nested",
-            Broken(string.Concat(Enumerable.Range(0, 200).Select(static depth => new string(' ', depth) + "a:\n"))).Message,
+            Broken(
+                string.Concat(Enumerable.Range(0, 200).Select(static depth => new string(' ', depth) + "a:\n"))
+            ).Message,
             StringComparison.Ordinal
         );
     }
@@ -211,10 +231,15 @@ public partial class BrokenManifestTests
     [Fact]
     public void Exponential_aliases_are_rejected()
     {
-        var text = new StringBuilder("apiVersion: v1\nkind: ConfigMap\nmetadata: { name: bomb }\na0: &a0 [x, x, x, x, x, x, x, x, x, x]\n");
+        var text = new StringBuilder(
+            "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: bomb }\na0: &a0 [x, x, x, x, x, x, x, x, x, x]\n"
+        );
         for (int level = 1; level < 12; level++)
         {
-            text.Append(CultureInfo.InvariantCulture, $"a{level}: &a{level} [{string.Join(", ", Enumerable.Repeat($"*a{level - 1}", 10))}]\n");
+            text.Append(
+                CultureInfo.InvariantCulture,
+                $"a{level}: &a{level} [{string.Join(", ", Enumerable.Repeat($"*a{level - 1}", 10))}]\n"
+            );
         }
 
         long before = GC.GetTotalAllocatedBytes();
@@ -222,7 +247,13 @@ public partial class BrokenManifestTests
         Assert.InRange(GC.GetTotalAllocatedBytes() - before, 0, 200_000_000);
         string merged =
             "apiVersion: v1\nkind: ConfigMap\nmetadata: { name: bomb }\na0: &a0 { x: y }\n"
-            + string.Concat(Enumerable.Range(1, 25).Select(static level => $"a{level}: &a{level} {{ <<: [*a{level - 1}, *a{level - 1}], k{level}: v }}\n"));
+            + string.Concat(
+                Enumerable
+                    .Range(1, 25)
+                    .Select(static level =>
+                        $"a{level}: &a{level} {{ <<: [*a{level - 1}, *a{level - 1}], k{level}: v }}\n"
+                    )
+            );
         Assert.Contains("aliases expand to more", Broken(merged).Message, StringComparison.Ordinal);
     }
 
@@ -230,7 +261,11 @@ public partial class BrokenManifestTests
     public void An_oversized_manifest_is_rejected() =>
         Assert.Equal(
             ErrorId.ManifestTooLarge,
-            Assert.Throws<ConsulPetsException>(static () => ManifestConverter.Convert(new string(' ', 17 * 1024 * 1024), null)).ErrorId
+            Assert
+                .Throws<ConsulPetsException>(static () =>
+                    ManifestConverter.Convert(new string(' ', 17 * 1024 * 1024), null)
+                )
+                .ErrorId
         );
 
     // Allocated memory does not depend on the speed of the machine.

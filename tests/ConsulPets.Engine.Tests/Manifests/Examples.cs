@@ -12,7 +12,8 @@ internal static class Examples
 
     public static string DaemonSet { get; } = Read(DaemonSetFile);
 
-    public static string Read(string file) => File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Examples", file));
+    public static string Read(string file) =>
+        File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Examples", file));
 
     /// <summary>Converts a manifest, and asserts that a second conversion changes nothing.</summary>
     public static ConvertedManifest Converted(string text)
@@ -20,7 +21,9 @@ internal static class Examples
         ConvertedManifest converted = ManifestConverter.Convert(text, null);
         ConvertedManifest again = ManifestConverter.Convert(converted.Text, null);
         Assert.Equal(converted.Text, again.Text);
-        Assert.DoesNotContain(again.Manifests.SelectMany(static manifest => manifest.Changes), static change => change.Action != ManifestAction.Noted);
+        Assert.DoesNotContain(again.Manifests.SelectMany(static manifest => manifest.Changes), static change =>
+            change.Action != ManifestAction.Noted
+        );
         return converted;
     }
 

@@ -14,15 +14,31 @@ public class FieldDifferenceTests
             { """{"a":1,"b":2}""", """{"a":1}""", ["b: 2 -> "] },
             { """{"a":1}""", """{"a":1,"b":{"c":2}}""", ["""b:  -> {"c":2}"""] },
             { """{"a":{"x.y/z":"1"}}""", """{"a":{"x.y/z":"2"}}""", ["a['x.y/z']: 1 -> 2"] },
-            { """{"metadata":{"labels":{"a":"1","b":"2"}}}""", """{"metadata":{}}""", ["metadata.labels.a: 1 -> ", "metadata.labels.b: 2 -> "] },
-            { """{"c":[{"name":"a","v":1},{"name":"b","v":2}]}""", """{"c":[{"name":"b","v":3},{"name":"a","v":1}]}""", ["c[b].v: 2 -> 3"] },
+            {
+                """{"metadata":{"labels":{"a":"1","b":"2"}}}""",
+                """{"metadata":{}}""",
+                ["metadata.labels.a: 1 -> ", "metadata.labels.b: 2 -> "]
+            },
+            {
+                """{"c":[{"name":"a","v":1},{"name":"b","v":2}]}""",
+                """{"c":[{"name":"b","v":3},{"name":"a","v":1}]}""",
+                ["c[b].v: 2 -> 3"]
+            },
             { """{"c":[{"name":"a"},{"name":"b"}]}""", """{"c":[{"name":"a"}]}""", ["""c[b]: {"name":"b"} -> """] },
             { """{"c":[{"port":1},{"port":2}]}""", """{"c":[{"port":1},{"port":3}]}""", ["c[1].port: 2 -> 3"] },
             { """{"args":["agent","-ui","-server"]}""", """{"args":["agent","-server"]}""", ["""args: ["-ui"] -> """] },
             { """{"args":["a","b"]}""", """{"args":["b","a"]}""", ["""args: ["a","b"] -> ["b","a"]"""] },
-            { """{"r":{"limits":{"cpu":"1","memory":"1Gi"}}}""", """{"r":{"limits":{"cpu":"1000m","memory":"1024Mi"}}}""", [] },
+            {
+                """{"r":{"limits":{"cpu":"1","memory":"1Gi"}}}""",
+                """{"r":{"limits":{"cpu":"1000m","memory":"1024Mi"}}}""",
+                []
+            },
             { """{"r":{"limits":{"cpu":"1"}}}""", """{"r":{"limits":{"cpu":"2"}}}""", ["r.limits.cpu: 1 -> 2"] },
-            { """{"data":{"server.json":"{\"a\":1,\"b\":2}"}}""", """{"data":{"server.json":"{ \"b\": 2, \"a\": 3 }"}}""", ["data['server.json'].a: 1 -> 3"] },
+            {
+                """{"data":{"server.json":"{\"a\":1,\"b\":2}"}}""",
+                """{"data":{"server.json":"{ \"b\": 2, \"a\": 3 }"}}""",
+                ["data['server.json'].a: 1 -> 3"]
+            },
             { """{"ports":[{"name":"http","nodePort":30000}]}""", """{"ports":[{"name":"http"}]}""", [] },
             {
                 """{"ports":[{"name":"http","nodePort":30000}]}""",

@@ -7,7 +7,8 @@ namespace ConsulPets.Engine.Tests.Manifests;
 public class HandoverTests
 {
     private const string Container = """ "k:{\"name\":\"consul\"}" """;
-    private const string Ours = $$"""{ "f:nodeSelector": {}, "f:containers": { {{Container}}: { "f:image": {}, "f:args": {} } } }""";
+    private const string Ours =
+        $$"""{ "f:nodeSelector": {}, "f:containers": { {{Container}}: { "f:image": {}, "f:args": {} } } }""";
     private const string OnlyContainer = $$"""{ "f:containers": { {{Container}}: { "f:args": {} } } }""";
 
     [Theory]
@@ -34,7 +35,10 @@ public class HandoverTests
               "fieldsV1": { "f:metadata": { "f:annotations": { "f:kubectl.kubernetes.io/last-applied-configuration": {} } } } }
             """;
         const string Applied = """{"spec":{"template":{"spec":{"containers":[{"name":"consul","args":["agent"]}]}}}}""";
-        Assert.Equal("""{"spec":{"nodeSelector":null}}""", Handover.Patch(Set(Argo, Applied))!["spec"]!["template"]!.ToJsonString());
+        Assert.Equal(
+            """{"spec":{"nodeSelector":null}}""",
+            Handover.Patch(Set(Argo, Applied))!["spec"]!["template"]!.ToJsonString()
+        );
     }
 
     private static string Entry(string manager, string operation, string fields) =>
@@ -44,7 +48,9 @@ public class HandoverTests
         JsonSerializer.Deserialize<JsonElement>(
             $$"""
             { "metadata": { "managedFields": [{{Entry("consulpets", "Apply", Ours)}}, {{other}}],
-                "annotations": { "kubectl.kubernetes.io/last-applied-configuration": {{JsonSerializer.Serialize(applied)}} } },
+                "annotations": { "kubectl.kubernetes.io/last-applied-configuration": {{JsonSerializer.Serialize(
+                applied
+            )}} } },
               "spec": { "template": { "spec": { "nodeSelector": { "pool": "old" }, "containers": [{ "name": "consul", "image": "consul", "args": ["agent"] }] } } } }
             """
         );

@@ -28,7 +28,11 @@ public class HelmValuesTests
 
     [Fact]
     public void Existing_settings_in_HCL_are_left_to_the_user() =>
-        Assert.StartsWith("Add these settings", HelmValues.ExtraConfig("log_level = \"INFO\"", """{ "log_level": "DEBUG" }"""), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Add these settings",
+            HelmValues.ExtraConfig("log_level = \"INFO\"", """{ "log_level": "DEBUG" }"""),
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public void Settings_that_the_chart_refuses_get_their_own_values() =>

@@ -62,7 +62,9 @@ public class ManifestConverterTests
                 .Select(static change => change.Split(' ')[0])
         );
         Assert.Equal(["Service", "StatefulSet"], converted.Manifests.Select(static manifest => manifest.Kind));
-        Assert.All(converted.Manifests.SelectMany(static manifest => manifest.Changes), static change => Assert.True(change.Reason.Length > 10));
+        Assert.All(converted.Manifests.SelectMany(static manifest => manifest.Changes), static change =>
+            Assert.True(change.Reason.Length > 10)
+        );
         Assert.Equal(
             ["agent", "-server", "-client", "0.0.0.0", "-bootstrap-expect", "3", "-retry-join", "consul", "-ui"],
             (object?[])At(converted.Manifests[1], "spec", "template", "spec", "containers", "0", "args")!
@@ -74,8 +76,16 @@ public class ManifestConverterTests
     public void The_DaemonSet_of_the_article_is_converted()
     {
         ConvertedManifest converted = Examples.Converted(Examples.DaemonSet);
-        Assert.Equal(["14", "17", "24", "24", "33", "39", "40", "51", "52", "62"], converted.Changes().Select(static change => change.Split(' ')[0]));
-        Assert.Equal("daemon", ((OrderedDictionary)At(converted.Manifests[1], "spec", "selector", "matchLabels")!).Keys.Cast<string>().Single());
+        Assert.Equal(
+            ["14", "17", "24", "24", "33", "39", "40", "51", "52", "62"],
+            converted.Changes().Select(static change => change.Split(' ')[0])
+        );
+        Assert.Equal(
+            "daemon",
+            ((OrderedDictionary)At(converted.Manifests[1], "spec", "selector", "matchLabels")!)
+                .Keys.Cast<string>()
+                .Single()
+        );
     }
 
     public static TheoryData<string, string, string[]> Rules =>
@@ -85,7 +95,11 @@ public class ManifestConverterTests
             { "apps/v1beta1\nkind: StatefulSet", "apps/v1beta1\nkind: PetSet", ["never contained the kind"] },
             { "apps/v1beta1", "apps/v1alpha2", ["never contained the kind"] },
             { "apps/v1beta1", "apps/v1beta2", ["1 Changed apiVersion apps/v1"] },
-            { "  updateStrategy: { type: RollingUpdate }\n", "", ["1 Changed apiVersion apps/v1", "7 Added spec.updateStrategy {\"type\":\"OnDelete\"}"] },
+            {
+                "  updateStrategy: { type: RollingUpdate }\n",
+                "",
+                ["1 Changed apiVersion apps/v1", "7 Added spec.updateStrategy {\"type\":\"OnDelete\"}"]
+            },
             {
                 "  selector: { matchLabels: { app: consul } }\n",
                 "",
@@ -95,21 +109,37 @@ public class ManifestConverterTests
             { "matchLabels: { app: consul }", "", ["the selector is empty"] },
             { "      labels: { app: consul }", "      annotations: {}", ["have no labels"] },
             { "  template:", "  templates:", ["has no spec.template"] },
-            { "/consul/data", "/data", ["1 Changed apiVersion apps/v1", $"18 Changed {Server}.volumeMounts[0].mountPath /consul/data"] },
+            {
+                "/consul/data",
+                "/data",
+                ["1 Changed apiVersion apps/v1", $"18 Changed {Server}.volumeMounts[0].mountPath /consul/data"]
+            },
             { "/consul/data", "/consul", ["1 Changed apiVersion apps/v1"] },
             {
                 "args: [agent, -server]",
                 "args: [agent, -server, -data-dir=/data]",
                 ["1 Changed apiVersion apps/v1", $"18 Changed {Server}.volumeMounts[0].mountPath /data"]
             },
-            { "args: [agent, -server]", "args: [agent, -server, -data-dir=/consul/data/x]", ["1 Changed apiVersion apps/v1"] },
-            { "args: [agent, -server]", "args: [agent, -server, -recursor=8.8.8.8]", ["1 Changed apiVersion apps/v1", $"16 Removed {Server}.args[2]"] },
+            {
+                "args: [agent, -server]",
+                "args: [agent, -server, -data-dir=/consul/data/x]",
+                ["1 Changed apiVersion apps/v1"]
+            },
+            {
+                "args: [agent, -server]",
+                "args: [agent, -server, -recursor=8.8.8.8]",
+                ["1 Changed apiVersion apps/v1", $"16 Removed {Server}.args[2]"]
+            },
             {
                 "args: [agent, -server]",
                 "args: [agent, -recursor, 1.1.1.1, -server]",
                 ["1 Changed apiVersion apps/v1", $"16 Removed {Server}.args[1]", $"16 Removed {Server}.args[2]"]
             },
-            { "args: [agent, -server]", "args: [agent, -server, -recursor, 10.0.0.10]", ["1 Changed apiVersion apps/v1"] },
+            {
+                "args: [agent, -server]",
+                "args: [agent, -server, -recursor, 10.0.0.10]",
+                ["1 Changed apiVersion apps/v1"]
+            },
             {
                 "        image:",
                 "        imagePullPolicy: Always\n        image:",
@@ -124,12 +154,21 @@ public class ManifestConverterTests
             {
                 "metadata: { name: data }",
                 "metadata: { name: data, annotations: { volume.alpha.kubernetes.io/storage-class: anything } }",
-                ["1 Changed apiVersion apps/v1", "20 Removed spec.volumeClaimTemplates[0].metadata.annotations['volume.alpha.kubernetes.io/storage-class']"]
+                [
+                    "1 Changed apiVersion apps/v1",
+                    "20 Removed "
+                        + "spec.volumeClaimTemplates[0].metadata.annotations['volume.alpha.kubernetes.io/storage-class']",
+                ]
             },
             {
                 "metadata: { name: consul }",
                 "metadata: { name: consul, uid: 1-2, resourceVersion: '7' }\nstatus: { replicas: 3 }",
-                ["1 Changed apiVersion apps/v1", "3 Removed metadata.uid", "3 Removed metadata.resourceVersion", "4 Removed status"]
+                [
+                    "1 Changed apiVersion apps/v1",
+                    "3 Removed metadata.uid",
+                    "3 Removed metadata.resourceVersion",
+                    "4 Removed status",
+                ]
             },
             {
                 "        args:",
@@ -138,9 +177,13 @@ public class ManifestConverterTests
             },
             {
                 "        args:",
-                "        ports: [{ containerPort: 8500, name: consul-http-api }, { containerPort: 1, name: consul-http-api-2 }, { containerPort: 2, name: "
-                    + "'8500' }]\n        args:",
-                ["1 Changed apiVersion apps/v1", $"16 Changed {Server}.ports[1].name consul-http-a-2", $"16 Changed {Server}.ports[2].name port-8500"]
+                "        ports: [{ containerPort: 8500, name: consul-http-api }, { containerPort: 1, name: "
+                    + "consul-http-api-2 }, { containerPort: 2, name: '8500' }]\n        args:",
+                [
+                    "1 Changed apiVersion apps/v1",
+                    $"16 Changed {Server}.ports[1].name consul-http-a-2",
+                    $"16 Changed {Server}.ports[2].name port-8500",
+                ]
             },
             {
                 "      labels: { app: consul }",
@@ -167,7 +210,9 @@ public class ManifestConverterTests
         string text = Set.Replace(part, wanted, StringComparison.Ordinal);
         if (changes is [{ } problem] && !char.IsAsciiDigit(problem[0]))
         {
-            ConsulPetsException exception = Assert.Throws<ConsulPetsException>(() => ManifestConverter.Convert(text, "old.yml"));
+            ConsulPetsException exception = Assert.Throws<ConsulPetsException>(() =>
+                ManifestConverter.Convert(text, "old.yml")
+            );
             Assert.Equal(ErrorId.ManifestNotConvertible, exception.ErrorId);
             Assert.Matches("^old.yml, line [0-9]+, column [0-9]+: ", exception.Message);
             Assert.Contains(problem, exception.Message, StringComparison.Ordinal);
@@ -183,16 +228,29 @@ public class ManifestConverterTests
         string text =
             Set.Replace(
                 "        args:",
-                "        ports: [{ containerPort: 8500, name: consul_http }]\n        livenessProbe: { httpGet: { port: consul_http, path: / } }\n        "
-                    + "args:",
+                "        ports: [{ containerPort: 8500, name: consul_http }]\n"
+                    + "        livenessProbe: { httpGet: { port: consul_http, path: / } }\n        args:",
                 StringComparison.Ordinal
             )
-            + "\n---\n{ apiVersion: v1, kind: Service, metadata: { name: consul }, spec: { selector: { app: consul }, ports: [{ port: 80, targetPort: "
-            + "consul_http }] } }\n"
-            + "---\n{ apiVersion: v1, kind: Service, metadata: { name: other }, spec: { selector: { app: other }, ports: [{ port: 80, targetPort: "
-            + "consul_http }] } }\n";
+            + "\n---\n{ apiVersion: v1, kind: Service, metadata: { name: consul }, spec: { selector: { app: "
+            + "consul }, ports: [{ port: 80, targetPort: consul_http }] } }\n---\n"
+            + "{ apiVersion: v1, kind: Service, metadata: { name: other }, spec: { selector: { app: other }, "
+            + "ports: [{ port: 80, targetPort: consul_http }] } }\n";
         ConvertedManifest converted = Examples.Converted(text);
-        Assert.Equal("consul-http", At(converted.Manifests[0], "spec", "template", "spec", "containers", "0", "livenessProbe", "httpGet", "port"));
+        Assert.Equal(
+            "consul-http",
+            At(
+                converted.Manifests[0],
+                "spec",
+                "template",
+                "spec",
+                "containers",
+                "0",
+                "livenessProbe",
+                "httpGet",
+                "port"
+            )
+        );
         Assert.Equal("consul-http", At(converted.Manifests[1], "spec", "ports", "0", "targetPort"));
         Assert.Equal("consul_http", At(converted.Manifests[2], "spec", "ports", "0", "targetPort"));
     }
@@ -202,8 +260,9 @@ public class ManifestConverterTests
     {
         string text =
             Set
-            + "\n---\napiVersion: v1\nkind: Service\nmetadata:\n  name: web\n  annotations:\n    service.alpha.kubernetes.io/tolerate-unready-endpoints: "
-            + "\"true\"\nspec:\n  selector: { app: consul }\n";
+            + "\n---\napiVersion: v1\nkind: Service\nmetadata:\n  name: web\n  annotations:\n"
+            + "    service.alpha.kubernetes.io/tolerate-unready-endpoints: \"true\"\nspec:\n"
+            + "  selector: { app: consul }\n";
         ConvertedManifest converted = Examples.Converted(text);
         Assert.Equal(true, At(converted.Manifests[1], "spec", "publishNotReadyAddresses"));
         Assert.Null(At(converted.Manifests[1], "metadata", "annotations"));
@@ -212,8 +271,13 @@ public class ManifestConverterTests
     [Fact]
     public void Rules_for_Consul_servers_do_not_apply_to_other_applications()
     {
-        string text = Examples.PetSet.Replace("\"agent\"", "start", StringComparison.Ordinal).Replace("consul", "zookeeper", StringComparison.Ordinal);
-        Assert.Equal(["25", "26", "31", "31", "37"], Examples.Converted(text).Changes().Select(static change => change.Split(' ')[0]));
+        string text = Examples
+            .PetSet.Replace("\"agent\"", "start", StringComparison.Ordinal)
+            .Replace("consul", "zookeeper", StringComparison.Ordinal);
+        Assert.Equal(
+            ["25", "26", "31", "31", "37"],
+            Examples.Converted(text).Changes().Select(static change => change.Split(' ')[0])
+        );
     }
 
     [Fact]
@@ -287,22 +351,37 @@ public class ManifestConverterTests
     public void A_JSON_manifest_stays_JSON()
     {
         const string Json =
-            "{\n\t\"apiVersion\": \"apps/v1alpha1\",\n\t\"kind\": \"PetSet\",\n\t\"metadata\": {\"name\": \"consul\"},\n\t\"spec\": {\n\t\t\"template\": "
-            + "{\"metadata\": {\"labels\": {\"app\": \"consul\"}, \"annotations\": {\"pod.alpha.kubernetes.io/initialized\": \"true\"}}, \"spec\": "
-            + "{\"containers\": [{\"name\": \"zk\", \"image\": \"zk\", \"args\": [\"a\\tb\", \"\\ud83d\\ude00\"]}]}}\n\t}\n}\n";
+            "{\n\t\"apiVersion\": \"apps/v1alpha1\",\n\t\"kind\": \"PetSet\",\n\t\"metadata\": {\"name\": "
+            + "\"consul\"},\n\t\"spec\": {\n\t\t\"template\": {\"metadata\": {\"labels\": {\"app\": "
+            + "\"consul\"}, \"annotations\": {\"pod.alpha.kubernetes.io/initialized\": \"true\"}}, \"spec\": "
+            + "{\"containers\": [{\"name\": \"zk\", \"image\": \"zk\", \"args\": [\"a\\tb\", "
+            + "\"\\ud83d\\ude00\"]}]}}\n\t}\n}\n";
         ConvertedManifest converted = Examples.Converted(Json);
         using var read = System.Text.Json.JsonDocument.Parse(converted.Text);
         Assert.Equal("StatefulSet", read.RootElement.GetProperty("kind").GetString());
-        Assert.Equal("consul", read.RootElement.GetProperty("spec").GetProperty("selector").GetProperty("matchLabels").GetProperty("app").GetString());
-        Assert.Equal(["a\tb", "\U0001F600"], (object?[])At(converted.Manifests[0], "spec", "template", "spec", "containers", "0", "args")!);
+        Assert.Equal(
+            "consul",
+            read.RootElement.GetProperty("spec")
+                .GetProperty("selector")
+                .GetProperty("matchLabels")
+                .GetProperty("app")
+                .GetString()
+        );
+        Assert.Equal(
+            ["a\tb", "\U0001F600"],
+            (object?[])At(converted.Manifests[0], "spec", "template", "spec", "containers", "0", "args")!
+        );
     }
 
     [Fact]
     public void A_List_is_read_as_several_objects()
     {
-        string items = string.Concat(Set.Split('\n').Select(static (line, index) => (index == 0 ? "- " : "  ") + line + "\n"));
+        string items = string.Concat(
+            Set.Split('\n').Select(static (line, index) => (index == 0 ? "- " : "  ") + line + "\n")
+        );
         ConvertedManifest converted = Examples.Converted(
-            $"apiVersion: v1\nkind: List\nitems:\n{items}- apiVersion: v1\n  kind: ConfigMap\n  metadata: {{ name: x, uid: 1 }}\n"
+            $"apiVersion: v1\nkind: List\nitems:\n{items}- apiVersion: v1\n  kind: ConfigMap\n"
+                + "  metadata: { name: x, uid: 1 }\n"
         );
         Assert.Equal(["StatefulSet", "ConfigMap"], converted.Manifests.Select(static manifest => manifest.Kind));
         Assert.Equal("apps/v1", converted.Manifests[0].ApiVersion);
@@ -351,13 +430,19 @@ public class ManifestConverterTests
             }
 
             ConsulPetManifest set = converted.Manifests.Single(static manifest => manifest.Kind == "StatefulSet");
-            Assert.True(set.ApiVersion == "apps/v1" && Equals(At(set, "spec", "selector", "matchLabels", "app"), "consul"), $"seed {seed}\n{converted.Text}");
             Assert.True(
-                At(set, "spec", "template", "spec", "containers", "0", "args") is object?[] arguments && !arguments.Contains("8.8.8.8"),
+                set.ApiVersion == "apps/v1" && Equals(At(set, "spec", "selector", "matchLabels", "app"), "consul"),
+                $"seed {seed}\n{converted.Text}"
+            );
+            Assert.True(
+                At(set, "spec", "template", "spec", "containers", "0", "args") is object?[] arguments
+                    && !arguments.Contains("8.8.8.8"),
                 $"seed {seed}\n{converted.Text}"
             );
             int from = 0;
-            foreach (string line in text.Split('\n').Where(static line => line.Contains("# kept", StringComparison.Ordinal)))
+            foreach (
+                string line in text.Split('\n').Where(static line => line.Contains("# kept", StringComparison.Ordinal))
+            )
             {
                 int at = converted.Text.IndexOf(line, from, StringComparison.Ordinal);
                 Assert.True(at >= 0, $"seed {seed}: '{line}' is missing or has moved\n{text}\n-----\n{converted.Text}");
@@ -385,12 +470,16 @@ public class ManifestConverterTests
     {
         string text = Examples.PetSet.Replace(
             "        - name: ca-certificates\n          mountPath: /etc/ssl/certs\n",
-            "        - # the node's own - certs\n          name: ca-certificates\n          mountPath: /etc/ssl/certs\n",
+            "        - # the node's own - certs\n          name: ca-certificates\n"
+                + "          mountPath: /etc/ssl/certs\n",
             StringComparison.Ordinal
         );
         Assert.Contains("own - certs", text, StringComparison.Ordinal);
         ConvertedManifest converted = ManifestConverter.Convert(text, null);
-        Assert.Equal("consul-data", At(converted.Manifests[1], "spec", "template", "spec", "containers", "0", "volumeMounts", "0", "name"));
+        Assert.Equal(
+            "consul-data",
+            At(converted.Manifests[1], "spec", "template", "spec", "containers", "0", "volumeMounts", "0", "name")
+        );
     }
 
     [Theory]
@@ -403,7 +492,10 @@ public class ManifestConverterTests
             Examples.PetSet.Replace("        env:\n", $"        env:\n        {variable}\n", StringComparison.Ordinal),
             null
         );
-        Assert.Equal(folder, At(converted.Manifests[1], "spec", "template", "spec", "containers", "0", "volumeMounts", "0", "mountPath"));
+        Assert.Equal(
+            folder,
+            At(converted.Manifests[1], "spec", "template", "spec", "containers", "0", "volumeMounts", "0", "mountPath")
+        );
     }
 
     /// <summary>The entry point of the image sets -data-dir only if the first argument is "agent".</summary>
@@ -418,27 +510,54 @@ public class ManifestConverterTests
     [InlineData("command: [consul, agent, -server]", "", "/data")]
     [InlineData("args: [consul, agent, -server, -data-dir=$(FOLDER)]", "", "/data")]
     [InlineData("command: [consul]\n        args: [agent, -server]", "data_dir = \"/data\"", "/data")]
-    [InlineData("command: [docker-entrypoint.sh]\n        args: [agent, -server]", "data_dir = \"/data\"", "/consul/data")]
+    [InlineData(
+        "command: [docker-entrypoint.sh]\n        args: [agent, -server]",
+        "data_dir = \"/data\"",
+        "/consul/data"
+    )]
     [InlineData("command: [sh, -c, 'exec consul agent -server -data-dir=\"/data\"']", "", "/data")]
-    [InlineData("args: [consul, agent, -server]\n        env: [{ name: CONSUL_LOCAL_CONFIG, value: '{\"data_dir\":\"/data\"}' }]", "", "/data")]
-    [InlineData("args: [consul, agent, -server]\n        env: [{ name: CONSUL_LOCAL_CONFIG, value: '{\"data_dir\":\"/consul/data\"}' }]", "", "/consul/data")]
+    [InlineData(
+        "args: [consul, agent, -server]\n        env: [{ name: CONSUL_LOCAL_CONFIG, value: "
+            + "'{\"data_dir\":\"/data\"}' }]",
+        "",
+        "/data"
+    )]
+    [InlineData(
+        "args: [consul, agent, -server]\n        env: [{ name: CONSUL_LOCAL_CONFIG, value: "
+            + "'{\"data_dir\":\"/consul/data\"}' }]",
+        "",
+        "/consul/data"
+    )]
     public void The_data_volume_stays_where_the_data_is(string command, string configuration, string folder)
     {
         string set = Set.Replace("args: [agent, -server]", command, StringComparison.Ordinal)
-            .Replace("mountPath: /consul/data }", "mountPath: /data }\n        - { name: config, mountPath: /etc/consul }", StringComparison.Ordinal)
-            .Replace("      containers:", "      volumes: [{ name: config, configMap: { name: config } }]\n      containers:", StringComparison.Ordinal);
+            .Replace(
+                "mountPath: /consul/data }",
+                "mountPath: /data }\n        - { name: config, mountPath: /etc/consul }",
+                StringComparison.Ordinal
+            )
+            .Replace(
+                "      containers:",
+                "      volumes: [{ name: config, configMap: { name: config } }]\n      containers:",
+                StringComparison.Ordinal
+            );
         string map =
-            $"\n---\napiVersion: v1\nkind: ConfigMap\nmetadata: {{ name: config }}\ndata: {{ server: {System.Text.Json.JsonSerializer.Serialize(configuration)} }}\n";
+            "\n---\napiVersion: v1\nkind: ConfigMap\nmetadata: { name: config }\n"
+            + $"data: {{ server: {System.Text.Json.JsonSerializer.Serialize(configuration)} }}\n";
         ConvertedManifest converted = Examples.Converted(set + map);
-        Assert.Equal(folder, At(converted.Manifests[0], "spec", "template", "spec", "containers", "0", "volumeMounts", "0", "mountPath"));
+        Assert.Equal(
+            folder,
+            At(converted.Manifests[0], "spec", "template", "spec", "containers", "0", "volumeMounts", "0", "mountPath")
+        );
     }
 
     [Fact]
     public void A_merged_selector_is_read()
     {
         const string Text =
-            "apiVersion: apps/v1beta1\nkind: StatefulSet\nmetadata: { name: x, labels: &labels { app: x } }\nspec:\n  selector: { matchLabels: { <<: "
-            + "*labels } }\n  template: { metadata: { labels: *labels }, spec: { containers: [] } }\n";
+            "apiVersion: apps/v1beta1\nkind: StatefulSet\nmetadata: { name: x, labels: &labels { app: "
+            + "x } }\nspec:\n  selector: { matchLabels: { <<: *labels } }\n"
+            + "  template: { metadata: { labels: *labels }, spec: { containers: [] } }\n";
         Assert.Equal("apps/v1", ManifestConverter.Convert(Text, null).Manifests.Single().ApiVersion);
     }
 }

@@ -22,10 +22,15 @@ public sealed class ManifestLimitTests
         {
             "aliases of a text" => $"{Map}s: &s {Repeat("x", 100_000)}\nl: [{Repeat("*s,", 200)}]",
             "values" => $"{Map}l: [{Repeat("1,", 1_000_000)}]",
-            "aliases in many documents" => Repeat($"---\n{Map}a: &a [{Repeat("1,", 200)}]\nb: [{Repeat("*a,", 200)}]\n", 30),
+            "aliases in many documents" => Repeat(
+                $"---\n{Map}a: &a [{Repeat("1,", 200)}]\nb: [{Repeat("*a,", 200)}]\n",
+                30
+            ),
             "nested aliases" => $"{Map}a: &a {Nested(60, "x")}\nb: &bbb {Nested(60, "*a")}",
-            "chain of merges" => $"{Map}a: &a0 {{}}\n{string.Concat(Enumerable.Range(0, 150).Select(static at => $"a{at}: &a{at + 1} {{<<: *a{at}}}\n"))}",
-            "long version of a list" => $"apiVersion: {Repeat("v", 100_000)}\nkind: AList\nitems: [{Repeat("{a: b},", 200)}]",
+            "chain of merges" => $"{Map}a: &a0 {{}}\n"
+                + $"{string.Concat(Enumerable.Range(0, 150).Select(static at => $"a{at}: &a{at + 1} {{<<: *a{at}}}\n"))}",
+            "long version of a list" =>
+                $"apiVersion: {Repeat("v", 100_000)}\nkind: AList\nitems: [{Repeat("{a: b},", 200)}]",
             _ => $"{Map}a: \"{Repeat("\\", 100)}\n",
         };
         ConsulPetsException error = await Assert.ThrowsAsync<ConsulPetsException>(() => ConvertAsync(text));
@@ -34,14 +39,21 @@ public sealed class ManifestLimitTests
     }
 
     [Fact]
-    public async Task Nesting_up_to_the_limit_is_converted() => Assert.Single((await ConvertAsync($"{Map}status: &s {Nested(99, "x")}\nb: *s\n")).Manifests);
+    public async Task Nesting_up_to_the_limit_is_converted() =>
+        Assert.Single((await ConvertAsync($"{Map}status: &s {Nested(99, "x")}\nb: *s\n")).Manifests);
 
     [Fact]
     public async Task Long_command_is_converted()
     {
         string container = $"{{name: a, image: a, args: [{Repeat("agent ", 150_000)}\u2013]}}";
         string template = $"{{metadata: {{labels: {{a: b}}}}, spec: {{containers: [{container}]}}}}";
-        Assert.Single((await ConvertAsync($"apiVersion: apps/v1\nkind: DaemonSet\nmetadata: {{name: a}}\nspec: {{template: {template}}}")).Manifests);
+        Assert.Single(
+            (
+                await ConvertAsync(
+                    $"apiVersion: apps/v1\nkind: DaemonSet\nmetadata: {{name: a}}\nspec: {{template: {template}}}"
+                )
+            ).Manifests
+        );
     }
 
     [Theory]
@@ -73,14 +85,19 @@ public sealed class ManifestLimitTests
                   containers: [{name: a, image: a}]
             """;
         string text = $"apiVersion: apps/v1alpha1\nkind: PetSet\nmetadata: {{name: a}}\nspec:\n  template:\n{template}";
-        Assert.Equal(ErrorId.ManifestNotConvertible, (await Assert.ThrowsAsync<ConsulPetsException>(() => ConvertAsync(text))).ErrorId);
+        Assert.Equal(
+            ErrorId.ManifestNotConvertible,
+            (await Assert.ThrowsAsync<ConsulPetsException>(() => ConvertAsync(text))).ErrorId
+        );
     }
 
     [Fact]
     public async Task Snapshot_is_named()
     {
         string path = Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap");
-        ConsulPetsException error = await Assert.ThrowsAsync<ConsulPetsException>(() => ManifestFile.ReadAsync(path, default));
+        ConsulPetsException error = await Assert.ThrowsAsync<ConsulPetsException>(() =>
+            ManifestFile.ReadAsync(path, default)
+        );
         Assert.Contains("gzip", error.Message, StringComparison.Ordinal);
     }
 
@@ -92,7 +109,8 @@ public sealed class ManifestLimitTests
     {
         const string Spec = "{template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: a}]}}}";
         ConvertedManifest converted = await ConvertAsync(
-            $"apiVersion: &version {version}\nkind: {kind}List\nitems:\n- {{{own}metadata: {{name: a}}, spec: {Spec}}}\n"
+            $"apiVersion: &version {version}\nkind: {kind}List\nitems:\n- {{{own}metadata: {{name: "
+                + $"a}}, spec: {Spec}}}\n"
         );
         Assert.StartsWith("apiVersion: &version v1\nkind: List\n", converted.Text, StringComparison.Ordinal);
         Assert.Equal("apps/v1", Assert.Single(converted.Manifests).ApiVersion);
@@ -102,10 +120,13 @@ public sealed class ManifestLimitTests
     [Fact]
     public Task Mutated_manifest_is_converted_or_refused() =>
         CheckAsync(1000, static random =>
-            Task.FromResult(ManifestConverter.Convert(Of(random.Next(2) == 0 ? Examples.PetSet : Examples.DaemonSet, random), null))
+            Task.FromResult(
+                ManifestConverter.Convert(Of(random.Next(2) == 0 ? Examples.PetSet : Examples.DaemonSet, random), null)
+            )
         );
 
     private static string Nested(int levels, string value) => $"{Repeat("[", levels)}{value}{Repeat("]", levels)}";
 
-    private static Task<ConvertedManifest> ConvertAsync(string text) => EndsAsync(() => ManifestConverter.Convert(text, null));
+    private static Task<ConvertedManifest> ConvertAsync(string text) =>
+        EndsAsync(() => ManifestConverter.Convert(text, null));
 }

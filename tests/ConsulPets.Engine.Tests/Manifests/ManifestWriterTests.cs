@@ -97,13 +97,23 @@ public class ManifestWriterTests
         ];
         for (int round = 0; round < Tier.Cases(20_000); round++)
         {
-            string Text() => string.Concat(Enumerable.Range(0, random.Next(5)).Select(_ => parts[random.Next(parts.Length)]));
-            var item = new JsonObject { ["a" + Text()] = Text(), ["list"] = new JsonArray(Text(), new JsonObject { ["b"] = Text() }, new JsonArray(Text())) };
+            string Text() =>
+                string.Concat(Enumerable.Range(0, random.Next(5)).Select(_ => parts[random.Next(parts.Length)]));
+            var item = new JsonObject
+            {
+                ["a" + Text()] = Text(),
+                ["list"] = new JsonArray(Text(), new JsonObject { ["b"] = Text() }, new JsonArray(Text())),
+            };
             string written = ManifestWriter.Write(item);
             try
             {
-                JsonObject read = JsonObject.Create(ManifestJson.Element(ManifestReader.Read(written, Fault).Single(), Fault))!;
-                Assert.True(JsonNode.DeepEquals(item, read), $"{item.ToJsonString()}\nwas read as\n{read.ToJsonString()}\nof\n{written}");
+                JsonObject read = JsonObject.Create(
+                    ManifestJson.Element(ManifestReader.Read(written, Fault).Single(), Fault)
+                )!;
+                Assert.True(
+                    JsonNode.DeepEquals(item, read),
+                    $"{item.ToJsonString()}\nwas read as\n{read.ToJsonString()}\nof\n{written}"
+                );
             }
             catch (ConsulPetsException exception)
             {

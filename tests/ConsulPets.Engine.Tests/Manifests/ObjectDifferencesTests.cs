@@ -30,9 +30,18 @@ public class ObjectDifferencesTests
     [InlineData("consul:1.21.4", "IfNotPresent", "consul", null, true)]
     [InlineData("consul", "Always", "consul", null, false)]
     [InlineData("consul:1.21.4", "IfNotPresent", "consul:1.8.7", null, false)]
-    public void Pull_policies_are_compared_with_their_defaults(string liveImage, string livePolicy, string image, string? policy, bool differs)
+    public void Pull_policies_are_compared_with_their_defaults(
+        string liveImage,
+        string livePolicy,
+        string image,
+        string? policy,
+        bool differs
+    )
     {
-        IEnumerable<string> paths = Paths(live => Container(live, liveImage, livePolicy), desired => Container(desired, image, policy));
+        IEnumerable<string> paths = Paths(
+            live => Container(live, liveImage, livePolicy),
+            desired => Container(desired, image, policy)
+        );
         Assert.Equal(differs, paths.Contains("spec.template.spec.containers[consul].imagePullPolicy"));
     }
 
@@ -80,11 +89,17 @@ public class ObjectDifferencesTests
                 ["metadata"] = new JsonObject { ["name"] = "x" },
                 ["spec"] = JsonNode.Parse(spec),
             };
-        JsonElement live = JsonSerializer.SerializeToElement(Deployment("""{"replicas":2,"progressDeadlineSeconds":600}"""));
-        Assert.Empty(ObjectDifferences.Between(("default", "consul"), deployments, live, Deployment("""{"replicas":2}""")));
+        JsonElement live = JsonSerializer.SerializeToElement(
+            Deployment("""{"replicas":2,"progressDeadlineSeconds":600}""")
+        );
+        Assert.Empty(
+            ObjectDifferences.Between(("default", "consul"), deployments, live, Deployment("""{"replicas":2}"""))
+        );
         Assert.Equal(
             ["spec.replicas"],
-            ObjectDifferences.Between(("default", "consul"), deployments, live, Deployment("""{"replicas":3}""")).Select(static found => found.Path)
+            ObjectDifferences
+                .Between(("default", "consul"), deployments, live, Deployment("""{"replicas":3}"""))
+                .Select(static found => found.Path)
         );
     }
 
@@ -93,14 +108,20 @@ public class ObjectDifferencesTests
         """{"containers":[{"name":"c","readinessProbe":{"httpGet":{"port":1,"path":"/","scheme":"HTTP"}}}]}""",
         """{"containers":[{"name":"c","readinessProbe":{"httpGet":{"port":1}}}]}"""
     )]
-    [InlineData("""{"volumes":[{"name":"v","emptyDir":{"sizeLimit":"1Gi"}}]}""", """{"volumes":[{"name":"v","emptyDir":{"sizeLimit":"1024Mi"}}]}""")]
+    [InlineData(
+        """{"volumes":[{"name":"v","emptyDir":{"sizeLimit":"1Gi"}}]}""",
+        """{"volumes":[{"name":"v","emptyDir":{"sizeLimit":"1024Mi"}}]}"""
+    )]
     [InlineData(
         """{"hostNetwork":true,"containers":[{"name":"c","ports":[{"containerPort":1,"hostPort":1}]}]}""",
         """{"hostNetwork":true,"containers":[{"name":"c","ports":[{"containerPort":1}]}]}"""
     )]
     public void Equivalent_fields_are_not_differences(string live, string desired) =>
         Assert.Empty(
-            Paths(set => set["spec"]!["template"]!["spec"] = JsonNode.Parse(live), set => set["spec"]!["template"]!["spec"] = JsonNode.Parse(desired))
+            Paths(
+                set => set["spec"]!["template"]!["spec"] = JsonNode.Parse(live),
+                set => set["spec"]!["template"]!["spec"] = JsonNode.Parse(desired)
+            )
         );
 
     [Fact]
@@ -126,7 +147,12 @@ public class ObjectDifferencesTests
         changeLive(live);
         changeDesired?.Invoke(desired);
         return ObjectDifferences
-            .Between(("default", "consul"), KubernetesResource.StatefulSets, JsonSerializer.SerializeToElement(live), desired)
+            .Between(
+                ("default", "consul"),
+                KubernetesResource.StatefulSets,
+                JsonSerializer.SerializeToElement(live),
+                desired
+            )
             .Select(static found => found.Path);
     }
 }

@@ -20,7 +20,12 @@ public class ObjectNormalizerTests
     {
         string live =
             $$$"""{"metadata":{"name":"x","resourceVersion":"1","managedFields":[{"manager":"kubectl","fieldsV1":{{{record}}} }]},"spec":{{{Given}}} }""";
-        Assert.Equal(spec, ObjectNormalizer.Normalize(KubernetesResource.Services, JsonDocument.Parse(live).RootElement)["spec"]!.ToJsonString());
+        Assert.Equal(
+            spec,
+            ObjectNormalizer.Normalize(KubernetesResource.Services, JsonDocument.Parse(live).RootElement)[
+                "spec"
+            ]!.ToJsonString()
+        );
     }
 
     [Theory]
@@ -40,7 +45,9 @@ public class ObjectNormalizerTests
                 ["name"] = "consul",
                 ["annotations"] = new JsonObject { [OperationAnnotation.Name] = OperationAnnotation.Write(update) },
             },
-            ["spec"] = JsonNode.Parse("""{"updateStrategy":{"type":"RollingUpdate","rollingUpdate":{"partition":3}}}"""),
+            ["spec"] = JsonNode.Parse(
+                """{"updateStrategy":{"type":"RollingUpdate","rollingUpdate":{"partition":3}}}"""
+            ),
         };
         JsonObject exported = ObjectNormalizer.Normalize(KubernetesResource.StatefulSets, live, forComparing: true);
         Assert.Equal(strategy, exported["spec"]?["updateStrategy"]?.ToJsonString());
@@ -53,7 +60,13 @@ public class ObjectNormalizerTests
             {"metadata":{"name":"x","labels":{"app.kubernetes.io/managed-by":"Helm","heritage":"Helm","release":"x"},
              "annotations":{"meta.helm.sh/release-name":"x","argocd.argoproj.io/tracking-id":"x","consulpets.io/token-secret":"x-token"}}}
             """;
-        JsonNode metadata = ObjectNormalizer.Normalize(KubernetesResource.ConfigMaps, JsonDocument.Parse(Live).RootElement)["metadata"]!;
-        Assert.Equal("""{"name":"x","annotations":{"consulpets.io/token-secret":"x-token"},"labels":{"release":"x"}}""", metadata.ToJsonString());
+        JsonNode metadata = ObjectNormalizer.Normalize(
+            KubernetesResource.ConfigMaps,
+            JsonDocument.Parse(Live).RootElement
+        )["metadata"]!;
+        Assert.Equal(
+            """{"name":"x","annotations":{"consulpets.io/token-secret":"x-token"},"labels":{"release":"x"}}""",
+            metadata.ToJsonString()
+        );
     }
 }

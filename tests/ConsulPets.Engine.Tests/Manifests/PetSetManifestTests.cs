@@ -11,13 +11,16 @@ public class PetSetManifestTests
     private static JsonObject One(PetSetSpecification specification, string kind, string? name = null) =>
         PetSetManifest
             .Build(specification, "v1")
-            .Single(item => item.Resource.Kind == kind && (name is null || (string)item.Json["metadata"]!["name"]! == name))
+            .Single(item =>
+                item.Resource.Kind == kind && (name is null || (string)item.Json["metadata"]!["name"]! == name)
+            )
             .Json;
 
     private static JsonObject Server(PetSetSpecification specification) =>
         JsonNode.Parse((string)One(specification, "ConfigMap")["data"]!["server.json"]!)!.AsObject();
 
-    private static JsonNode Pod(PetSetSpecification specification, string kind = "StatefulSet") => One(specification, kind)["spec"]!["template"]!["spec"]!;
+    private static JsonNode Pod(PetSetSpecification specification, string kind = "StatefulSet") =>
+        One(specification, kind)["spec"]!["template"]!["spec"]!;
 
     [Fact]
     public void The_workload_comes_last() =>
@@ -29,21 +32,33 @@ public class PetSetManifestTests
     [Fact]
     public void Required_labels_replace_labels_of_the_user()
     {
-        PetSetSpecification specification = Plain with { Template = GivenPods.Settings("""{"Label":{"team":"a","app.kubernetes.io/instance":"wrong"}}""") };
+        PetSetSpecification specification = Plain with
+        {
+            Template = GivenPods.Settings("""{"Label":{"team":"a","app.kubernetes.io/instance":"wrong"}}"""),
+        };
         Assert.All(PetSetManifest.Build(specification, "v1"), static item =>
         {
             JsonNode labels = item.Json["metadata"]!["labels"]!;
             Assert.Equal("infra", (string)item.Json["metadata"]!["namespace"]!);
             Assert.Equal(
                 ("consulpets", "consul", "a"),
-                ((string)labels["app.kubernetes.io/managed-by"]!, (string)labels["app.kubernetes.io/instance"]!, (string)labels["team"]!)
+                (
+                    (string)labels["app.kubernetes.io/managed-by"]!,
+                    (string)labels["app.kubernetes.io/instance"]!,
+                    (string)labels["team"]!
+                )
             );
         });
         JsonNode spec = One(specification, "StatefulSet")["spec"]!;
         Assert.All(spec["selector"]!["matchLabels"]!.AsObject(), label =>
             Assert.Equal((string)label.Value!, (string)spec["template"]!["metadata"]!["labels"]![label.Key]!)
         );
-        Assert.True(JsonNode.DeepEquals(spec["selector"]!["matchLabels"], One(specification, "Service", "consul")["spec"]!["selector"]));
+        Assert.True(
+            JsonNode.DeepEquals(
+                spec["selector"]!["matchLabels"],
+                One(specification, "Service", "consul")["spec"]!["selector"]
+            )
+        );
     }
 
     [Fact]
@@ -64,12 +79,17 @@ public class PetSetManifestTests
     [Fact]
     public void Port_names_are_valid_and_Services_refer_to_existing_ports()
     {
-        string[] ports = [.. Pod(Plain)["containers"]![0]!["ports"]!.AsArray().Select(static port => (string)port!["name"]!)];
+        string[] ports =
+        [
+            .. Pod(Plain)["containers"]![0]!["ports"]!.AsArray().Select(static port => (string)port!["name"]!),
+        ];
         Assert.Equal(ports.Distinct(), ports);
         Assert.All(ports, static name => Assert.Matches("^[a-z0-9]([a-z0-9-]{0,13}[a-z0-9])?$", name));
         foreach (string service in new[] { "consul", "consul-client" })
         {
-            Assert.All(One(Plain, "Service", service)["spec"]!["ports"]!.AsArray(), port => Assert.Contains((string)port!["targetPort"]!, ports));
+            Assert.All(One(Plain, "Service", service)["spec"]!["ports"]!.AsArray(), port =>
+                Assert.Contains((string)port!["targetPort"]!, ports)
+            );
         }
     }
 
@@ -81,15 +101,32 @@ public class PetSetManifestTests
         Assert.True((bool)pod["securityContext"]!["runAsNonRoot"]!);
         Assert.Equal("RuntimeDefault", (string?)pod["securityContext"]!["seccompProfile"]!["type"]);
         Assert.True((bool)container["securityContext"]!["readOnlyRootFilesystem"]!);
-        Assert.Contains("/v1/status/leader", container["readinessProbe"]!["exec"]!["command"]!.ToJsonString(), StringComparison.Ordinal);
+        Assert.Contains(
+            "/v1/status/leader",
+            container["readinessProbe"]!["exec"]!["command"]!.ToJsonString(),
+            StringComparison.Ordinal
+        );
         Assert.Null(container["livenessProbe"]);
         Assert.Equal(
-            ["agent", "-server", "-advertise=$(POD_IP)", "-bind=$(POD_IP)", "-retry-join=consul.$(POD_NAMESPACE).svc", SettingsOverlay.Argument],
+            [
+                "agent",
+                "-server",
+                "-advertise=$(POD_IP)",
+                "-bind=$(POD_IP)",
+                "-retry-join=consul.$(POD_NAMESPACE).svc",
+                SettingsOverlay.Argument,
+            ],
             container["args"]!.AsArray().Select(static word => (string)word!)
         );
         string[] volumes = [.. pod["volumes"]!.AsArray().Select(static volume => (string)volume!["name"]!), "data"];
         Assert.All(container["volumeMounts"]!.AsArray(), mount => Assert.Contains((string)mount!["name"]!, volumes));
-        Assert.Equal("consul-server", (string)pod["volumes"]!.AsArray().Single(static volume => (string)volume!["name"]! == "config")!["configMap"]!["name"]!);
+        Assert.Equal(
+            "consul-server",
+            (string)
+                pod["volumes"]!.AsArray().Single(static volume => (string)volume!["name"]! == "config")!["configMap"]![
+                    "name"
+                ]!
+        );
     }
 
     [Theory]
@@ -101,7 +138,12 @@ public class PetSetManifestTests
         JsonObject server = Server(Plain with { Replicas = replicas, Datacenter = "dc9" });
         Assert.Equal(
             (replicas, quorum, "dc9", true),
-            ((int)server["bootstrap_expect"]!, (int)server["autopilot"]!["min_quorum"]!, (string)server["datacenter"]!, (bool)server["leave_on_terminate"]!)
+            (
+                (int)server["bootstrap_expect"]!,
+                (int)server["autopilot"]!["min_quorum"]!,
+                (string)server["datacenter"]!,
+                (bool)server["leave_on_terminate"]!
+            )
         );
         Assert.Null(server["retry_join"]);
     }
@@ -119,7 +161,15 @@ public class PetSetManifestTests
     [Fact]
     public void Only_metadata_contains_the_namespace()
     {
-        foreach (ManifestObject item in PetSetManifest.Build(Plain with { Security = new PetSetSecurity(true, true, true) }, "v1"))
+        foreach (
+            ManifestObject item in PetSetManifest.Build(
+                Plain with
+                {
+                    Security = new PetSetSecurity(true, true, true),
+                },
+                "v1"
+            )
+        )
         {
             item.Json["metadata"]!.AsObject().Remove("namespace");
             Assert.DoesNotContain(Plain.Namespace, item.Json.ToJsonString(), StringComparison.Ordinal);
@@ -132,7 +182,8 @@ public class PetSetManifestTests
         JsonObject server = Server(
             Plain with
             {
-                ServerConfigJson = """{"leave_on_terminate":false,"autopilot":{"cleanup_dead_servers":false},"retry_join":["a","b"],"acl":{"enabled":true}}""",
+                ServerConfigJson =
+                    """{"leave_on_terminate":false,"autopilot":{"cleanup_dead_servers":false},"retry_join":["a","b"],"acl":{"enabled":true}}""",
             }
         );
         Assert.False((bool)server["leave_on_terminate"]!);
@@ -146,7 +197,10 @@ public class PetSetManifestTests
     [InlineData("{")]
     [InlineData("3")]
     public void A_ServerConfig_other_than_a_JSON_object_is_rejected(string json) =>
-        Assert.Equal(ErrorId.ServerConfigInvalid, Assert.Throws<ConsulPetsException>(() => Server(Plain with { ServerConfigJson = json })).ErrorId);
+        Assert.Equal(
+            ErrorId.ServerConfigInvalid,
+            Assert.Throws<ConsulPetsException>(() => Server(Plain with { ServerConfigJson = json })).ErrorId
+        );
 
     [Theory]
     [InlineData("10")]
@@ -155,7 +209,9 @@ public class PetSetManifestTests
     [InlineData("x")]
     public void A_storage_size_without_a_valid_unit_is_rejected(string size)
     {
-        ConsulPetsException exception = Assert.Throws<ConsulPetsException>(() => PetSetManifest.Check(Plain with { StorageSize = size }));
+        ConsulPetsException exception = Assert.Throws<ConsulPetsException>(() =>
+            PetSetManifest.Check(Plain with { StorageSize = size })
+        );
         Assert.Equal((ErrorId.InvalidArgument, (object)"StorageSize"), (exception.ErrorId, exception.Target));
     }
 
@@ -167,7 +223,9 @@ public class PetSetManifestTests
     public void A_misspelled_setting_is_rejected_with_a_suggestion(string key, string suggestion)
     {
         string settings = new JsonObject { [key] = "x" }.ToJsonString();
-        ConsulPetsException exception = Assert.Throws<ConsulPetsException>(() => PetSetManifest.Check(Plain with { ServerConfigJson = settings }));
+        ConsulPetsException exception = Assert.Throws<ConsulPetsException>(() =>
+            PetSetManifest.Check(Plain with { ServerConfigJson = settings })
+        );
         Assert.Equal(ErrorId.ServerConfigInvalid, exception.ErrorId);
         Assert.Contains($"'{suggestion}'", exception.RecommendedAction, StringComparison.Ordinal);
     }
@@ -180,7 +238,11 @@ public class PetSetManifestTests
             Assert.Single(PetSetManifest.Check(Plain with { ServerConfigJson = """{"quantum_mode":1}""" }).Warnings),
             StringComparison.Ordinal
         );
-        Assert.Empty(PetSetManifest.Check(Plain with { ServerConfigJson = """{"log_level":"DEBUG","Limits":{},"feature_gates":{}}""" }).Warnings);
+        Assert.Empty(
+            PetSetManifest
+                .Check(Plain with { ServerConfigJson = """{"log_level":"DEBUG","Limits":{},"feature_gates":{}}""" })
+                .Warnings
+        );
     }
 
     [Fact]
@@ -188,11 +250,20 @@ public class PetSetManifestTests
     {
         JsonNode spec = One(Plain with { StorageClass = "fast", StorageSize = "5Gi" }, "StatefulSet")["spec"]!;
         Assert.Equal("Parallel", (string)spec["podManagementPolicy"]!);
-        Assert.Equal("""{"whenDeleted":"Retain","whenScaled":"Retain"}""", spec["persistentVolumeClaimRetentionPolicy"]!.ToJsonString());
+        Assert.Equal(
+            """{"whenDeleted":"Retain","whenScaled":"Retain"}""",
+            spec["persistentVolumeClaimRetentionPolicy"]!.ToJsonString()
+        );
         JsonNode claim = spec["volumeClaimTemplates"]![0]!["spec"]!;
-        Assert.Equal(("fast", "5Gi"), ((string)claim["storageClassName"]!, (string)claim["resources"]!["requests"]!["storage"]!));
+        Assert.Equal(
+            ("fast", "5Gi"),
+            ((string)claim["storageClassName"]!, (string)claim["resources"]!["requests"]!["storage"]!)
+        );
         Assert.Null(One(Plain, "StatefulSet")["spec"]!["volumeClaimTemplates"]![0]!["spec"]!["storageClassName"]);
-        Assert.Equal(["spec.minReadySeconds", "spec.persistentVolumeClaimRetentionPolicy"], PetSetManifest.Build(Plain, "v1")[^1].Optional);
+        Assert.Equal(
+            ["spec.minReadySeconds", "spec.persistentVolumeClaimRetentionPolicy"],
+            PetSetManifest.Build(Plain, "v1")[^1].Optional
+        );
     }
 
     [Theory]
@@ -204,7 +275,11 @@ public class PetSetManifestTests
         JsonNode spec = One(specification, kind.ToString())["spec"]!;
         Assert.Null(spec["volumeClaimTemplates"]);
         Assert.Null(spec["persistentVolumeClaimRetentionPolicy"]);
-        Assert.NotNull(Pod(specification, kind.ToString())["volumes"]!.AsArray().Single(static volume => (string)volume!["name"]! == "data")!["emptyDir"]);
+        Assert.NotNull(
+            Pod(specification, kind.ToString())["volumes"]!
+                .AsArray()
+                .Single(static volume => (string)volume!["name"]! == "data")!["emptyDir"]
+        );
     }
 
     [Fact]
@@ -214,7 +289,9 @@ public class PetSetManifestTests
         Assert.DoesNotContain(objects, static item => item.Resource.Kind == "PodDisruptionBudget");
         Assert.Null(objects[^1].Json["spec"]!["replicas"]);
         Assert.Null(objects[^1].Json["spec"]!["serviceName"]);
-        Assert.DoesNotContain(PetSetManifest.Build(Plain, null), static item => item.Resource.Kind == "PodDisruptionBudget");
+        Assert.DoesNotContain(PetSetManifest.Build(Plain, null), static item =>
+            item.Resource.Kind == "PodDisruptionBudget"
+        );
         Assert.Equal("policy/v1beta1", (string)PetSetManifest.Build(Plain, "v1beta1")[4].Json["apiVersion"]!);
     }
 
@@ -237,10 +314,14 @@ public class PetSetManifestTests
         Assert.Equal("""[{"key":"k"}]""", pod["tolerations"]!.ToJsonString());
         Assert.Equal("""{"disk":"ssd"}""", pod["nodeSelector"]!.ToJsonString());
         Assert.Equal("""[{"name":"s1"},{"name":"s2"}]""", pod["imagePullSecrets"]!.ToJsonString());
-        Assert.Equal(("high", "registry/consul:1"), ((string)pod["priorityClassName"]!, (string)pod["containers"]![0]!["image"]!));
+        Assert.Equal(
+            ("high", "registry/consul:1"),
+            ((string)pod["priorityClassName"]!, (string)pod["containers"]![0]!["image"]!)
+        );
     }
 
-    // The hash of a template identifies an interrupted operation, and another template would restart the servers. This is the value of version 0.3.
+    // The hash of a template identifies an interrupted operation, and another template would restart the servers. This
+    // is the value of version 0.3.
     [Fact]
     public void Templates_of_existing_sets_are_the_same_as_in_the_last_release()
     {
@@ -261,6 +342,9 @@ public class PetSetManifestTests
                     )
                 ),
         ];
-        Assert.Equal("dee05893ee725950", OperationAnnotation.HashOf(System.Text.Json.JsonSerializer.SerializeToElement(templates)));
+        Assert.Equal(
+            "dee05893ee725950",
+            OperationAnnotation.HashOf(System.Text.Json.JsonSerializer.SerializeToElement(templates))
+        );
     }
 }

@@ -9,7 +9,11 @@ public class PreparedManifestTests
     private static readonly ManifestOverrides None = new(null, null, null, null);
 
     private static JsonObject[] Objects(string manifest) =>
-        [.. Examples.Converted(manifest).Manifests.Select(static manifest => JsonSerializer.SerializeToNode(manifest.Content)!.AsObject())];
+        [
+            .. Examples
+                .Converted(manifest)
+                .Manifests.Select(static manifest => JsonSerializer.SerializeToNode(manifest.Content)!.AsObject()),
+        ];
 
     private static PreparedManifest PetSet(ManifestOverrides? overrides = null) =>
         PreparedManifest.Prepare(Objects(Examples.PetSet), overrides ?? None, "default");
@@ -46,8 +50,14 @@ public class PreparedManifestTests
             Assert.Equal("consulpets", (string?)item["metadata"]!["labels"]!["app.kubernetes.io/managed-by"]);
             Assert.Equal("consul", (string?)item["metadata"]!["labels"]!["app.kubernetes.io/instance"]);
         });
-        Assert.Equal("{\"matchLabels\":{\"app\":\"consul\"}}", prepared.Objects[^1]["spec"]!["selector"]!.ToJsonString());
-        Assert.Equal("{\"app\":\"consul\"}", prepared.Objects[^1]["spec"]!["template"]!["metadata"]!["labels"]!.ToJsonString());
+        Assert.Equal(
+            "{\"matchLabels\":{\"app\":\"consul\"}}",
+            prepared.Objects[^1]["spec"]!["selector"]!.ToJsonString()
+        );
+        Assert.Equal(
+            "{\"app\":\"consul\"}",
+            prepared.Objects[^1]["spec"]!["template"]!["metadata"]!["labels"]!.ToJsonString()
+        );
     }
 
     [Fact]
@@ -55,7 +65,13 @@ public class PreparedManifestTests
     {
         JsonObject[] objects = Objects(Examples.PetSet);
         objects[1]["metadata"]!["labels"] = new JsonObject { ["app.kubernetes.io/managed-by"] = "Helm" };
-        Assert.Equal("Helm", (string?)PreparedManifest.Prepare(objects, None, "default").Objects[^1]["metadata"]!["labels"]!["app.kubernetes.io/managed-by"]);
+        Assert.Equal(
+            "Helm",
+            (string?)
+                PreparedManifest.Prepare(objects, None, "default").Objects[^1]["metadata"]!["labels"]![
+                    "app.kubernetes.io/managed-by"
+                ]
+        );
     }
 
     [Fact]
@@ -64,7 +80,11 @@ public class PreparedManifestTests
         JsonObject budget = PetSet().MissingBudget("v1beta1")!;
         Assert.Equal(
             ("policy/v1beta1", 1, "consul"),
-            ((string?)budget["apiVersion"], (int)budget["spec"]!["maxUnavailable"]!, (string?)budget["spec"]!["selector"]!["matchLabels"]!["app"])
+            (
+                (string?)budget["apiVersion"],
+                (int)budget["spec"]!["maxUnavailable"]!,
+                (string?)budget["spec"]!["selector"]!["matchLabels"]!["app"]
+            )
         );
         Assert.Null(With("consul").MissingBudget("v1"));
         Assert.NotNull(With("another").MissingBudget("v1"));
@@ -78,7 +98,10 @@ public class PreparedManifestTests
                         ["apiVersion"] = "policy/v1",
                         ["kind"] = "PodDisruptionBudget",
                         ["metadata"] = new JsonObject { ["name"] = "own" },
-                        ["spec"] = new JsonObject { ["selector"] = new JsonObject { ["matchLabels"] = new JsonObject { ["app"] = app } } },
+                        ["spec"] = new JsonObject
+                        {
+                            ["selector"] = new JsonObject { ["matchLabels"] = new JsonObject { ["app"] = app } },
+                        },
                     },
                 ],
                 None,
@@ -111,15 +134,24 @@ public class PreparedManifestTests
                     ["metadata"] = new JsonObject
                     {
                         ["name"] = $"job{index}",
-                        ["annotations"] = new JsonObject { ["helm.sh/hook"] = hook, ["helm.sh/hook-weight"] = hook == "crd-install" ? "-5" : null },
+                        ["annotations"] = new JsonObject
+                        {
+                            ["helm.sh/hook"] = hook,
+                            ["helm.sh/hook-weight"] = hook == "crd-install" ? "-5" : null,
+                        },
                     },
                 }
         );
         PreparedManifest prepared = PreparedManifest.Prepare([.. Objects(Examples.PetSet), .. jobs], None, "default");
-        Assert.Equal(["job8", "job7", "consul", "job0", "job9", "consul"], prepared.Objects.Select(static item => (string)item["metadata"]!["name"]!));
+        Assert.Equal(
+            ["job8", "job7", "consul", "job0", "job9", "consul"],
+            prepared.Objects.Select(static item => (string)item["metadata"]!["name"]!)
+        );
         Assert.Equal(
             ["job1", "job2", "job3", "job4", "job5", "job6"],
-            prepared.Changes.Where(static change => change.Action == ManifestAction.Noted).Select(static change => change.Name)
+            prepared
+                .Changes.Where(static change => change.Action == ManifestAction.Noted)
+                .Select(static change => change.Name)
         );
     }
 
@@ -127,9 +159,21 @@ public class PreparedManifestTests
     public void A_new_image_applies_only_to_the_server_container()
     {
         JsonObject[] objects = Objects(Examples.PetSet);
-        objects[1]["spec"]!["template"]!["spec"]!["containers"]!.AsArray().Insert(0, new JsonObject { ["name"] = "side", ["image"] = "busybox" });
-        PreparedManifest prepared = PreparedManifest.Prepare(objects, None with { Image = "hashicorp/consul:1.21.4" }, "default");
-        Assert.Equal(["busybox", "hashicorp/consul:1.21.4"], Pods(prepared)["containers"]!.AsArray().Select(static container => (string)container!["image"]!));
+        objects[1]["spec"]!["template"]!["spec"]!["containers"]!
+            .AsArray()
+            .Insert(0, new JsonObject { ["name"] = "side", ["image"] = "busybox" });
+        PreparedManifest prepared = PreparedManifest.Prepare(
+            objects,
+            None with
+            {
+                Image = "hashicorp/consul:1.21.4",
+            },
+            "default"
+        );
+        Assert.Equal(
+            ["busybox", "hashicorp/consul:1.21.4"],
+            Pods(prepared)["containers"]!.AsArray().Select(static container => (string)container!["image"]!)
+        );
         Assert.Contains(prepared.Changes, static change =>
             change is { Path: "spec.template.spec.containers[1].image", From: "consul", To: "hashicorp/consul:1.21.4" }
         );
@@ -148,7 +192,11 @@ public class PreparedManifestTests
         PreparedManifest prepared = PreparedManifest.Prepare(Objects(manifest), None with { Replicas = 5 }, "default");
         Assert.Equal(5, prepared.Specification.Replicas);
         Assert.Contains(wanted, Pods(prepared)["containers"]![0]!["args"]!.ToJsonString(), StringComparison.Ordinal);
-        Assert.DoesNotContain(written, Pods(prepared)["containers"]![0]!["args"]!.ToJsonString(), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            written,
+            Pods(prepared)["containers"]![0]!["args"]!.ToJsonString(),
+            StringComparison.Ordinal
+        );
         Assert.Equal(5, (int)prepared.Objects[^1]["spec"]!["replicas"]!);
     }
 
@@ -170,11 +218,15 @@ public class PreparedManifestTests
         string manifest =
             Examples.PetSet.Replace(
                 "      volumes:\n",
-                "      serviceAccountName: consul\n      volumes:\n      - name: config\n        configMap: { name: consul-server }\n",
+                "      serviceAccountName: consul\n      volumes:\n      - name: config\n"
+                    + "        configMap: { name: consul-server }\n",
                 StringComparison.Ordinal
             ) + More;
         PreparedManifest prepared = PreparedManifest.Prepare(Objects(manifest), None with { Name = "east" }, "default");
-        Assert.Equal(["east", "east-server", "unrelated", "east"], prepared.Objects.Select(static item => (string)item["metadata"]!["name"]!));
+        Assert.Equal(
+            ["east", "east-server", "unrelated", "east"],
+            prepared.Objects.Select(static item => (string)item["metadata"]!["name"]!)
+        );
         JsonObject set = prepared.Objects[^1];
         Assert.Equal("east", (string?)set["spec"]!["serviceName"]);
         Assert.Equal("east", (string?)set["spec"]!["selector"]!["matchLabels"]!["app"]);
@@ -184,7 +236,10 @@ public class PreparedManifestTests
         Assert.Equal("consul", (string?)Pods(prepared)["serviceAccountName"]);
         Assert.Equal("consul", (string?)Pods(prepared)["containers"]![0]!["name"]);
         Assert.Equal("consul-data", (string?)Pods(prepared)["volumes"]![1]!["name"]);
-        string[] arguments = [.. Pods(prepared)["containers"]![0]!["args"]!.AsArray().Select(static argument => (string)argument!)];
+        string[] arguments =
+        [
+            .. Pods(prepared)["containers"]![0]!["args"]!.AsArray().Select(static argument => (string)argument!),
+        ];
         Assert.Equal("east", arguments[Array.IndexOf(arguments, "-retry-join") + 1]);
         Assert.Contains("consul", (string?)prepared.Objects[1]["data"]!["server.json"], StringComparison.Ordinal);
     }
@@ -198,10 +253,16 @@ public class PreparedManifestTests
     [InlineData("-retry-join=provider=k8s label_selector=app", "-retry-join=provider=k8s label_selector=app")]
     public void A_new_name_changes_the_join_address(string written, string wanted)
     {
-        string manifest = Examples.PetSet.Replace("- \"-retry-join\"\n        - \"consul\"", $"- \"{written}\"", StringComparison.Ordinal);
+        string manifest = Examples.PetSet.Replace(
+            "- \"-retry-join\"\n        - \"consul\"",
+            $"- \"{written}\"",
+            StringComparison.Ordinal
+        );
         Assert.Contains(
             $"\"{wanted}\"",
-            Pods(PreparedManifest.Prepare(Objects(manifest), None with { Name = "east" }, "default"))["containers"]![0]!["args"]!.ToJsonString(),
+            Pods(PreparedManifest.Prepare(Objects(manifest), None with { Name = "east" }, "default"))["containers"]![
+                0
+            ]!["args"]!.ToJsonString(),
             StringComparison.Ordinal
         );
     }
@@ -223,7 +284,11 @@ public class PreparedManifestTests
     [InlineData("infra", null, "infra")]
     [InlineData(null, "own", "own")]
     [InlineData("own", "own", "own")]
-    public void The_namespace_comes_from_the_command_the_manifest_or_the_context(string? asked, string? written, string wanted)
+    public void The_namespace_comes_from_the_command_the_manifest_or_the_context(
+        string? asked,
+        string? written,
+        string wanted
+    )
     {
         JsonObject[] objects = Objects(Examples.PetSet);
         if (written is not null)
@@ -231,6 +296,9 @@ public class PreparedManifestTests
             objects[1]["metadata"]!["namespace"] = written;
         }
 
-        Assert.Equal(wanted, PreparedManifest.Prepare(objects, None with { Namespace = asked }, "default").Specification.Namespace);
+        Assert.Equal(
+            wanted,
+            PreparedManifest.Prepare(objects, None with { Namespace = asked }, "default").Specification.Namespace
+        );
     }
 }

@@ -13,7 +13,10 @@ internal static class RandomSpecification
         T One<T>(params T[] of) => of[random.Next(of.Length)];
         string Labels(params string[] keys) =>
             JsonSerializer
-                .Serialize(keys.Where(_ => Maybe()).ToDictionary(static key => key, _ => One("a", "true", "0123", "", "x.y-z", "1e3", "no")))
+                .Serialize(
+                    keys.Where(_ => Maybe())
+                        .ToDictionary(static key => key, _ => One("a", "true", "0123", "", "x.y-z", "1e3", "no"))
+                )
                 .Replace("{}", "null", StringComparison.Ordinal);
         PetSetKind kind = One(PetSetKind.StatefulSet, PetSetKind.StatefulSet, PetSetKind.DaemonSet);
         var specification = new PetSetSpecification
@@ -22,7 +25,12 @@ internal static class RandomSpecification
             Namespace = One("default", "infra"),
             Kind = kind,
             Replicas = One(1, 3, 5, 7),
-            Image = One("hashicorp/consul:1.21.4", "consul", "registry:5000/consul:latest", "hashicorp/consul@sha256:" + new string('a', 64)),
+            Image = One(
+                "hashicorp/consul:1.21.4",
+                "consul",
+                "registry:5000/consul:latest",
+                "hashicorp/consul@sha256:" + new string('a', 64)
+            ),
             Datacenter = One("dc1", "1e3", "east"),
             StorageSize = One("10Gi", "1024Mi", "1500M", "1e9"),
             StorageClass = Maybe() ? null : One("standard", "fast"),
@@ -38,15 +46,28 @@ internal static class RandomSpecification
         };
         string[] settings =
         [
-            "\"Resources\":" + One("null", "{}", """{"limits":{"cpu":"1000m","memory":"1024Mi"}}""", """{"requests":{"cpu":1,"memory":"0.5Gi"}}"""),
+            "\"Resources\":"
+                + One(
+                    "null",
+                    "{}",
+                    """{"limits":{"cpu":"1000m","memory":"1024Mi"}}""",
+                    """{"requests":{"cpu":1,"memory":"0.5Gi"}}"""
+                ),
             "\"Toleration\":"
-                + One("null", """[{"key":"a","operator":"Exists"}]""", """[{"key":"b","value":"true","effect":"NoExecute","tolerationSeconds":0}]"""),
+                + One(
+                    "null",
+                    """[{"key":"a","operator":"Exists"}]""",
+                    """[{"key":"b","value":"true","effect":"NoExecute","tolerationSeconds":0}]"""
+                ),
             "\"NodeSelector\":" + Labels("disk", "kubernetes.io/os"),
             "\"Label\":" + Labels("team", "example.com/cost-centre"),
             "\"Annotation\":" + Labels("prometheus.io/scrape", "note"),
             "\"PriorityClass\":" + (Maybe() ? "null" : "\"system-cluster-critical\""),
             "\"ImagePullSecret\":" + (Maybe() ? "null" : """["registry","other"]"""),
         ];
-        return specification with { Template = GivenPods.Settings($"{{{string.Join(',', settings)}}}").Over(specification.Template) };
+        return specification with
+        {
+            Template = GivenPods.Settings($"{{{string.Join(',', settings)}}}").Over(specification.Template),
+        };
     }
 }

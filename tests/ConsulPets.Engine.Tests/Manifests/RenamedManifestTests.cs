@@ -4,8 +4,8 @@ using ConsulPets.Engine.Manifests;
 namespace ConsulPets.Engine.Tests.Manifests;
 
 /// <summary>
-/// A new name or size must replace the old one everywhere, including shell scripts and the servers' configuration. Otherwise a second set joins the cluster of
-/// the first one.
+/// A new name or size must replace the old one everywhere, including shell scripts and the servers' configuration.
+/// Otherwise a second set joins the cluster of the first one.
 /// </summary>
 public class RenamedManifestTests
 {
@@ -80,9 +80,16 @@ public class RenamedManifestTests
     [InlineData("StatefulSet", "\"consulpets.io/token-secret\":\"east-registry\"")]
     [InlineData("StatefulSet", "{\"app.kubernetes.io/name\":\"consul\",\"app.kubernetes.io/instance\":\"east\"")]
     [InlineData("RoleBinding", "\"kind\":\"Role\",\"name\":\"east\"}")]
-    [InlineData("RoleBinding", "[{\"kind\":\"ServiceAccount\",\"name\":\"east\"},{\"kind\":\"ServiceAccount\",\"name\":\"other\"}]")]
+    [InlineData(
+        "RoleBinding",
+        "[{\"kind\":\"ServiceAccount\",\"name\":\"east\"},{\"kind\":\"ServiceAccount\",\"name\":\"other\"}]"
+    )]
     public void References_contain_the_new_name(string kind, string text) =>
-        Assert.Contains(text, Prepared(new ManifestOverrides("east", null, null, null), kind), StringComparison.Ordinal);
+        Assert.Contains(
+            text,
+            Prepared(new ManifestOverrides("east", null, null, null), kind),
+            StringComparison.Ordinal
+        );
 
     [Theory]
     [InlineData("ConfigMap", "{\\\"bootstrap_expect\\\": 5,")]

@@ -45,12 +45,22 @@ public class SetRoundTripTests
                 _ => "3",
             });
         string converted = ManifestConverter.Convert(text, null).Text;
-        Check(Stored("infra", ManifestConverter.Read(converted, null).OrderBy(static item => (string?)item["kind"] is "StatefulSet" or "DaemonSet")));
+        Check(
+            Stored(
+                "infra",
+                ManifestConverter
+                    .Read(converted, null)
+                    .OrderBy(static item => (string?)item["kind"] is "StatefulSet" or "DaemonSet")
+            )
+        );
     }
 
     private static void Check(PetSetSpecification specification)
     {
-        PetSetObjects live = Stored(specification.Namespace, PetSetManifest.Build(specification, "v1").Select(static item => item.Json));
+        PetSetObjects live = Stored(
+            specification.Namespace,
+            PetSetManifest.Build(specification, "v1").Select(static item => item.Json)
+        );
         Check(live);
 
         // A new set equals the objects that New-ConsulPetSet would create.
@@ -77,7 +87,10 @@ public class SetRoundTripTests
             Template = GivenPods.Settings("""{"Image":"hashicorp/consul:1.22.0","NodeSelector":{"gpu":"true"}}"""),
         };
         string[] changed = specification.Kind == PetSetKind.DaemonSet ? [] : ["Replicas"];
-        Assert.Equal([.. changed, "Datacenter", "Image", "NodeSelector"], new GivenDifferences(workload, live).Of(other).Select(static one => one.Parameter));
+        Assert.Equal(
+            [.. changed, "Datacenter", "Image", "NodeSelector"],
+            new GivenDifferences(workload, live).Of(other).Select(static one => one.Parameter)
+        );
 
         JsonObject manifest = JsonObject.Create(live.Workload.Json)!.DeepClone().AsObject();
         manifest["spec"]!["template"]!["spec"]!["imagePullSecrets"] = JsonNode.Parse("""[{"name":"new"}]""");
@@ -108,16 +121,24 @@ public class SetRoundTripTests
         [
             .. ManifestReader
                 .Read(text, new ManifestErrors("test"))
-                .Select(static document => JsonObject.Create(ManifestJson.Element(document, new ManifestErrors("test")))!),
+                .Select(static document =>
+                    JsonObject.Create(ManifestJson.Element(document, new ManifestErrors("test")))!
+                ),
         ];
 
         PetSetObjects copy = Stored(Elsewhere, read.Select(static item => (JsonObject)item.DeepClone()));
         Assert.Equal(text, Text(copy));
 
-        // With the defaults of the API server, the copy equals the original, so the export contains all relevant fields.
-        Assert.All(live.Objects.Zip(copy.Objects), static pair => Assert.Equal(Content(pair.First), Content(pair.Second)));
+        // With the defaults of the API server, the copy equals the original, so the export contains all relevant
+        // fields.
+        Assert.All(live.Objects.Zip(copy.Objects), static pair =>
+            Assert.Equal(Content(pair.First), Content(pair.Second))
+        );
         Assert.Empty(
-            copy.Objects.Zip(read).SelectMany(static pair => ObjectDifferences.Between((Elsewhere, "x"), pair.First.Resource, pair.First.Json, pair.Second))
+            copy.Objects.Zip(read)
+                .SelectMany(static pair =>
+                    ObjectDifferences.Between((Elsewhere, "x"), pair.First.Resource, pair.First.Json, pair.Second)
+                )
         );
     }
 
@@ -150,7 +171,8 @@ public class SetRoundTripTests
             _ => node?.DeepClone(),
         };
 
-    private static string Text(PetSetObjects set) => ExportedFile.Of([PetSetExport.Of(set, withSecrets: false)], ManifestLayout.File).Single().Text;
+    private static string Text(PetSetObjects set) =>
+        ExportedFile.Of([PetSetExport.Of(set, withSecrets: false)], ManifestLayout.File).Single().Text;
 
     private static PetSetObjects Stored(string namespaceName, IEnumerable<JsonObject> objects)
     {

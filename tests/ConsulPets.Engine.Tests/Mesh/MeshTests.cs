@@ -19,7 +19,9 @@ public class MeshTests : RecordedMeshTest
     [Fact]
     public Task Injector_of_other_servers_is_skipped()
     {
-        Pods["injector"] = JsonNode.Parse($"{Pods["injector"]}".Replace("consul.default.svc", "consul.other.svc", StringComparison.Ordinal))!;
+        Pods["injector"] = JsonNode.Parse(
+            $"{Pods["injector"]}".Replace("consul.default.svc", "consul.other.svc", StringComparison.Ordinal)
+        )!;
         return AssertAsync("Skipped", "No injector");
     }
 
@@ -83,11 +85,21 @@ public class MeshTests : RecordedMeshTest
 
     [Theory]
     [InlineData("service-intentions", "api", "Sources", """[{"Name":"web","Action":"allow"}]""")]
-    [InlineData("service-intentions", "api", "Sources", """[{"Name":"web","Action":"deny"},{"Name":"old","Action":"allow"}]""")]
+    [InlineData(
+        "service-intentions",
+        "api",
+        "Sources",
+        """[{"Name":"web","Action":"deny"},{"Name":"old","Action":"allow"}]"""
+    )]
     [InlineData("service-defaults", "api", "MutualTLSMode", "\"permissive\"")]
     [InlineData("service-resolver", "db", "ConnectTimeout", "\"2s\"")]
     [InlineData("service-router", "db", "Name", "\"other\"")]
-    public async Task Synced_resource_that_differs_needs_a_new_injector_once(string kind, string name, string field, string value)
+    public async Task Synced_resource_that_differs_needs_a_new_injector_once(
+        string kind,
+        string name,
+        string field,
+        string value
+    )
     {
         Entry(kind, name)[field] = JsonNode.Parse(value);
         Assert.Matches(
@@ -102,14 +114,31 @@ public class MeshTests : RecordedMeshTest
     {
         string claims = """{"@namespace":"chart","@service-account.name":"a","@service-account.uid":"lost"}""";
         string token = Convert.ToBase64String(
-            System.Text.Encoding.UTF8.GetBytes(claims.Replace("@", "kubernetes.io/serviceaccount/", StringComparison.Ordinal))
+            System.Text.Encoding.UTF8.GetBytes(
+                claims.Replace("@", "kubernetes.io/serviceaccount/", StringComparison.Ordinal)
+            )
         );
-        Answer(".*/auth-method/consul-k8s-auth-method", 200, $$$"""{"Name":"consul-k8s-auth-method","Config":{"ServiceAccountJWT":"a.{{{token}}}.b"}}""");
+        Answer(
+            ".*/auth-method/consul-k8s-auth-method",
+            200,
+            $$$"""{"Name":"consul-k8s-auth-method","Config":{"ServiceAccountJWT":"a.{{{token}}}.b"}}"""
+        );
         Answer(".*/chart/serviceaccounts", 200, """{"items":[{"metadata":{"uid":"new"}}]}""");
         ForgetWeb();
         Assert.Matches(
-            "\nhelm upgrade .*\n.*restart.*injector.*\n.*status.*injector.*\n.*restart.* web .*\n.*status.* web .*\nFind-StalePet.*\nTest-ConsulPetSet",
-            string.Join('\n', MeshRestoreRules.Result(await FaultsAsync(), await Lab.WorkloadAsync() with { Release = "consul", IsRolledOut = true }))
+            "\nhelm upgrade .*\n.*restart.*injector.*\n.*status.*injector.*\n.*restart.* web .*\n"
+                + ".*status.* web .*\nFind-StalePet.*\nTest-ConsulPetSet",
+            string.Join(
+                '\n',
+                MeshRestoreRules.Result(
+                    await FaultsAsync(),
+                    await Lab.WorkloadAsync() with
+                    {
+                        Release = "consul",
+                        IsRolledOut = true,
+                    }
+                )
+            )
         );
     }
 
@@ -119,7 +148,10 @@ public class MeshTests : RecordedMeshTest
         MeshView view = (await FaultsAsync()).View;
         Assert.Empty(MeshRestoreRules.Plan(MeshRestoreRules.Predict(view, view.Pods.Max(static pod => pod.Started))));
         MeshView after = MeshRestoreRules.Predict(view, view.Injectors.Single().Started!.Value.AddSeconds(-1));
-        Assert.Equal(["chart/consul-connect-injector", "chart-app/edge", "chart-app/web"], MeshFaults.Workloads(MeshFaults.Of(after).WithoutToken));
+        Assert.Equal(
+            ["chart/consul-connect-injector", "chart-app/edge", "chart-app/web"],
+            MeshFaults.Workloads(MeshFaults.Of(after).WithoutToken)
+        );
     }
 
     [Fact]
@@ -127,15 +159,27 @@ public class MeshTests : RecordedMeshTest
     {
         MeshView view = (await FaultsAsync()).View;
         var trust = new MeshTrust(view.Templates[0].CAKeys!, "chart/consul-ca-cert", default);
-        var rotation = new CAObservation(await Lab.ObserveAsync(), new("old", "new", false, false, IsNextTrusted: true, IsPreviousTrusted: true), [], []);
+        var rotation = new CAObservation(
+            await Lab.ObserveAsync(),
+            new("old", "new", false, false, IsNextTrusted: true, IsPreviousTrusted: true),
+            [],
+            []
+        );
         Assert.Null(Refusal(view with { Trust = trust }));
-        Assert.Matches(@"CA: chart/consul-mesh-gateway\.", Refusal(view with { Trust = trust with { Since = view.Injectors.Single().Started!.Value } }));
+        Assert.Matches(
+            @"CA: chart/consul-mesh-gateway\.",
+            Refusal(view with { Trust = trust with { Since = view.Injectors.Single().Started!.Value } })
+        );
         view = view with { Trust = trust with { Keys = ["new"] } };
         Assert.Matches(@"CA: chart-app/edge, chart-app/web\.", Refusal(view));
         Assert.Matches(@"CA: chart-app/edge\.", Refusal(view with { Pods = [] }));
-        Assert.Matches("restart deployment web edge --", string.Join(' ', MeshClients.Notes(rotation with { Mesh = view })));
+        Assert.Matches(
+            "restart deployment web edge --",
+            string.Join(' ', MeshClients.Notes(rotation with { Mesh = view }))
+        );
 
-        string? Refusal(MeshView mesh) => CAPlanner.Decide(rotation with { Mesh = mesh }, isStarted: true, trustOnly: false).Refusal?.Message;
+        string? Refusal(MeshView mesh) =>
+            CAPlanner.Decide(rotation with { Mesh = mesh }, isStarted: true, trustOnly: false).Refusal?.Message;
     }
 
     [Fact]
@@ -145,13 +189,19 @@ public class MeshTests : RecordedMeshTest
         ObservedWorkload set = await Lab.WorkloadAsync();
         Assert.Empty(Notes("service-intentions", resources));
         Entry("service-intentions", "db")["Sources"]![0]!["Name"] = "old";
-        Assert.Matches("kubectl patch serviceintentions.* to-db --namespace chart-app .*\"name\":\"old\"", Notes("service-intentions", resources));
+        Assert.Matches(
+            "kubectl patch serviceintentions.* to-db --namespace chart-app .*\"name\":\"old\"",
+            Notes("service-intentions", resources)
+        );
         Assert.Matches("\"name\":\"old\".*kubectl create", Notes("service-intentions", []));
         Assert.Matches("cannot read.*\"name\":\"old\"", Notes("service-intentions", null));
         Assert.DoesNotMatch("hunter2", Notes("service-router", []));
 
         string Notes(string kind, IReadOnlyList<MeshResource>? known) =>
-            string.Join(' ', OwnedEntries.Notes(new(ResourceKind.OfEntry(kind)!, Entry(kind, "db").AsObject()), known, set));
+            string.Join(
+                ' ',
+                OwnedEntries.Notes(new(ResourceKind.OfEntry(kind)!, Entry(kind, "db").AsObject()), known, set)
+            );
     }
 
     [Fact]
@@ -164,7 +214,10 @@ public class MeshTests : RecordedMeshTest
     }
 
     [Theory]
-    [InlineData(200, """{"items":[{"metadata":{"labels":{"consul.hashicorp.com/service-ignore":"True"}},"spec":{"selector":{"app":"web"}}}]}""")]
+    [InlineData(
+        200,
+        """{"items":[{"metadata":{"labels":{"consul.hashicorp.com/service-ignore":"True"}},"spec":{"selector":{"app":"web"}}}]}"""
+    )]
     [InlineData(403, "Permission denied")]
     public Task Pod_that_can_be_unregistered_by_design_is_a_note(int status, string services)
     {
@@ -177,7 +230,10 @@ public class MeshTests : RecordedMeshTest
     public Task Pod_whose_named_Service_is_gone_is_a_note()
     {
         ForgetWeb();
-        Pods["web"]["metadata"]!["annotations"] = new JsonObject { ["consul.hashicorp.com/kubernetes-service"] = "gone" };
+        Pods["web"]["metadata"]!["annotations"] = new JsonObject
+        {
+            ["consul.hashicorp.com/kubernetes-service"] = "gone",
+        };
         return AssertAsync("Passed", "No Kubernetes Service selects 1 Pod of chart-app/web");
     }
 
@@ -202,7 +258,11 @@ public class MeshTests : RecordedMeshTest
     [InlineData("consul", true, "helm upgrade consul .*--version")]
     [InlineData("consul", false, "^(?!.*helm upgrade consul)")]
     [InlineData(null, true, "^(?!.*helm upgrade)")]
-    public async Task Repair_of_the_logins_neither_changes_the_chart_nor_starts_a_rollout(string? release, bool isRolledOut, string expected)
+    public async Task Repair_of_the_logins_neither_changes_the_chart_nor_starts_a_rollout(
+        string? release,
+        bool isRolledOut,
+        string expected
+    )
     {
         MeshView view = (await FaultsAsync()).View with { BrokenLogins = ["method"] };
         ObservedWorkload set = await Lab.WorkloadAsync() with { Release = release, IsRolledOut = isRolledOut };
@@ -213,7 +273,11 @@ public class MeshTests : RecordedMeshTest
     public async Task New_resource_for_intentions_has_a_name_that_Kubernetes_accepts()
     {
         var entry = new MeshEntry(ResourceKind.Intentions, new JsonObject { ["Name"] = "Billing_API" });
-        Assert.Contains("billing-api", string.Concat(OwnedEntries.Notes(entry, [], await Lab.WorkloadAsync())), StringComparison.Ordinal);
+        Assert.Contains(
+            "billing-api",
+            string.Concat(OwnedEntries.Notes(entry, [], await Lab.WorkloadAsync())),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -222,23 +286,37 @@ public class MeshTests : RecordedMeshTest
         Answer(".*/connect/ca/roots", 200, """{"TrustDomain":"restored.consul"}""");
         Answer(".*consul-1.*/v1/agent/connect/ca/roots", 200, """{"TrustDomain":"replaced.consul"}""");
         Assert.IsType<Suggestion.Restart>((await AssertAsync("Failed", @"from before a restore: consul-1\.")).Fix);
-        Assert.Matches("\nRestart-ConsulPetSet consul", string.Join('\n', MeshRestoreRules.Result(await FaultsAsync(), await Lab.WorkloadAsync())));
+        Assert.Matches(
+            "\nRestart-ConsulPetSet consul",
+            string.Join('\n', MeshRestoreRules.Result(await FaultsAsync(), await Lab.WorkloadAsync()))
+        );
     }
 
     [Fact]
     public async Task Restore_says_that_its_effect_is_unknown_if_the_Pods_of_a_release_cannot_be_read()
     {
         PetSetObservation set = await Lab.ObserveAsync();
-        set = set with { Workload = set.Workload with { TemplateLabels = new Dictionary<string, string> { ["chart"] = "consul-helm" } } };
+        set = set with
+        {
+            Workload = set.Workload with
+            {
+                TemplateLabels = new Dictionary<string, string> { ["chart"] = "consul-helm" },
+            },
+        };
         Assert.Empty(await new RestoredMesh(Lab.Cluster, set).ResultAsync(set, Token));
         Answer(".*/pods", 500, "broken");
-        Assert.Matches("effect on a service mesh is unknown", Assert.Single(await new RestoredMesh(Lab.Cluster, set).ResultAsync(set, Token)));
+        Assert.Matches(
+            "effect on a service mesh is unknown",
+            Assert.Single(await new RestoredMesh(Lab.Cluster, set).ResultAsync(set, Token))
+        );
     }
 
     [Fact]
     public Task Resource_whose_restored_entry_has_no_owner_gets_a_cure()
     {
-        Resources[0]["status"] = JsonNode.Parse("""{"conditions":[{"type":"Synced","status":"False","reason":"ExternallyManagedConfigError"}]}""");
+        Resources[0]["status"] = JsonNode.Parse(
+            """{"conditions":[{"type":"Synced","status":"False","reason":"ExternallyManagedConfigError"}]}"""
+        );
         return AssertAsync("Passed", "does not overwrite an entry.*delete the entry");
     }
 

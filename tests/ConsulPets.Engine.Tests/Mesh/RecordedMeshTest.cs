@@ -5,7 +5,9 @@ using ConsulPets.Mesh;
 
 namespace ConsulPets.Engine.Tests.Mesh;
 
-/// <summary>Serves what consul-k8s 2.0.3 and Consul 2.1 had for a healthy mesh with the resources of MeshScenario.</summary>
+/// <summary>
+/// Serves what consul-k8s 2.0.3 and Consul 2.1 had for a healthy mesh with the resources of MeshScenario.
+/// </summary>
 public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
 {
     private bool isServing;
@@ -21,9 +23,11 @@ public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
 
     private protected List<JsonNode> Entries { get; } = Items("entries");
 
-    private protected static bool Has(JsonNode item, string text) => item.ToJsonString().Contains(text, StringComparison.Ordinal);
+    private protected static bool Has(JsonNode item, string text) =>
+        item.ToJsonString().Contains(text, StringComparison.Ordinal);
 
-    private protected JsonNode Entry(string kind, string name) => Entries.Single(entry => $"{entry["Kind"]}/{entry["Name"]}" == $"{kind}/{name}");
+    private protected JsonNode Entry(string kind, string name) =>
+        Entries.Single(entry => $"{entry["Kind"]}/{entry["Name"]}" == $"{kind}/{name}");
 
     private protected void Answer(string path, int status, string body)
     {
@@ -77,17 +81,25 @@ public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
         On("/apis/apps/v1", static () => """{"resources":[{"name":"deployments","kind":"Deployment"}]}""");
         On("/apis/apps/v1/deployments", static () => $$"""{"items":[{{Load("deployment-edge")}}]}""");
         On("/api/v1/namespaces/chart-app/services", static () => """{"items":[{"spec":{"selector":{"app":"web"}}}]}""");
-        On(".*/v1/acl/token/self", static () => """{"AccessorID":"a","Policies":[{"ID":"00000000-0000-0000-0000-000000000001"}]}""");
+        On(".*/v1/acl/token/self", static () =>
+            """{"AccessorID":"a","Policies":[{"ID":"00000000-0000-0000-0000-000000000001"}]}"""
+        );
         On(".*/v1/acl/tokens", () => Json(Tokens));
         On(".*/v1/catalog/nodes", static () => """[{"Node":"node-virtual"}]""");
         On(".*/v1/catalog/node-services/node-virtual", () => $$"""{"Node":{},"Services":{{Json(Instances)}}}""");
         On(".*/v1/acl/auth-methods", static () => Json(Items("auth-methods")));
         Items("auth-methods").ForEach(method => On($".*/v1/acl/auth-method/{method["Name"]}", method.ToString));
-        IEnumerable<JsonNode> served = ResourceKind.All.Select(static kind => new JsonObject { ["name"] = kind.Plural, ["kind"] = kind.Name });
+        IEnumerable<JsonNode> served = ResourceKind.All.Select(static kind => new JsonObject
+        {
+            ["name"] = kind.Plural,
+            ["kind"] = kind.Name,
+        });
         On("/apis/consul.hashicorp.com/v1alpha1", () => $$"""{"resources":{{Json(served)}}}""");
         foreach (ResourceKind kind in ResourceKind.All)
         {
-            On($".*/v1alpha1/{kind.Plural}", () => $$"""{"items":{{Json(Resources.Where(one => (string?)one["kind"] == kind.Name))}}}""");
+            On($".*/v1alpha1/{kind.Plural}", () =>
+                $$"""{"items":{{Json(Resources.Where(one => (string?)one["kind"] == kind.Name))}}}"""
+            );
             On($".*/v1/config/{kind.Entry}", () => Json(Entries.Where(one => (string?)one["Kind"] == kind.Entry)));
         }
 

@@ -52,16 +52,35 @@ public class ConsulRolesTests
                 "{name: consul, image: registry.example/infra/discovery:1}",
                 HelmServer
             },
-            { "HashiCorp's chart 0.20", "Server", "app: consul, component: server", "{name: consul, image: 'consul:1.7.2'}", OldHelmServer },
-            { "HashiCorp's chart with another name", "Server", "app: sd, component: server", "{name: consul, image: 'consul:1.7.2'}", HelmServer },
+            {
+                "HashiCorp's chart 0.20",
+                "Server",
+                "app: consul, component: server",
+                "{name: consul, image: 'consul:1.7.2'}",
+                OldHelmServer
+            },
+            {
+                "HashiCorp's chart with another name",
+                "Server",
+                "app: sd, component: server",
+                "{name: consul, image: 'consul:1.7.2'}",
+                HelmServer
+            },
             {
                 "Bitnami's chart",
                 "Server",
                 "app.kubernetes.io/name: consul",
-                "{name: consul, image: 'bitnami/consul:1.21', env: [{name: CONSUL_BOOTSTRAP_EXPECT, value: '3'}], ports: [{containerPort: 8300}]}",
+                "{name: consul, image: 'bitnami/consul:1.21', env: [{name: CONSUL_BOOTSTRAP_EXPECT, value: "
+                    + "'3'}], ports: [{containerPort: 8300}]}",
                 ""
             },
-            { "Bitnami's image without settings", "Server", "app: sd", "{name: sd, image: 'docker.io/bitnamilegacy/consul:1.21'}", "" },
+            {
+                "Bitnami's image without settings",
+                "Server",
+                "app: sd",
+                "{name: sd, image: 'docker.io/bitnamilegacy/consul:1.21'}",
+                ""
+            },
             {
                 "Bitnami's chart with a wrong image",
                 "Server",
@@ -73,26 +92,53 @@ public class ConsulRolesTests
                 "kelseyhightower/consul-on-kubernetes",
                 "Server",
                 "app: consul",
-                "{name: consul, image: 'consul:0.7.2', args: [agent, -data-dir=/var/lib/consul, -server, -bootstrap-expect=3, -client=0.0.0.0]}",
+                "{name: consul, image: 'consul:0.7.2', args: [agent, -data-dir=/var/lib/consul, -server, "
+                    + "-bootstrap-expect=3, -client=0.0.0.0]}",
                 ""
             },
-            { "only -bootstrap-expect", "Server", "app: sd", "{name: sd, image: consul, args: [agent, -bootstrap-expect, '3']}", "" },
+            {
+                "only -bootstrap-expect",
+                "Server",
+                "app: sd",
+                "{name: sd, image: consul, args: [agent, -bootstrap-expect, '3']}",
+                ""
+            },
             { "double dashes", "Server", "app: sd", "{name: sd, image: consul, args: [agent, --server=true]}", "" },
-            { "settings as an option", "Server", "app: sd", "{name: sd, image: consul, args: [agent, '-hcl=server = true']}", "" },
-            { "development mode", "Server", "app: sd", "{name: sd, image: consul, args: [agent, -dev, -client=0.0.0.0]}", "" },
+            {
+                "settings as an option",
+                "Server",
+                "app: sd",
+                "{name: sd, image: consul, args: [agent, '-hcl=server = true']}",
+                ""
+            },
+            {
+                "development mode",
+                "Server",
+                "app: sd",
+                "{name: sd, image: consul, args: [agent, -dev, -client=0.0.0.0]}",
+                ""
+            },
             {
                 "CONSUL_LOCAL_CONFIG",
                 "Server",
                 "app: sd",
-                "{name: sd, image: consul, args: [agent], env: [{name: CONSUL_LOCAL_CONFIG, value: '{\"server\":true}'}]}",
+                "{name: sd, image: consul, args: [agent], env: [{name: CONSUL_LOCAL_CONFIG, value: "
+                    + "'{\"server\":true}'}]}",
                 ""
             },
-            { "the server port", "Server", "app: sd", "{name: sd, image: consul, args: [agent, -config-dir=/etc/c], ports: [{containerPort: 8300}]}", "" },
+            {
+                "the server port",
+                "Server",
+                "app: sd",
+                "{name: sd, image: consul, args: [agent, -config-dir=/etc/c], ports: [{containerPort: 8300}]}",
+                ""
+            },
             {
                 "settings in a mounted ConfigMap",
                 "Server",
                 "app: sd",
-                "{name: sd, image: consul, args: [agent, -config-dir=/etc/c], volumeMounts: [{name: config, mountPath: /etc/c}]}",
+                "{name: sd, image: consul, args: [agent, -config-dir=/etc/c], volumeMounts: [{name: config, "
+                    + "mountPath: /etc/c}]}",
                 ""
             },
             {
@@ -116,9 +162,27 @@ public class ConsulRolesTests
                 "{name: sd, image: acme/discovery, args: [agent, -server, -config-dir=/etc/c]}",
                 ""
             },
-            { "an unusual image with a port", "Server", "app: sd", "{name: sd, image: nginx, args: [agent, -server], ports: [{containerPort: 8300}]}", "" },
-            { "an unusual image with labels", "Server", "app: consul, component: server", "{name: sd, image: acme/discovery}", "" },
-            { "a proxy before Consul", "Server", "component: server", "{name: proxy, image: envoy}, {name: consul, image: consul, args: [agent]}", "" },
+            {
+                "an unusual image with a port",
+                "Server",
+                "app: sd",
+                "{name: sd, image: nginx, args: [agent, -server], ports: [{containerPort: 8300}]}",
+                ""
+            },
+            {
+                "an unusual image with labels",
+                "Server",
+                "app: consul, component: server",
+                "{name: sd, image: acme/discovery}",
+                ""
+            },
+            {
+                "a proxy before Consul",
+                "Server",
+                "component: server",
+                "{name: proxy, image: envoy}, {name: consul, image: consul, args: [agent]}",
+                ""
+            },
             // Not servers
             {
                 "a client of HashiCorp's chart",
@@ -131,23 +195,38 @@ public class ConsulRolesTests
                 "a client with Bitnami's image",
                 "Client",
                 "app: sd",
-                "{name: sd, image: bitnami/consul, env: [{name: CONSUL_AGENT_MODE, value: client}], ports: [{containerPort: 8300}]}",
+                "{name: sd, image: bitnami/consul, env: [{name: CONSUL_AGENT_MODE, value: client}], ports: "
+                    + "[{containerPort: 8300}]}",
                 ""
             },
-            { "an agent", "Agent", "app: sd", "{name: sd, image: consul, args: [agent, -retry-join=-server.example, -client=0.0.0.0]}", "" },
-            { "an agent with -server=false", "Agent", "app: sd", "{name: sd, image: consul, args: [agent, -server=false]}", "" },
+            {
+                "an agent",
+                "Agent",
+                "app: sd",
+                "{name: sd, image: consul, args: [agent, -retry-join=-server.example, -client=0.0.0.0]}",
+                ""
+            },
+            {
+                "an agent with -server=false",
+                "Agent",
+                "app: sd",
+                "{name: sd, image: consul, args: [agent, -server=false]}",
+                ""
+            },
             {
                 "an agent with other ConfigMaps",
                 "Agent",
                 "app: sd",
-                "{name: app, image: app, volumeMounts: [{name: config, mountPath: /etc/app}]}, {name: agent, image: consul, args: [agent]}",
+                "{name: app, image: app, volumeMounts: [{name: config, mountPath: /etc/app}]}, {name: "
+                    + "agent, image: consul, args: [agent]}",
                 ""
             },
             {
                 "Vault with a Consul client",
                 "Agent",
                 "app.kubernetes.io/name: vault, component: server",
-                "{name: vault, image: hashicorp/vault}, {name: consul, image: consul, args: [agent, -retry-join=consul], ports: [{containerPort: 8300}]}",
+                "{name: vault, image: hashicorp/vault}, {name: consul, image: consul, args: [agent, "
+                    + "-retry-join=consul], ports: [{containerPort: 8300}]}",
                 ""
             },
             {
@@ -157,10 +236,34 @@ public class ConsulRolesTests
                 "{name: vault, image: hashicorp/vault, ports: [{containerPort: 8600}]}",
                 Vault
             },
-            { "Nomad", "Unclear", "app: nomad, component: server", "{name: nomad, image: hashicorp/nomad, args: [agent, -server, -bootstrap-expect=3]}", "" },
-            { "k3s", "None", "app: k3s", "{name: k3s, image: rancher/k3s, args: [agent, --server-url, 'https://k3s:6443']}", "" },
-            { "k3s with a server", "Unclear", "app: k3s", "{name: k3s, image: rancher/k3s, args: [agent, --server, 'https://k3s:6443']}", "" },
-            { "consul-template", "Unclear", "component: server", "{name: c, image: 'hashicorp/consul-template:0.40', args: [agent, -server]}", "" },
+            {
+                "Nomad",
+                "Unclear",
+                "app: nomad, component: server",
+                "{name: nomad, image: hashicorp/nomad, args: [agent, -server, -bootstrap-expect=3]}",
+                ""
+            },
+            {
+                "k3s",
+                "None",
+                "app: k3s",
+                "{name: k3s, image: rancher/k3s, args: [agent, --server-url, 'https://k3s:6443']}",
+                ""
+            },
+            {
+                "k3s with a server",
+                "Unclear",
+                "app: k3s",
+                "{name: k3s, image: rancher/k3s, args: [agent, --server, 'https://k3s:6443']}",
+                ""
+            },
+            {
+                "consul-template",
+                "Unclear",
+                "component: server",
+                "{name: c, image: 'hashicorp/consul-template:0.40', args: [agent, -server]}",
+                ""
+            },
             {
                 "consul-dataplane",
                 "None",
@@ -180,10 +283,19 @@ public class ConsulRolesTests
 
     [Theory]
     [MemberData(nameof(Workloads))]
-    public void Role_follows_from_what_a_workload_shows(string what, string expected, string labels, string containers, string script)
+    public void Role_follows_from_what_a_workload_shows(
+        string what,
+        string expected,
+        string labels,
+        string containers,
+        string script
+    )
     {
         JsonElement workload = Workload(labels, containers, script);
-        Assert.Equal((what, expected), (what, $"{ConsulRoles.Of(workload, PetSetKind.StatefulSet, [ConfigMap(ServerConfig)])}"));
+        Assert.Equal(
+            (what, expected),
+            (what, $"{ConsulRoles.Of(workload, PetSetKind.StatefulSet, [ConfigMap(ServerConfig)])}")
+        );
     }
 
     [Theory]
@@ -196,14 +308,25 @@ public class ConsulRolesTests
     [InlineData("server { enabled = true }", false)]
     public void Configuration_file_shows_a_server(string file, bool isServer)
     {
-        JsonElement workload = Workload("app: sd", "{name: c, image: consul, args: [agent], volumeMounts: [{name: config, mountPath: /etc/c}]}", "");
-        Assert.Equal(isServer ? ConsulRole.Server : ConsulRole.Agent, ConsulRoles.Of(workload, PetSetKind.StatefulSet, [ConfigMap(file)]));
+        JsonElement workload = Workload(
+            "app: sd",
+            "{name: c, image: consul, args: [agent], volumeMounts: [{name: config, mountPath: /etc/c}]}",
+            ""
+        );
+        Assert.Equal(
+            isServer ? ConsulRole.Server : ConsulRole.Agent,
+            ConsulRoles.Of(workload, PetSetKind.StatefulSet, [ConfigMap(file)])
+        );
     }
 
     [Fact]
     public void Port_of_a_DaemonSet_does_not_show_a_server()
     {
-        JsonElement workload = Workload("app: consul", "{name: consul, image: consul, args: [agent], ports: [{containerPort: 8300}]}", "");
+        JsonElement workload = Workload(
+            "app: consul",
+            "{name: consul, image: consul, args: [agent], ports: [{containerPort: 8300}]}",
+            ""
+        );
         Assert.Equal(ConsulRole.Agent, ConsulRoles.Of(workload, PetSetKind.DaemonSet, []));
     }
 
@@ -213,7 +336,10 @@ public class ConsulRolesTests
     [InlineData("labels: {app.kubernetes.io/managed-by: consulpets}", "nginx")]
     [InlineData("annotations: {consulpets.io/operation: '{}'}", "nginx")]
     public void Workload_can_be_marked_without_a_restart(string metadata, string image) =>
-        Assert.Equal(ConsulRole.Server, ConsulRoles.Of(Workload("app: sd", $"{{name: sd, image: {image}}}", "", metadata), PetSetKind.DaemonSet, []));
+        Assert.Equal(
+            ConsulRole.Server,
+            ConsulRoles.Of(Workload("app: sd", $"{{name: sd, image: {image}}}", "", metadata), PetSetKind.DaemonSet, [])
+        );
 
     private static JsonElement Workload(string labels, string containers, string script, string metadata = "labels: {}")
     {
@@ -235,7 +361,11 @@ public class ConsulRolesTests
         );
         if (script.Length > 0)
         {
-            workload["spec"]!["template"]!["spec"]!["containers"]![0]!["command"] = new JsonArray("/bin/sh", "-ec", script);
+            workload["spec"]!["template"]!["spec"]!["containers"]![0]!["command"] = new JsonArray(
+                "/bin/sh",
+                "-ec",
+                script
+            );
         }
 
         return JsonSerializer.SerializeToElement(workload);

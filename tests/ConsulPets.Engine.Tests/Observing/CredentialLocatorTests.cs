@@ -7,7 +7,8 @@ namespace ConsulPets.Engine.Tests.Observing;
 
 public class CredentialLocatorTests
 {
-    // As in charts/consul/templates/server-statefulset.yaml of hashicorp/consul-k8s, with global.tls and global.gossipEncryption.
+    // As in charts/consul/templates/server-statefulset.yaml of hashicorp/consul-k8s, with global.tls and
+    // global.gossipEncryption.
     private const string SecureTemplate = """
         {"volumes":[
           {"name":"config","configMap":{"name":"FULLNAME-server-config"}},
@@ -58,16 +59,30 @@ public class CredentialLocatorTests
                 "the user's own Secrets",
                 "consul-consul",
                 TemplateWithSecretsOfTheUser,
-                ["Secret company-token/uuid", "Secret company-ca/ca.pem", "", "Secret company-cert/tls.crt", "Secret company-gossip/gossip"]
+                [
+                    "Secret company-token/uuid",
+                    "Secret company-ca/ca.pem",
+                    "",
+                    "Secret company-cert/tls.crt",
+                    "Secret company-gossip/gossip",
+                ]
             },
-            { "no security", "consul-consul", "{}", ["Secret consul-consul-bootstrap-acl-token/token", "", "", "", ""] },
+            {
+                "no security",
+                "consul-consul",
+                "{}",
+                ["Secret consul-consul-bootstrap-acl-token/token", "", "", "", ""]
+            },
         };
 
     [Theory]
     [MemberData(nameof(ChartSets))]
     public void Credentials_of_a_Helm_release_are_found(string what, string fullname, string podSpec, string[] expected)
     {
-        JsonObject workload = Workload($"{fullname}-server", podSpec.Replace("FULLNAME", fullname, StringComparison.Ordinal));
+        JsonObject workload = Workload(
+            $"{fullname}-server",
+            podSpec.Replace("FULLNAME", fullname, StringComparison.Ordinal)
+        );
         Assert.True(expected.SequenceEqual(Located(workload)), what);
     }
 
@@ -75,12 +90,22 @@ public class CredentialLocatorTests
     public void Annotation_takes_precedence()
     {
         JsonObject workload = Workload("consul-server", TemplateWithSecretsOfTheUser);
-        workload["metadata"]!["annotations"] = new JsonObject { [SecretNames.TokenAnnotation] = "t", [SecretNames.CAAnnotation] = "c" };
+        workload["metadata"]!["annotations"] = new JsonObject
+        {
+            [SecretNames.TokenAnnotation] = "t",
+            [SecretNames.CAAnnotation] = "c",
+        };
         Assert.Equal(["Secret t/token", "ConfigMap c/ca.crt"], Located(workload).Take(2));
     }
 
     [Theory]
-    [InlineData(true, "Secret consul-token/token", "ConfigMap consul-ca/ca.crt", "Secret consul-ca/ca.key", "Secret consul-server-secrets/tls.crt")]
+    [InlineData(
+        true,
+        "Secret consul-token/token",
+        "ConfigMap consul-ca/ca.crt",
+        "Secret consul-ca/ca.key",
+        "Secret consul-server-secrets/tls.crt"
+    )]
     [InlineData(false, "", "", "", "")]
     public void Credentials_of_a_new_set_are_found(bool hasTlsAndAcls, params string[] expected)
     {
@@ -90,7 +115,10 @@ public class CredentialLocatorTests
             Namespace = "infra",
             Security = new PetSetSecurity(GossipEncryption: true, Tls: hasTlsAndAcls, Acl: hasTlsAndAcls),
         };
-        JsonObject workload = PetSetManifest.Build(specification, "v1").Single(static item => item.Resource.Kind == "StatefulSet").Json;
+        JsonObject workload = PetSetManifest
+            .Build(specification, "v1")
+            .Single(static item => item.Resource.Kind == "StatefulSet")
+            .Json;
         Assert.Equal([.. expected, "Secret consul-server-secrets/secrets.json"], Located(workload));
     }
 
@@ -119,7 +147,19 @@ public class CredentialLocatorTests
     private static string[] Located(JsonNode workload)
     {
         CredentialReferences found = CredentialLocator.Locate(JsonSerializer.SerializeToElement(workload));
-        CredentialReference?[] all = [found.Token, found.CACertificate, found.CAKey, found.ServerCertificate, found.GossipKey];
-        return [.. all.Select(static reference => reference is null ? string.Empty : $"{reference.Kind} {reference.Name}/{reference.Key}")];
+        CredentialReference?[] all =
+        [
+            found.Token,
+            found.CACertificate,
+            found.CAKey,
+            found.ServerCertificate,
+            found.GossipKey,
+        ];
+        return
+        [
+            .. all.Select(static reference =>
+                reference is null ? string.Empty : $"{reference.Kind} {reference.Name}/{reference.Key}"
+            ),
+        ];
     }
 }

@@ -5,7 +5,8 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Tests.Observing;
 
 /// <summary>
-/// The responses were recorded from two servers of Consul 1.22.7. The leader had reached one of them while it started, and clients wrote afterward.
+/// The responses were recorded from two servers of Consul 1.22.7. The leader had reached one of them while it started,
+/// and clients wrote afterward.
 /// </summary>
 public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
 {
@@ -59,13 +60,18 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
         foreach ((string server, JsonNode lists) in servers)
         {
             (string status, int index) = server == "consul-2" ? ("passing", 50) : ("critical", 60);
-            JsonNode node = lists["internal/ui/nodes"]!.AsArray().Single(static one => (string?)one!["Node"] == "virtual")!;
+            JsonNode node = lists["internal/ui/nodes"]!
+                .AsArray()
+                .Single(static one => (string?)one!["Node"] == "virtual")!;
             node["Checks"] = JsonNode.Parse(
                 $$"""[{"Node":"virtual","CheckID":"ready","ServiceID":"app-proxy","Status":"{{status}}","ModifyIndex":{{index}}}]"""
             );
         }
 
-        Assert.Equal("consul-2 lacks the current version of check 'virtual/ready'", (await CompareAsync()).Describe("consul-2"));
+        Assert.Equal(
+            "consul-2 lacks the current version of check 'virtual/ready'",
+            (await CompareAsync()).Describe("consul-2")
+        );
     }
 
     [Fact]
@@ -73,10 +79,13 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
     {
         await CompareAsync();
 
-        Assert.All(Lab.Server.Requests.Where(static request => request.Path.Contains("/config/", StringComparison.Ordinal)), static request =>
-            Assert.Equal("?stale", request.Query)
+        Assert.All(
+            Lab.Server.Requests.Where(static request => request.Path.Contains("/config/", StringComparison.Ordinal)),
+            static request => Assert.Equal("?stale", request.Query)
         );
-        Assert.DoesNotContain(Lab.Server.Requests, static request => request.IsWrite || request.Path.EndsWith("/snapshot", StringComparison.Ordinal));
+        Assert.DoesNotContain(Lab.Server.Requests, static request =>
+            request.IsWrite || request.Path.EndsWith("/snapshot", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -178,7 +187,8 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
         await UseNewClusterAsync(replicas: 1);
         Lab.Server.On("GET", Lists, call =>
         {
-            call.Context.Response.Headers["X-Consul-Index"] = $"{servers["consul-0"]["config/service-defaults"]![0]!["ModifyIndex"]}";
+            call.Context.Response.Headers["X-Consul-Index"] =
+                $"{servers["consul-0"]["config/service-defaults"]![0]!["ModifyIndex"]}";
             return AnswerAsync(call);
         });
         var comparer = new DataComparer(Lab.Cluster);
@@ -197,7 +207,11 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
     [InlineData("guard=127.0.0.1 memory=", "after-slow-start", true)]
     [InlineData("guard=none memory=", "whole", true)]
     [InlineData("guard=::1 memory=", "whole", true)]
-    public async Task Catalog_is_not_read_after_guarded_starts_with_the_same_sample(string report, string recording, bool readsCatalog)
+    public async Task Catalog_is_not_read_after_guarded_starts_with_the_same_sample(
+        string report,
+        string recording,
+        bool readsCatalog
+    )
     {
         bool wasRead = false;
         Lab.Server.On("GET", Lists, call =>
@@ -224,7 +238,9 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Mesh_that_starts_or_stops_changing_during_the_prompt_does_not_change_the_confirmed_way(bool wasChanging)
+    public async Task Mesh_that_starts_or_stops_changing_during_the_prompt_does_not_change_the_confirmed_way(
+        bool wasChanging
+    )
     {
         bool isChanging = wasChanging;
         Lab.Set.Consul.Members[0] = Lab.Set.Consul.Members[0] with { Build = "1.22.7" };
@@ -253,7 +269,10 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
     {
         foreach (JsonNode server in servers.Values)
         {
-            (server["agent/self"]!["DebugConfig"] ??= new JsonObject())["HTTPResponseHeaders"] = new JsonObject { [ServerStart.Header] = report };
+            (server["agent/self"]!["DebugConfig"] ??= new JsonObject())["HTTPResponseHeaders"] = new JsonObject
+            {
+                [ServerStart.Header] = report,
+            };
         }
 
         var comparer = new DataComparer(Lab.Cluster) { TrustsGuard = true };
@@ -264,11 +283,14 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
     }
 
     private static JsonNode Recorded(string name) =>
-        JsonNode.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "data", $"{name}.json")))!;
+        JsonNode.Parse(
+            File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "data", $"{name}.json"))
+        )!;
 
     private Task AnswerAsync(FakeCall call) => AnswerAsync(call["pod"], call["path"], call);
 
-    private Task AnswerAsync(string server, string path, FakeCall call) => call.AnswerAsync(servers[server][path] ?? new JsonArray());
+    private Task AnswerAsync(string server, string path, FakeCall call) =>
+        call.AnswerAsync(servers[server][path] ?? new JsonArray());
 
     private async Task<DataComparison> CompareAsync()
     {

@@ -22,7 +22,9 @@ public sealed class DataSurveyTests() : FakeClusterTest(TestClock.Skipping())
         DataSurvey survey = await SurveyAsync();
 
         Assert.Equal((3, 0, null), (survey.Comparison.Compared.Count, survey.Comparison.Gaps.Count, survey.Failure));
-        Assert.DoesNotContain(Lab.Server.Requests, static request => request.IsWrite || request.Path.EndsWith("/snapshot", StringComparison.Ordinal));
+        Assert.DoesNotContain(Lab.Server.Requests, static request =>
+            request.IsWrite || request.Path.EndsWith("/snapshot", StringComparison.Ordinal)
+        );
     }
 
     [Theory]
@@ -60,8 +62,10 @@ public sealed class DataSurveyTests() : FakeClusterTest(TestClock.Skipping())
             "key 'app/semaphore/<ID>'",
         ];
         Assert.All(items, item => Assert.Contains(item, text, StringComparison.Ordinal));
-        Assert.All((string[])[$"{whole["session/list"]![0]!["ID"]}", $"{whole["query"]![0]!["ID"]}", "11111111-2222", "hunter2"], secret =>
-            Assert.DoesNotContain(secret, text, StringComparison.Ordinal)
+        Assert.All(
+            (string[])
+                [$"{whole["session/list"]![0]!["ID"]}", $"{whole["query"]![0]!["ID"]}", "11111111-2222", "hunter2"],
+            secret => Assert.DoesNotContain(secret, text, StringComparison.Ordinal)
         );
     }
 
@@ -76,7 +80,12 @@ public sealed class DataSurveyTests() : FakeClusterTest(TestClock.Skipping())
     [InlineData("catalog/nodes", null, 1, false)]
     [InlineData("internal/ui/nodes", "ServiceTags", 1, false)]
     [InlineData("session/list", "FieldOfNewVersion", 0, false)]
-    public async Task Other_content_is_a_gap_and_other_indexes_are_not(string list, string? field, int older, bool isGap)
+    public async Task Other_content_is_a_gap_and_other_indexes_are_not(
+        string list,
+        string? field,
+        int older,
+        bool isGap
+    )
     {
         Use("2.1");
         JsonNode item = servers["consul-2"][list]![0]!;
@@ -91,7 +100,9 @@ public sealed class DataSurveyTests() : FakeClusterTest(TestClock.Skipping())
     public async Task Token_that_has_expired_only_by_the_clock_of_one_server_is_not_a_gap()
     {
         Use("2.1");
-        servers["consul-2"]["acl/tokens"]!.AsArray().Add(new JsonObject { ["AccessorID"] = "short", ["ExpirationTime"] = DateTimeOffset.UtcNow });
+        servers["consul-2"]["acl/tokens"]!
+            .AsArray()
+            .Add(new JsonObject { ["AccessorID"] = "short", ["ExpirationTime"] = DateTimeOffset.UtcNow });
 
         Assert.Empty((await SurveyAsync()).Comparison.Gaps);
     }
@@ -101,7 +112,9 @@ public sealed class DataSurveyTests() : FakeClusterTest(TestClock.Skipping())
     {
         Use("2.1");
         int readings = 0;
-        Lab.Server.On("GET", ".*/http:consul-2:.*/v1/query", call => call.AnswerAsync(readings++ < 2 ? new JsonArray() : servers["consul-2"]["query"]!));
+        Lab.Server.On("GET", ".*/http:consul-2:.*/v1/query", call =>
+            call.AnswerAsync(readings++ < 2 ? new JsonArray() : servers["consul-2"]["query"]!)
+        );
 
         Assert.Empty((await SurveyAsync()).Comparison.Gaps);
     }
@@ -149,7 +162,9 @@ public sealed class DataSurveyTests() : FakeClusterTest(TestClock.Skipping())
         Assert.Null((await SurveyAsync()).Failure);
         Assert.Equal(
             ["?recurse&stale&ns=default", "?recurse&stale&ns=shop"],
-            Lab.Server.Requests.Select(static request => request.Query).Where(static query => query.Contains("recurse", StringComparison.Ordinal)).Distinct()
+            Lab.Server.Requests.Select(static request => request.Query)
+                .Where(static query => query.Contains("recurse", StringComparison.Ordinal))
+                .Distinct()
         );
     }
 
@@ -158,7 +173,9 @@ public sealed class DataSurveyTests() : FakeClusterTest(TestClock.Skipping())
     {
         Use("2.1");
         (Lab.Set.Consul.Settings["Datacenter"], Lab.Set.Consul.Settings["PrimaryDatacenter"]) = ("dc2", "dc1");
-        Lab.Server.On("GET", ".*/acl/(auth-methods|binding-rules)", static call => call.TextAsync(500, "Token replication is required"));
+        Lab.Server.On("GET", ".*/acl/(auth-methods|binding-rules)", static call =>
+            call.TextAsync(500, "Token replication is required")
+        );
 
         Assert.Null((await SurveyAsync()).Failure);
     }
@@ -180,17 +197,26 @@ public sealed class DataSurveyTests() : FakeClusterTest(TestClock.Skipping())
     [InlineData(5, 600_000)]
     public async Task List_is_split_into_its_items_whatever_their_size(int count, int bytes)
     {
-        var items = Enumerable.Range(0, count).Select(number => new { Number = number, Text = new string('x', bytes) }).ToArray();
+        var items = Enumerable
+            .Range(0, count)
+            .Select(number => new { Number = number, Text = new string('x', bytes) })
+            .ToArray();
         var found = new List<string>();
 
-        await JsonList.ReadAsync(new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(items)), json => found.Add(Encoding.UTF8.GetString(json.Span)), Token);
+        await JsonList.ReadAsync(
+            new MemoryStream(JsonSerializer.SerializeToUtf8Bytes(items)),
+            json => found.Add(Encoding.UTF8.GetString(json.Span)),
+            Token
+        );
 
         Assert.Equal(items.Select(static item => JsonSerializer.Serialize(item)), found);
     }
 
     private void Use(string version)
     {
-        string json = File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Recorded", $"consul-{version}", "every-kind.json"));
+        string json = File.ReadAllText(
+            Path.Combine(AppContext.BaseDirectory, "Recorded", $"consul-{version}", "every-kind.json")
+        );
         FakeConsul consul = Lab.Set.Consul;
         servers = consul.Members.ToDictionary(static member => member.Name, _ => JsonNode.Parse(json)!);
         consul.Members[0] = consul.Members[0] with { Build = $"{version}.0:abc" };
@@ -199,9 +225,14 @@ public sealed class DataSurveyTests() : FakeClusterTest(TestClock.Skipping())
         {
             Assert.NotNull(call.Parameter("stale"));
             JsonNode list = servers[call["pod"]][call["path"]] ?? new JsonArray();
-            return call.AnswerAsync(call.Parameter("keys") is null ? list : new JsonArray([.. list.AsArray().Select(static key => key!["Key"]!.DeepClone())]));
+            return call.AnswerAsync(
+                call.Parameter("keys") is null
+                    ? list
+                    : new JsonArray([.. list.AsArray().Select(static key => key!["Key"]!.DeepClone())])
+            );
         });
     }
 
-    private async Task<DataSurvey> SurveyAsync() => await new DataSurveyor(Lab.Cluster, await Lab.ObserveAsync()).SurveyAsync(Token);
+    private async Task<DataSurvey> SurveyAsync() =>
+        await new DataSurveyor(Lab.Cluster, await Lab.ObserveAsync()).SurveyAsync(Token);
 }

@@ -20,7 +20,9 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
         await base.InitializeAsync();
         foreach (FakeMember server in Lab.Set.Consul.Members)
         {
-            Change(server.Name, static pod => pod["spec"]!["containers"]![0]!["resources"] = JsonNode.Parse("""{"limits":{"memory":"560Mi"}}"""));
+            Change(server.Name, static pod =>
+                pod["spec"]!["containers"]![0]!["resources"] = JsonNode.Parse("""{"limits":{"memory":"560Mi"}}""")
+            );
         }
 
         Lab.Server.On("GET", $"{Server}agent/metrics", call => call.AnswerAsync(Metrics(heap(call["pod"]))));
@@ -30,11 +32,15 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
             200,
             $"[{string.Join(',', Enumerable.Range(0, 20).Select(static node => $$"""{"Node":"n{{node}}-virtual"}"""))}]"
         );
-        Lab.Server.On("GET", $"{Server}(internal/ui/nodes|catalog/node-services/.*|health/state/.*|session/list)", call =>
-        {
-            reads.Enqueue((call["pod"], call.Parameter("filter")));
-            return answer(call);
-        });
+        Lab.Server.On(
+            "GET",
+            $"{Server}(internal/ui/nodes|catalog/node-services/.*|health/state/.*|session/list)",
+            call =>
+            {
+                reads.Enqueue((call["pod"], call.Parameter("filter")));
+                return answer(call);
+            }
+        );
     }
 
     [Fact]
@@ -43,7 +49,9 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
         Assert.Equal(3, (await CompareAsync()).Compared.Count);
 
         Assert.InRange(reads.Count, 3 * 5, 3 * 20);
-        Assert.All(reads.Chunk(3), static piece => Assert.Equal(["consul-1", "consul-2", "consul-0"], piece.Select(static read => read.Pod)));
+        Assert.All(reads.Chunk(3), static piece =>
+            Assert.Equal(["consul-1", "consul-2", "consul-0"], piece.Select(static read => read.Pod))
+        );
     }
 
     [Fact]
@@ -52,11 +60,15 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
         answer = static call =>
             call.AnswerAsync(
                 200,
-                call["pod"] != "consul-2" && HasNode(call.Parameter("filter")) ? """[{"Node":"n7-virtual","Services":[{"ID":"web"}]}]""" : "[]"
+                call["pod"] != "consul-2" && HasNode(call.Parameter("filter"))
+                    ? """[{"Node":"n7-virtual","Services":[{"ID":"web"}]}]"""
+                    : "[]"
             );
 
         Assert.Equal(["consul-2"], (await CompareAsync()).Incomplete);
-        Assert.All(reads.CountBy(static read => read.Filter!), static piece => Assert.Equal(HasNode(piece.Key) ? 6 : 3, piece.Value));
+        Assert.All(reads.CountBy(static read => read.Filter!), static piece =>
+            Assert.Equal(HasNode(piece.Key) ? 6 : 3, piece.Value)
+        );
 
         static bool HasNode(string? filter) => filter!.Contains("n7-", StringComparison.Ordinal);
     }
@@ -66,7 +78,11 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
     {
         heap = static pod => pod == "consul-0" ? 269 : 100;
 
-        Assert.StartsWith("consul-0 has too little free memory", (await CompareAsync()).Obstacle, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "consul-0 has too little free memory",
+            (await CompareAsync()).Obstacle,
+            StringComparison.Ordinal
+        );
         Assert.Empty(reads);
     }
 
@@ -133,7 +149,9 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
         {
             const string Killed =
                 """{"terminated":{"reason":"OOMKilled","exitCode":137,"startedAt":"2026-01-01T00:00:00Z","finishedAt":"2026-01-02T00:00:00Z"}}""";
-            Change("consul-1", static pod => pod["status"]!["containerStatuses"]![0]!["state"] = JsonNode.Parse(Killed));
+            Change("consul-1", static pod =>
+                pod["status"]!["containerStatuses"]![0]!["state"] = JsonNode.Parse(Killed)
+            );
         }
 
         Assert.Equal(isReported, (await CompareAsync()).Obstacle is not null);
@@ -144,7 +162,8 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
     [Fact]
     public async Task Known_gap_is_kept_when_a_later_comparison_has_no_room()
     {
-        answer = static call => call.AnswerAsync(200, call["pod"] == "consul-1" ? "[]" : """[{"Services":[{"ID":"web"}]}]""");
+        answer = static call =>
+            call.AnswerAsync(200, call["pod"] == "consul-1" ? "[]" : """[{"Services":[{"ID":"web"}]}]""");
         var comparer = new DataComparer(Lab.Cluster);
         PetSetObservation set = await Lab.ObserveAsync();
         await comparer.CompareAsync(set, Token);
@@ -182,7 +201,12 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
         PetSetObservation set = await Lab.ObserveAsync();
 
         await FailsAsync(ErrorId.ServerLacksMemory, () =>
-            new LargeReader(Lab.Cluster, set).ReadEachAsync(ReadOrder.Healthy(set), new(1000), static agent => agent.SessionsAsync(Token), Token)
+            new LargeReader(Lab.Cluster, set).ReadEachAsync(
+                ReadOrder.Healthy(set),
+                new(1000),
+                static agent => agent.SessionsAsync(Token),
+                Token
+            )
         );
 
         Assert.Single(reads);
@@ -230,7 +254,8 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
         Assert.Equal("consul-2 has not applied all writes yet", comparer.For(set).Waiting);
     }
 
-    private void Change(string pod, Action<JsonObject> change) => Lab.Set.Cluster.Change("default", "pods", pod, change);
+    private void Change(string pod, Action<JsonObject> change) =>
+        Lab.Set.Cluster.Change("default", "pods", pod, change);
 
     private JsonObject Metrics(long mebibytes)
     {
@@ -244,12 +269,22 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
         ];
         return new()
         {
-            ["Gauges"] = new JsonArray([.. gauges.Select(static one => new JsonObject { ["Name"] = $"consul.{one.Name}", ["Value"] = one.Value })]),
+            ["Gauges"] = new JsonArray([
+                .. gauges.Select(static one => new JsonObject
+                {
+                    ["Name"] = $"consul.{one.Name}",
+                    ["Value"] = one.Value,
+                }),
+            ]),
         };
     }
 
     private async Task FindAsync() =>
-        await new LeftoverFinder(Lab.Cluster, [StalePetKind.Service], isOnlyCluster: true).FindAsync(await Lab.WorkloadAsync(), TimeSpan.Zero, Token);
+        await new LeftoverFinder(Lab.Cluster, [StalePetKind.Service], isOnlyCluster: true).FindAsync(
+            await Lab.WorkloadAsync(),
+            TimeSpan.Zero,
+            Token
+        );
 
     private async Task<DataComparison> CompareAsync()
     {

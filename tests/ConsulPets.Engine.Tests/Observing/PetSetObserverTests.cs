@@ -13,7 +13,10 @@ public class PetSetObserverTests : FakeClusterTest
             (PetSetStatus.Healthy, "", "consul-0", 3, 1, 0),
             (set.Status, set.Message, set.Leader, set.HealthyVoters, set.FailureTolerance, set.Stale)
         );
-        Assert.Equal(["data-consul-0", "data-consul-1", "data-consul-2"], observation.ToPets().Select(static pet => pet.Volume));
+        Assert.Equal(
+            ["data-consul-0", "data-consul-1", "data-consul-2"],
+            observation.ToPets().Select(static pet => pet.Volume)
+        );
         Assert.Equal("secret", Lab.Set.Consul.LastToken);
         Assert.Empty(Lab.Server.Writes);
     }
@@ -68,21 +71,32 @@ public class PetSetObserverTests : FakeClusterTest
         Lab.Set.Consul.Members[1] = Lab.Set.Consul.Members[1] with { Status = 3 };
         PetSetObservation observation = await Lab.ObserveAsync(operation);
         Assert.Equal(3, observation.Servers.Count);
-        Assert.Equal([FakePetSet.IdOf("consul-1")], observation.Servers.Single(static server => server.Pod == "consul-1").Alive);
+        Assert.Equal(
+            [FakePetSet.IdOf("consul-1")],
+            observation.Servers.Single(static server => server.Pod == "consul-1").Alive
+        );
     }
 
-    /// <summary>The controller uses a claim with the right name, whatever its labels are. The last one belongs to a server that was removed.</summary>
+    /// <summary>
+    /// The controller uses a claim with the right name, whatever its labels are. The last one belongs to a server that
+    /// was removed.
+    /// </summary>
     [Fact]
     public async Task Volumes_without_labels_are_observed()
     {
         Lab.Set.AddClaim(3);
         foreach (string claim in (string[])["data-consul-1", "data-consul-3"])
         {
-            Lab.Set.Cluster.Change("default", "persistentvolumeclaims", claim, static item => item["metadata"]!.AsObject().Remove("labels"));
+            Lab.Set.Cluster.Change("default", "persistentvolumeclaims", claim, static item =>
+                item["metadata"]!.AsObject().Remove("labels")
+            );
         }
 
         PetSetObservation observation = await Lab.ObserveAsync();
-        Assert.Equal(["data-consul-0", "data-consul-1", "data-consul-2", "data-consul-3"], observation.Claims.Select(static claim => claim.Name));
+        Assert.Equal(
+            ["data-consul-0", "data-consul-1", "data-consul-2", "data-consul-3"],
+            observation.Claims.Select(static claim => claim.Name)
+        );
     }
 
     /// <summary>After a StatefulSet was replaced, a command once reported that its servers do not exist.</summary>
@@ -103,7 +117,9 @@ public class PetSetObserverTests : FakeClusterTest
         PetSetObservation observation = await Lab.ObserveAsync();
         Assert.Equal("consul-2", observation.Consul?.AnsweredBy);
         Assert.Equal(2, Lab.Details.Count);
-        Assert.All(Lab.Details, static detail => Assert.Contains("connection refused", detail, StringComparison.Ordinal));
+        Assert.All(Lab.Details, static detail =>
+            Assert.Contains("connection refused", detail, StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -132,7 +148,10 @@ public class PetSetObserverTests : FakeClusterTest
     public async Task Health_of_an_unhealthy_cluster_is_read()
     {
         Lab.Set.Consul.Peers[1] = Lab.Set.Consul.Peers[1] with { IsHealthy = false };
-        Assert.Equal((2, 0), ((await Lab.ObserveAsync()).ToPetSet() is var set ? (set.HealthyVoters, set.FailureTolerance) : default));
+        Assert.Equal(
+            (2, 0),
+            ((await Lab.ObserveAsync()).ToPetSet() is var set ? (set.HealthyVoters, set.FailureTolerance) : default)
+        );
     }
 
     [Fact]
@@ -172,8 +191,9 @@ public class PetSetObserverTests : FakeClusterTest
         Lab.Set.ProxyIsForbidden = true;
         ConsulPetsException exception = await FailsAsync(ErrorId.KubernetesForbidden, () => Lab.ObserveAsync());
         Assert.Contains("get pods/proxy", exception.Message, StringComparison.Ordinal);
-        Assert.All(Lab.Server.Requests.Where(static request => request.Path.Contains("/proxy/", StringComparison.Ordinal)), static request =>
-            Assert.Contains("consul-0", request.Path, StringComparison.Ordinal)
+        Assert.All(
+            Lab.Server.Requests.Where(static request => request.Path.Contains("/proxy/", StringComparison.Ordinal)),
+            static request => Assert.Contains("consul-0", request.Path, StringComparison.Ordinal)
         );
     }
 
@@ -184,9 +204,14 @@ public class PetSetObserverTests : FakeClusterTest
         PetSetObservation observation = await Lab.ObserveAsync();
         Assert.Equal(
             [null, "blue", null],
-            observation.Pods.Select(pod => new ServerMatcher(observation).Member(pod)!.Name is var name && name == pod.Name ? null : name)
+            observation.Pods.Select(pod =>
+                new ServerMatcher(observation).Member(pod)!.Name is var name && name == pod.Name ? null : name
+            )
         );
-        Assert.Equal(["consul-1"], observation.Pods.Where(static pod => pod.AgentNodeId is not null).Select(static pod => pod.Name));
+        Assert.Equal(
+            ["consul-1"],
+            observation.Pods.Where(static pod => pod.AgentNodeId is not null).Select(static pod => pod.Name)
+        );
     }
 
     [Fact]
@@ -217,7 +242,9 @@ public class PetSetObserverTests : FakeClusterTest
         Assert.Equal(isJoined, new ServerMatcher(observation).Member(observation.Pods[1]) is not null);
         Assert.Equal(
             ["consul-1"],
-            Lab.Server.Requests.Where(static request => request.Path.EndsWith("/v1/agent/self", StringComparison.Ordinal))
+            Lab.Server.Requests.Where(static request =>
+                    request.Path.EndsWith("/v1/agent/self", StringComparison.Ordinal)
+                )
                 .Select(static request => request.Path.Split(':')[1])
         );
     }
@@ -225,7 +252,11 @@ public class PetSetObserverTests : FakeClusterTest
     [Fact]
     public async Task Views_of_all_agents_are_merged()
     {
-        Lab.Set.Consul.Views["consul-2"] = [.. Lab.Set.Consul.Members, new FakeMember("consul-7", "10.1.1.7", "seven", 3)];
+        Lab.Set.Consul.Views["consul-2"] =
+        [
+            .. Lab.Set.Consul.Members,
+            new FakeMember("consul-7", "10.1.1.7", "seven", 3),
+        ];
         Assert.DoesNotContain((await Lab.ObserveAsync()).Consul!.Members, static member => member.Name == "consul-7");
         PetSetObservation all = await Lab.ObserveAsync(new ConsulQuestions(Wan: true, EveryAgent: true));
         Assert.Contains(all.Consul!.Members, static member => member.Name == "consul-7");
@@ -245,7 +276,9 @@ public class PetSetObserverTests : FakeClusterTest
     [Fact]
     public async Task Missing_set_is_not_found()
     {
-        ConsulPetsException exception = await FailsAsync(ErrorId.PetSetNotFound, () => Lab.Observer.GetWorkloadAsync("default", "nobody", Token));
+        ConsulPetsException exception = await FailsAsync(ErrorId.PetSetNotFound, () =>
+            Lab.Observer.GetWorkloadAsync("default", "nobody", Token)
+        );
         Assert.Equal("default/nobody", exception.Target);
     }
 
@@ -261,9 +294,14 @@ public class PetSetObserverTests : FakeClusterTest
                     ["name"] = "consul-r1",
                     ["namespace"] = "default",
                     ["labels"] = Lab.Set.Workload["metadata"]!["labels"]!.DeepClone(),
-                    ["ownerReferences"] = new JsonArray(new JsonObject { ["uid"] = Lab.Set.Uid, ["controller"] = true }),
+                    ["ownerReferences"] = new JsonArray(
+                        new JsonObject { ["uid"] = Lab.Set.Uid, ["controller"] = true }
+                    ),
                 },
-                ["data"] = new JsonObject { ["spec"] = new JsonObject { ["template"] = Lab.Set.Workload["spec"]!["template"]!.DeepClone() } },
+                ["data"] = new JsonObject
+                {
+                    ["spec"] = new JsonObject { ["template"] = Lab.Set.Workload["spec"]!["template"]!.DeepClone() },
+                },
             }
         );
         ShowNothing("nginx");
@@ -281,7 +319,11 @@ public class PetSetObserverTests : FakeClusterTest
         Lab.Server.On("GET", ".*/configmaps/config", call =>
             status == 200
                 ? call.AnswerAsync(200, """{"metadata":{"name":"config"},"data":{"c.hcl":"server = true"}}""")
-                : call.StatusAsync(403, "Forbidden", "configmaps \"config\" is forbidden: User \"u\" cannot get resource \"configmaps\"")
+                : call.StatusAsync(
+                    403,
+                    "Forbidden",
+                    "configmaps \"config\" is forbidden: User \"u\" cannot get resource \"configmaps\""
+                )
         );
         if (status == 200)
         {
@@ -290,8 +332,16 @@ public class PetSetObserverTests : FakeClusterTest
         }
 
         ConsulPetsException exception = await FailsAsync(ErrorId.PetSetNotFound, Lab.WorkloadAsync);
-        Assert.Contains("runs Consul, but nothing shows that it runs Consul servers", exception.Message, StringComparison.Ordinal);
-        Assert.Contains("kubectl label statefulset consul app.kubernetes.io/component=server", exception.RecommendedAction, StringComparison.Ordinal);
+        Assert.Contains(
+            "runs Consul, but nothing shows that it runs Consul servers",
+            exception.Message,
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "kubectl label statefulset consul app.kubernetes.io/component=server",
+            exception.RecommendedAction,
+            StringComparison.Ordinal
+        );
         Assert.Empty(await Lab.Observer.FindWorkloadsAsync("default", null, Token));
     }
 

@@ -4,10 +4,21 @@ namespace ConsulPets.Engine.Tests.Observing;
 
 public class PetSetWaiterTests
 {
-    private static WaitVerdict JudgeStable(PetSetObservation observation) => WaitRules.Judge(WaitCondition.Stable, observation);
+    private static WaitVerdict JudgeStable(PetSetObservation observation) =>
+        WaitRules.Judge(WaitCondition.Stable, observation);
 
-    private static Task<PetSetObservation> WaitAsync(ClusterConnection cluster, ObservedWorkload workload, int seconds) =>
-        new PetSetWaiter(cluster).WaitAsync(workload, JudgeStable, "was not stable", TimeSpan.FromSeconds(seconds), Token);
+    private static Task<PetSetObservation> WaitAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        int seconds
+    ) =>
+        new PetSetWaiter(cluster).WaitAsync(
+            workload,
+            JudgeStable,
+            "was not stable",
+            TimeSpan.FromSeconds(seconds),
+            Token
+        );
 
     [Fact]
     public async Task Wait_returns_at_once_if_the_condition_is_met()
@@ -41,8 +52,13 @@ public class PetSetWaiterTests
         await using FakeClusterFixture lab = await StartAsync(clock: TestClock.Skipping());
         lab.Set.Consul.Peers[2] = lab.Set.Consul.Peers[2] with { IsHealthy = false };
         ObservedWorkload workload = await lab.WorkloadAsync();
-        ConsulPetsException exception = await FailsAsync(ErrorId.WaitTimedOut, () => WaitAsync(lab.Cluster, workload, seconds: 5));
-        Assert.Equal("'default/consul' was not stable within 5 seconds: consul-2 is not healthy yet.", exception.Message);
+        ConsulPetsException exception = await FailsAsync(ErrorId.WaitTimedOut, () =>
+            WaitAsync(lab.Cluster, workload, seconds: 5)
+        );
+        Assert.Equal(
+            "'default/consul' was not stable within 5 seconds: consul-2 is not healthy yet.",
+            exception.Message
+        );
         Assert.Equal(ErrorKind.OperationTimeout, exception.Kind);
     }
 
@@ -51,7 +67,13 @@ public class PetSetWaiterTests
     {
         await using FakeClusterFixture lab = await StartAsync(clock: TestClock.Skipping());
         ObservedWorkload workload = await lab.WorkloadAsync();
-        lab.Server.FailNext(1, "GET", ".*/statefulsets/consul", 429, KubernetesStatus.Make(429, "TooManyRequests", "slow down").ToJsonString());
+        lab.Server.FailNext(
+            1,
+            "GET",
+            ".*/statefulsets/consul",
+            429,
+            KubernetesStatus.Make(429, "TooManyRequests", "slow down").ToJsonString()
+        );
         var reasons = new List<string>();
         await WaitAsync(lab.Cluster with { OnWaiting = reasons.Add }, workload, seconds: 60);
         Assert.Contains("throttling", Assert.Single(reasons), StringComparison.Ordinal);
@@ -75,18 +97,26 @@ public class PetSetWaiterTests
         await using FakeClusterFixture lab = await FakeClusterFixture.StartAsync();
         if (how == "it is gone")
         {
-            lab.Server.FailNext(1, "GET", "/api/v1/namespaces/default/pods", 410, KubernetesStatus.Make(410, "Expired", "too old").ToJsonString());
+            lab.Server.FailNext(
+                1,
+                "GET",
+                "/api/v1/namespaces/default/pods",
+                410,
+                KubernetesStatus.Make(410, "Expired", "too old").ToJsonString()
+            );
         }
         else if (how == "it is broken off")
         {
             lab.Server.DropConnection(1, "GET", "/api/v1/namespaces/default/pods");
         }
 
-        await using ClusterEvents events = new ClusterEvents(lab.Cluster with { Clock = TestClock.Skipping() }, "default").Watch(
-            KubernetesResource.Pods,
-            null,
-            null
-        );
+        await using ClusterEvents events = new ClusterEvents(
+            lab.Cluster with
+            {
+                Clock = TestClock.Skipping(),
+            },
+            "default"
+        ).Watch(KubernetesResource.Pods, null, null);
         await lab.Server.Watches.OpenedAsync("pods");
         if (how == "it ends")
         {
@@ -96,6 +126,9 @@ public class PetSetWaiterTests
 
         lab.Set.SetReady("consul-1", true);
         await events.NextAsync(Timeout.InfiniteTimeSpan, Token).WaitAsync(TimeSpan.FromSeconds(30));
-        Assert.True(how != "it is gone" || lab.Details.Any(static detail => detail.Contains("too old", StringComparison.Ordinal)));
+        Assert.True(
+            how != "it is gone"
+                || lab.Details.Any(static detail => detail.Contains("too old", StringComparison.Ordinal))
+        );
     }
 }

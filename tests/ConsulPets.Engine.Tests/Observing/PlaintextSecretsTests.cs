@@ -52,7 +52,10 @@ public class PlaintextSecretsTests
                     ["kind"] = "StatefulSet",
                     ["spec"] = new JsonObject
                     {
-                        ["template"] = new JsonObject { ["spec"] = new JsonObject { ["containers"] = new JsonArray(JsonNode.Parse(container)) } },
+                        ["template"] = new JsonObject
+                        {
+                            ["spec"] = new JsonObject { ["containers"] = new JsonArray(JsonNode.Parse(container)) },
+                        },
                     },
                 }
             )
@@ -71,20 +74,37 @@ public class PlaintextSecretsTests
         Assert.Null(Refused(map));
         Assert.Equal("s3cret", Assert.Single(PlaintextSecrets.In(map)).Value.Split(' ')[^1]);
         Assert.NotNull(SettingsOverlay.Between([], JsonNode.Parse(settings)!.AsObject()).Impossible);
-        Assert.DoesNotContain("s3cret", JsonNode.Parse(SecretPatterns.Substitute(settings))!.ToJsonString(), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "s3cret",
+            JsonNode.Parse(SecretPatterns.Substitute(settings))!.ToJsonString(),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void Certificate_is_not_reported_as_a_secret() =>
-        Assert.Empty(PlaintextSecrets.In(new JsonObject { ["data"] = $"-----BEGIN CERTIFICATE-----\nMII{new string('c', 61)}\n-----END CERTIFICATE-----" }));
+        Assert.Empty(
+            PlaintextSecrets.In(
+                new JsonObject
+                {
+                    ["data"] = $"-----BEGIN CERTIFICATE-----\nMII{new string('c', 61)}\n-----END CERTIFICATE-----",
+                }
+            )
+        );
 
     [Theory]
     [InlineData("""{"command":["sh","-c","TLS_SECRET=consul-tls start"]}""")]
     [InlineData("""{"args":["-tls-secret","consul-tls"]}""")]
     [InlineData("""{"env":[{"name":"TOPOLOGY_KEY","value":"zone"}]}""")]
-    [InlineData("""{"args":["{\"license\":\"oss\",\"http\":\"http://localhost:8080\",\"notes\":\"ops@example.com\"}"]}""")]
+    [InlineData(
+        """{"args":["{\"license\":\"oss\",\"http\":\"http://localhost:8080\",\"notes\":\"ops@example.com\"}"]}"""
+    )]
     public void Name_that_only_resembles_a_secret_is_not_reported(string container) =>
-        Assert.Empty(PlaintextSecrets.In(JsonNode.Parse($$"""{"spec":{"template":{"spec":{"containers":[{{container}}] } } } }""")!.AsObject()));
+        Assert.Empty(
+            PlaintextSecrets.In(
+                JsonNode.Parse($$"""{"spec":{"template":{"spec":{"containers":[{{container}}] } } } }""")!.AsObject()
+            )
+        );
 
     private static string? Refused(JsonObject item) => PlaintextSecrets.Refused(PlaintextSecrets.In(item));
 }

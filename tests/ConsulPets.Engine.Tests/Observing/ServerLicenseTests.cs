@@ -15,7 +15,11 @@ public sealed class ServerLicenseTests : FakeClusterTest
     {
         Lab.Set.Cluster.Put(
             "configmaps",
-            JsonSerializer.SerializeToNode(new { metadata = new { name = "extra", @namespace = "default" }, data = new { file } })!.AsObject()
+            JsonSerializer
+                .SerializeToNode(
+                    new { metadata = new { name = "extra", @namespace = "default" }, data = new { file } }
+                )!
+                .AsObject()
         );
         JsonElement template = JsonSerializer.Deserialize<JsonElement>(
             """{"spec":{"volumes":[{"name":"config","configMap":{"name":"extra"}},{"name":"license","secret":{"secretName":"license"}}]}}"""
@@ -23,9 +27,21 @@ public sealed class ServerLicenseTests : FakeClusterTest
         JsonElement server = JsonSerializer.Deserialize<JsonElement>(
             $$"""{"args":[{{JsonSerializer.Serialize(argument)}}],"volumeMounts":[{"name":"license","mountPath":"/license/"}]}"""
         );
-        JsonObject spec = HelperPod.Spec(template, server, new JsonObject { ["env"] = new JsonArray(), ["volumeMounts"] = new JsonArray() });
-        HelperPod.AddLicense(spec, template, server, await ServerLicense.ConfiguredPathAsync(Lab.Cluster, await Lab.WorkloadAsync(), template, Token));
-        Assert.Equal(isCopied ? "/license/key" : null, (string?)spec.ObjectsAt("containers[].env[]").SingleOrDefault()?["value"]);
+        JsonObject spec = HelperPod.Spec(
+            template,
+            server,
+            new JsonObject { ["env"] = new JsonArray(), ["volumeMounts"] = new JsonArray() }
+        );
+        HelperPod.AddLicense(
+            spec,
+            template,
+            server,
+            await ServerLicense.ConfiguredPathAsync(Lab.Cluster, await Lab.WorkloadAsync(), template, Token)
+        );
+        Assert.Equal(
+            isCopied ? "/license/key" : null,
+            (string?)spec.ObjectsAt("containers[].env[]").SingleOrDefault()?["value"]
+        );
         Assert.Equal(isCopied ? "license" : null, (string?)spec.ObjectsAt("volumes[]").SingleOrDefault()?["name"]);
     }
 }

@@ -20,7 +20,13 @@ public class WorkloadReaderTests
             ["ports"] = new JsonArray([
                 .. ports
                     .Split(',', StringSplitOptions.RemoveEmptyEntries)
-                    .Select(static port => (JsonNode)new JsonObject { ["containerPort"] = int.Parse(port, System.Globalization.CultureInfo.InvariantCulture) }),
+                    .Select(static port =>
+                        (JsonNode)
+                            new JsonObject
+                            {
+                                ["containerPort"] = int.Parse(port, System.Globalization.CultureInfo.InvariantCulture),
+                            }
+                    ),
             ]),
         };
         Assert.Equal(new ConsulPort(scheme, number), ApiPorts.Of(Json(container)).Port);
@@ -40,7 +46,9 @@ public class WorkloadReaderTests
               "volumes":[{"name":"b","persistentVolumeClaim":{"claimName":"backups"}},{"name":"d","persistentVolumeClaim":{"claimName":"data"}}]}}
             """
         )!;
-        pod["spec"]!["containers"]![0]!["args"] = new JsonArray([.. arguments.Split(',').Select(static argument => (JsonNode)argument)]);
+        pod["spec"]!["containers"]![0]!["args"] = new JsonArray([
+            .. arguments.Split(',').Select(static argument => (JsonNode)argument),
+        ]);
         ObservedPod read = WorkloadReader.Pod(Json(pod));
         Assert.Equal((folder, claim), (read.DataFolder, read.DataClaim));
     }
@@ -88,7 +96,9 @@ public class WorkloadReaderTests
               "lastState":{"terminated":{"exitCode":1,"startedAt":"2026-11-22T20:00:00Z","finishedAt":"2026-11-22T20:01:02Z"}}}]}}
             """
         )!;
-        pod["status"]!["containerStatuses"]![0]!["state"]!["running"]!["startedAt"] = DateTimeOffset.UtcNow.AddSeconds(-seconds);
+        pod["status"]!["containerStatuses"]![0]!["state"]!["running"]!["startedAt"] = DateTimeOffset.UtcNow.AddSeconds(
+            -seconds
+        );
         Assert.Equal(counts, WorkloadReader.Pod(Json(pod)).LastExit is not null);
     }
 
@@ -108,12 +118,24 @@ public class WorkloadReaderTests
         Assert.Equal("a=b,k in (x,y),l notin (z),m,!o", read.Selector);
         Assert.Equal(
             (1, 2, 4, true, false, "r"),
-            (read.Replicas, read.FirstOrdinal, read.Partition, read.HostNetwork, read.ControllerIsCurrent, read.UpdateRevision)
+            (
+                read.Replicas,
+                read.FirstOrdinal,
+                read.Partition,
+                read.HostNetwork,
+                read.ControllerIsCurrent,
+                read.UpdateRevision
+            )
         );
     }
 
     [Theory]
-    [InlineData("""{"phase":"Running","containerStatuses":[{"name":"c","state":{"running":{}}}]}""", "Running", null, true)]
+    [InlineData(
+        """{"phase":"Running","containerStatuses":[{"name":"c","state":{"running":{}}}]}""",
+        "Running",
+        null,
+        true
+    )]
     [InlineData(
         """{"phase":"Pending","containerStatuses":[{"name":"c","state":{"waiting":{"reason":"ImagePullBackOff","message":"no such image"}}}]}""",
         "ImagePullBackOff",

@@ -11,12 +11,24 @@ public class ImageCheckerTests
 
     [Theory]
     [InlineData("hashicorp/consul:1.21.4", "{}", null)]
-    [InlineData("acme/discovery:7", """{"exitCode":0,"message":"Cannot create /tmp/consul-test.\nConsul v1.22.0\nProtocol 2\n"}""", null)]
+    [InlineData(
+        "acme/discovery:7",
+        """{"exitCode":0,"message":"Cannot create /tmp/consul-test.\nConsul v1.22.0\nProtocol 2\n"}""",
+        null
+    )]
     [InlineData("acme/discovery:7", """{"exitCode":0,"message":"Consul v1.8.7\n"}""", ErrorId.ConsulDowngrade)]
-    [InlineData("acme/distroless:7", """{"exitCode":128,"message":"exec: \"sh\": executable file not found in $PATH"}""", null)]
+    [InlineData(
+        "acme/distroless:7",
+        """{"exitCode":128,"message":"exec: \"sh\": executable file not found in $PATH"}""",
+        null
+    )]
     [InlineData("nginx", """{"exitCode":127,"message":"sh: 1: consul: not found"}""", ErrorId.ImageNotUsable)]
     [InlineData("hashicorp/consl:1.22.0", NotFound, ErrorId.ImageNotUsable)]
-    [InlineData("acme/discovery:7", """{"phase":"Failed","reason":"Evicted","message":"The node was low on resource: memory."}""", ErrorId.ImageNotChecked)]
+    [InlineData(
+        "acme/discovery:7",
+        """{"phase":"Failed","reason":"Evicted","message":"The node was low on resource: memory."}""",
+        ErrorId.ImageNotChecked
+    )]
     [InlineData("hashicorp/consul:1.22.0", """{"phase":"Failed","reason":"Evicted"}""", null)]
     [InlineData("acme/discovery:7", "forbidden", ErrorId.ImageNotChecked)]
     [InlineData("hashicorp/consul:1.22.0", "forbidden", null)]
@@ -42,11 +54,15 @@ public class ImageCheckerTests
 
             if (end == "forbidden" || lab.Set.Cluster.Find("default", "pods", "consul-image-check") is not null)
             {
-                return end == "forbidden" ? call.StatusAsync(403, "Forbidden", "exceeded quota") : call.StatusAsync(409, "AlreadyExists", "it exists");
+                return end == "forbidden"
+                    ? call.StatusAsync(403, "Forbidden", "exceeded quota")
+                    : call.StatusAsync(409, "AlreadyExists", "it exists");
             }
 
             JsonObject pod = call.Json();
-            JsonNode status = JsonNode.Parse((string?)pod["spec"]!["containers"]![0]!["command"]![0] == "consul" ? """{"exitCode":0}""" : end)!;
+            JsonNode status = JsonNode.Parse(
+                (string?)pod["spec"]!["containers"]![0]!["command"]![0] == "consul" ? """{"exitCode":0}""" : end
+            )!;
             pod["status"] = status["exitCode"] is null
                 ? status
                 : new JsonObject
@@ -80,6 +96,9 @@ public class ImageCheckerTests
         }
 
         Assert.Equal(error is null && image == "hashicorp/consul:1.22.0" ? 1 : 0, lab.Warnings.Count);
-        Assert.Equal(image == "hashicorp/consul:1.21.4", lab.Set.Cluster.Find("default", "pods", "consul-image-check") is not null);
+        Assert.Equal(
+            image == "hashicorp/consul:1.21.4",
+            lab.Set.Cluster.Find("default", "pods", "consul-image-check") is not null
+        );
     }
 }

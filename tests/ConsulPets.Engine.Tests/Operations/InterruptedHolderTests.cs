@@ -17,14 +17,20 @@ public sealed class InterruptedHolderTests : FakeClusterTest
         ClusterConnection cluster = Lab.Cluster with { Clock = clock };
         ConsulClient agent = cluster.Agent(workload, (await cluster.Observer.PodsAsync(workload, Token))[0]);
 
-        await FailsAsync(ErrorId.LeaseLost, () => new StepRunner(cluster, workload, "The test of").RunAsync(WriteAsync, Token));
+        await FailsAsync(ErrorId.LeaseLost, () =>
+            new StepRunner(cluster, workload, "The test of").RunAsync(WriteAsync, Token)
+        );
 
-        Assert.DoesNotContain(Lab.Server.Writes, static write => write.Path.Contains("/pods/", StringComparison.Ordinal));
+        Assert.DoesNotContain(Lab.Server.Writes, static write =>
+            write.Path.Contains("/pods/", StringComparison.Ordinal)
+        );
 
         Task WriteAsync(CancellationToken running)
         {
             clock.Freeze(TimeSpan.FromSeconds(15), isAsleep);
-            return isForConsul ? agent.JoinAsync("consul-1", running) : cluster.Api.DeleteAsync(KubernetesResource.Pods, "default", "consul-1", null, running);
+            return isForConsul
+                ? agent.JoinAsync("consul-1", running)
+                : cluster.Api.DeleteAsync(KubernetesResource.Pods, "default", "consul-1", null, running);
         }
     }
 
@@ -54,20 +60,35 @@ public sealed class InterruptedHolderTests : FakeClusterTest
         ObservedWorkload workload = await Lab.WorkloadAsync() with { ClaimTemplates = ["data"] };
         Lab.Set.Cluster.Put(
             "leases",
-            Json("""{"metadata":{"name":"consul-consulpets","namespace":"default"},"spec":{"holderIdentity":"killed","leaseDurationSeconds":0}}""")
+            Json(
+                """{"metadata":{"name":"consul-consulpets","namespace":"default"},"spec":{"holderIdentity":"killed","leaseDurationSeconds":0}}"""
+            )
         );
         Lab.Set.Cluster.Put("pods", Helper("consul-image-check-1", workload));
         Lab.Set.Cluster.Put("pods", Helper("other-image-check", workload with { Uid = "other" }));
-        Lab.Set.Cluster.Put("pods", Helper("data-consul-2-start", HelperPod.Owner(KubernetesResource.Claims, "data-consul-2", "claim")));
-        Lab.Set.Cluster.Put("pods", Helper("data-other-2-start", HelperPod.Owner(KubernetesResource.Claims, "data-other-2", "other claim")));
-        Lab.Set.Cluster.Put("pods", Helper("consul-1-repair", HelperPod.Owner(KubernetesResource.Pods, "consul-1", "pod")));
-        Lab.Set.Cluster.Change("default", "pods", "consul-0", static pod => pod["metadata"]!["labels"]![PetSetLabels.ManagedBy] = PetSetLabels.Manager);
+        Lab.Set.Cluster.Put(
+            "pods",
+            Helper("data-consul-2-start", HelperPod.Owner(KubernetesResource.Claims, "data-consul-2", "claim"))
+        );
+        Lab.Set.Cluster.Put(
+            "pods",
+            Helper("data-other-2-start", HelperPod.Owner(KubernetesResource.Claims, "data-other-2", "other claim"))
+        );
+        Lab.Set.Cluster.Put(
+            "pods",
+            Helper("consul-1-repair", HelperPod.Owner(KubernetesResource.Pods, "consul-1", "pod"))
+        );
+        Lab.Set.Cluster.Change("default", "pods", "consul-0", static pod =>
+            pod["metadata"]!["labels"]![PetSetLabels.ManagedBy] = PetSetLabels.Manager
+        );
 
         await new StepRunner(Lab.Cluster, workload, "The test of").RunAsync(static _ => Task.CompletedTask, Token);
 
         Assert.Equal(
             ["consul-1-repair", "consul-image-check-1", "data-consul-2-start"],
-            Lab.Server.Writes.Where(static write => write.Method == "DELETE").Select(static write => Path.GetFileName(write.Path)).Order(StringComparer.Ordinal)
+            Lab.Server.Writes.Where(static write => write.Method == "DELETE")
+                .Select(static write => Path.GetFileName(write.Path))
+                .Order(StringComparer.Ordinal)
         );
     }
 
@@ -77,7 +98,11 @@ public sealed class InterruptedHolderTests : FakeClusterTest
         Lab.Set.RemakesPods = false;
         Lab.Server.FailNext(1, "DELETE", "/api/v1/namespaces/default/pods/helper", 500, "{}");
 
-        await new ShortPod(Lab.Cluster).UseAsync(Helper("helper", await Lab.WorkloadAsync()), static _ => Task.FromResult(true), Token);
+        await new ShortPod(Lab.Cluster).UseAsync(
+            Helper("helper", await Lab.WorkloadAsync()),
+            static _ => Task.FromResult(true),
+            Token
+        );
 
         Assert.Null(Lab.Set.Cluster.Find("default", "pods", "helper"));
     }
@@ -88,11 +113,22 @@ public sealed class InterruptedHolderTests : FakeClusterTest
     [InlineData(500)]
     public async Task Lease_is_released_although_the_first_attempt_fails(int status)
     {
-        Lab.Server.FailNext(1, "PUT", ".*/leases/consul-consulpets", status, KubernetesStatus.Make(status, "Conflict", "not now").ToJsonString());
+        Lab.Server.FailNext(
+            1,
+            "PUT",
+            ".*/leases/consul-consulpets",
+            status,
+            KubernetesStatus.Make(status, "Conflict", "not now").ToJsonString()
+        );
 
-        await new StepRunner(Lab.Cluster with { Clock = clock }, await Lab.WorkloadAsync(), "The test of").RunAsync(static _ => Task.CompletedTask, Token);
+        await new StepRunner(Lab.Cluster with { Clock = clock }, await Lab.WorkloadAsync(), "The test of").RunAsync(
+            static _ => Task.CompletedTask,
+            Token
+        );
 
-        Assert.Empty((string)Lab.Set.Cluster.Find("default", "leases", "consul-consulpets")!["spec"]!["holderIdentity"]!);
+        Assert.Empty(
+            (string)Lab.Set.Cluster.Find("default", "leases", "consul-consulpets")!["spec"]!["holderIdentity"]!
+        );
     }
 
     private static JsonObject Json(string text) => JsonNode.Parse(text)!.AsObject();
@@ -100,5 +136,11 @@ public sealed class InterruptedHolderTests : FakeClusterTest
     private static JsonObject Helper(string name, ObservedWorkload owner) => Helper(name, HelperPod.Owner(owner));
 
     private static JsonObject Helper(string name, JsonObject owner) =>
-        HelperPod.Build(name, "default", owner, System.Text.Json.JsonDocument.Parse("{}").RootElement, Json("""{"containers":[]}"""));
+        HelperPod.Build(
+            name,
+            "default",
+            owner,
+            System.Text.Json.JsonDocument.Parse("{}").RootElement,
+            Json("""{"containers":[]}""")
+        );
 }

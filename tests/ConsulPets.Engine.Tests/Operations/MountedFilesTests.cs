@@ -11,7 +11,9 @@ public class MountedFilesTests
     private const string Info = """{"log_level":"info","leave_on_terminate":false}""";
 
     private static readonly ObservedWorkload Workload = WorkloadReader.Workload(
-        JsonElement.Parse($$$"""{"metadata":{"name":"chart"},"spec":{"template":{{{Pod("new", "/consul/config")}}}}}"""),
+        JsonElement.Parse(
+            $$$"""{"metadata":{"name":"chart"},"spec":{"template":{{{Pod("new", "/consul/config")}}}}}"""
+        ),
         PetSetKind.StatefulSet
     );
 
@@ -26,19 +28,37 @@ public class MountedFilesTests
     [InlineData("""{"b":{"c":1}}""", """{}""", "", "b")]
     [InlineData("""{"service":{"name":"a"}}""", """{"service":{"name":"b"}}""", "", "service")]
     [InlineData("""{}""", """{"telemetry":{"circonus_api_token":"a"}}""", "", "telemetry")]
-    public void Later_file_can_only_add_and_override(string mounted, string wanted, string overlay, string? impossible) =>
-        Assert.Equal((overlay, impossible), SettingsOverlay.Between(JsonNode.Parse(mounted)!.AsObject(), JsonNode.Parse(wanted)!.AsObject()));
+    public void Later_file_can_only_add_and_override(
+        string mounted,
+        string wanted,
+        string overlay,
+        string? impossible
+    ) =>
+        Assert.Equal(
+            (overlay, impossible),
+            SettingsOverlay.Between(JsonNode.Parse(mounted)!.AsObject(), JsonNode.Parse(wanted)!.AsObject())
+        );
 
     [Theory]
     [InlineData("/consul/config", "", true, "Reload")]
     [InlineData("/consul/config", "", false, "Restart")]
     [InlineData("/consul/tmp/extra-config", "", true, "Restart")]
     [InlineData("/consul/config", ",\"subPath\":\"server.json\"", true, "NewPod")]
-    public void Edit_of_Helm_is_reloaded_only_if_its_history_shows_it_and_Consul_reads_the_folder(string folder, string mount, bool hasHistory, string way)
+    public void Edit_of_Helm_is_reloaded_only_if_its_history_shows_it_and_Consul_reads_the_folder(
+        string folder,
+        string mount,
+        bool hasHistory,
+        string way
+    )
     {
         MountedFiles files = Files(Info.Replace("info", "debug", StringComparison.Ordinal), hasHistory, folder, mount);
 
-        PodChange change = files.Compare(Pod("old", folder, mount), new(new ServerUpdate([])), isRolledOut: false, new Version(1, 22));
+        PodChange change = files.Compare(
+            Pod("old", folder, mount),
+            new(new ServerUpdate([])),
+            isRolledOut: false,
+            new Version(1, 22)
+        );
 
         Assert.Equal(way, $"{change.Update.Way}");
     }
@@ -47,19 +67,30 @@ public class MountedFilesTests
     [InlineData("info", "debug", true, false)]
     [InlineData("info", "debug", false, true)]
     [InlineData("false", "true", true, true)]
-    public void Report_after_a_reload_counts_only_if_the_setting_is_known_to_be_the_same(string text, string other, bool hasHistory, bool isUncertain) =>
+    public void Report_after_a_reload_counts_only_if_the_setting_is_known_to_be_the_same(
+        string text,
+        string other,
+        bool hasHistory,
+        bool isUncertain
+    ) =>
         Assert.Equal(
             isUncertain,
-            Files(Info.Replace(text, other, StringComparison.Ordinal), hasHistory).MapThatMayHaveChanged(Pod("old", "/consul/config"), "leave_on_terminate")
+            Files(Info.Replace(text, other, StringComparison.Ordinal), hasHistory)
+                .MapThatMayHaveChanged(Pod("old", "/consul/config"), "leave_on_terminate")
                 is not null
         );
 
     [Theory]
     [InlineData("""{"log_level":"info","log_level":"warn"}""", "Restart")]
-    [InlineData("""{"log_level":"info","leave_on_terminate":false,"checks":[{"name":"a","ttl":"2s"},{"name":"a","ttl":"1s"}]}""", "Reload")]
+    [InlineData(
+        """{"log_level":"info","leave_on_terminate":false,"checks":[{"name":"a","ttl":"2s"},{"name":"a","ttl":"1s"}]}""",
+        "Reload"
+    )]
     public void Repeated_names_hide_no_change(string present, string way)
     {
-        string released = present.Replace("2s", "3s", StringComparison.Ordinal).Replace("warn", "info", StringComparison.Ordinal);
+        string released = present
+            .Replace("2s", "3s", StringComparison.Ordinal)
+            .Replace("warn", "info", StringComparison.Ordinal);
 
         Assert.Equal(way, Way(Files(present, [Revision("old", released, null)])));
     }
@@ -67,15 +98,25 @@ public class MountedFilesTests
     [Fact]
     public void Server_that_started_after_a_later_upgrade_restarts()
     {
-        HelmRevision[] history = [Revision("old", Info, DateTimeOffset.UnixEpoch), Revision("between", "{}", DateTimeOffset.UnixEpoch.AddDays(1))];
+        HelmRevision[] history =
+        [
+            Revision("old", Info, DateTimeOffset.UnixEpoch),
+            Revision("between", "{}", DateTimeOffset.UnixEpoch.AddDays(1)),
+        ];
 
         Assert.Equal("Restart", Way(Files(Info.Replace("info", "debug", StringComparison.Ordinal), history)));
     }
 
-    private static string Way(MountedFiles files) => $"{files.Compare(Pod("old", "/consul/config"), new(new ServerUpdate([])), false, null).Update.Way}";
+    private static string Way(MountedFiles files) =>
+        $"{files.Compare(Pod("old", "/consul/config"), new(new ServerUpdate([])), false, null).Update.Way}";
 
     private static HelmRevision Revision(string checksum, string settings, DateTimeOffset? created) =>
-        new(created, $"# {checksum}\napiVersion: v1\nkind: ConfigMap\nmetadata: {{ name: config }}\ndata: {{ server.json: '{settings}' }}", default);
+        new(
+            created,
+            $"# {checksum}\napiVersion: v1\nkind: ConfigMap\nmetadata: {{ name: config }}\n"
+                + $"data: {{ server.json: '{settings}' }}",
+            default
+        );
 
     private static JsonElement Pod(string checksum, string folder, string mount = "") =>
         JsonElement.Parse(
@@ -87,15 +128,29 @@ public class MountedFilesTests
             """
         );
 
-    private static MountedFiles Files(string present, bool hasHistory, string folder = "/consul/config", string mount = "") =>
-        Files(present, hasHistory ? [Revision("old", Info, null)] : [], folder, mount);
+    private static MountedFiles Files(
+        string present,
+        bool hasHistory,
+        string folder = "/consul/config",
+        string mount = ""
+    ) => Files(present, hasHistory ? [Revision("old", Info, null)] : [], folder, mount);
 
-    private static MountedFiles Files(string present, HelmRevision[] history, string folder = "/consul/config", string mount = "")
+    private static MountedFiles Files(
+        string present,
+        HelmRevision[] history,
+        string folder = "/consul/config",
+        string mount = ""
+    )
     {
         JsonNode map = JsonNode.Parse(
             """{"metadata":{"managedFields":[{"manager":"helm","time":"2026-01-02T00:00:00Z","fieldsV1":{"f:data":{"f:server.json":{}}}}]},"data":{}}"""
         )!;
         map["data"]!["server.json"] = present;
-        return new(Workload, Pod("new", folder, mount), new Dictionary<string, JsonElement> { ["config"] = JsonSerializer.SerializeToElement(map) }, history);
+        return new(
+            Workload,
+            Pod("new", folder, mount),
+            new Dictionary<string, JsonElement> { ["config"] = JsonSerializer.SerializeToElement(map) },
+            history
+        );
     }
 }

@@ -6,7 +6,11 @@ namespace ConsulPets.Engine.Tests.Operations;
 /// <summary>Restarts servers by name.</summary>
 public class NamedRestartTests : FakeClusterTest
 {
-    private static readonly OperationRequest Restart = GivenOperation.Request(OperationKind.Restart) with { Pets = ["consul-1"], NoWait = true };
+    private static readonly OperationRequest Restart = GivenOperation.Request(OperationKind.Restart) with
+    {
+        Pets = ["consul-1"],
+        NoWait = true,
+    };
 
     [Theory]
     [InlineData(false, "POST /api/v1/namespaces/default/pods/consul-1/eviction")]
@@ -17,7 +21,8 @@ public class NamedRestartTests : FakeClusterTest
         await RunAsync(Restart with { Waivers = new() { Limits = force } });
         Assert.Equal([request], Taken());
         Assert.Contains(Lab.Server.Writes, write =>
-            write.Path.Contains("/pods/", StringComparison.Ordinal) && write.Body.Contains(uid, StringComparison.Ordinal)
+            write.Path.Contains("/pods/", StringComparison.Ordinal)
+            && write.Body.Contains(uid, StringComparison.Ordinal)
         );
         Assert.False(IsMarked());
     }
@@ -31,16 +36,26 @@ public class NamedRestartTests : FakeClusterTest
         Lab.Server.On("GET", "/apis/policy", 200, $$"""{"versions":{{versions}}}""");
         Lab.Server.FailNext(1, "POST", ".*/eviction", 429, "Too many requests, please try again later.");
         await RunAsync(Restart);
-        FakeRequest eviction = Lab.Server.Writes.Last(static write => write.Path.EndsWith("/eviction", StringComparison.Ordinal));
+        FakeRequest eviction = Lab.Server.Writes.Last(static write =>
+            write.Path.EndsWith("/eviction", StringComparison.Ordinal)
+        );
         Assert.Contains($"\"{expected}\"", eviction.Body, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Volume_is_kept_if_a_disruption_budget_forbids_the_restart()
     {
-        Lab.Server.FailNext(1, "POST", ".*/eviction", 429, KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString());
+        Lab.Server.FailNext(
+            1,
+            "POST",
+            ".*/eviction",
+            429,
+            KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString()
+        );
         await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart with { Kind = OperationKind.Reset }));
-        Assert.DoesNotContain(Lab.Server.Writes, static write => write.Path.Contains("persistentvolumeclaims", StringComparison.Ordinal));
+        Assert.DoesNotContain(Lab.Server.Writes, static write =>
+            write.Path.Contains("persistentvolumeclaims", StringComparison.Ordinal)
+        );
     }
 
     [Theory]
@@ -53,7 +68,10 @@ public class NamedRestartTests : FakeClusterTest
             ["POST leases", "PATCH consul", "POST eviction", "PATCH consul", "PUT consul-consulpets"],
             Lab.Server.Changes.Select(static write => $"{write.Method} {write.Path.Split('/')[^1]}")
         );
-        Assert.Empty((string?)Lab.Set.Cluster.Find("default", "leases", "consul-consulpets")!["spec"]!["holderIdentity"] ?? string.Empty);
+        Assert.Empty(
+            (string?)Lab.Set.Cluster.Find("default", "leases", "consul-consulpets")!["spec"]!["holderIdentity"]
+                ?? string.Empty
+        );
     }
 
     [Fact]
@@ -62,7 +80,8 @@ public class NamedRestartTests : FakeClusterTest
         await RunAsync(Restart with { Pets = ["consul-0"] });
         Assert.Equal(
             ["transfer-leader", "eviction"],
-            Lab.Server.Writes.Select(static write => write.Path.Split('/')[^1]).Where(static what => what is "transfer-leader" or "eviction")
+            Lab.Server.Writes.Select(static write => write.Path.Split('/')[^1])
+                .Where(static what => what is "transfer-leader" or "eviction")
         );
         Assert.NotEqual(FakePetSet.IdOf("consul-0"), Lab.Set.Consul.Leader);
     }
@@ -83,9 +102,14 @@ public class NamedRestartTests : FakeClusterTest
     public async Task Restart_is_refused_without_quorum_even_with_force(bool force)
     {
         Lab.Set.Consul.Fail(2);
-        ConsulPetsException exception = await FailsAsync(ErrorId.QuorumWouldBeLost, () => RunAsync(Restart with { Waivers = new() { Limits = force } }));
+        ConsulPetsException exception = await FailsAsync(ErrorId.QuorumWouldBeLost, () =>
+            RunAsync(Restart with { Waivers = new() { Limits = force } })
+        );
         Assert.Equal(
-            ("Restarting 'consul-1' would lose quorum: 2 of 3 voters are healthy, and 2 are required.", ErrorKind.InvalidOperation),
+            (
+                "Restarting 'consul-1' would lose quorum: 2 of 3 voters are healthy, and 2 are required.",
+                ErrorKind.InvalidOperation
+            ),
             (exception.Message, exception.Kind)
         );
         Assert.Empty(Taken());
@@ -112,7 +136,13 @@ public class NamedRestartTests : FakeClusterTest
     [Fact]
     public async Task Disruption_budget_is_reported_at_once_and_no_state_stays()
     {
-        Lab.Server.FailNext(9, "POST", ".*/eviction", 429, KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString());
+        Lab.Server.FailNext(
+            9,
+            "POST",
+            ".*/eviction",
+            429,
+            KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString()
+        );
         await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart, patience: 300));
         Assert.False(IsMarked());
     }
@@ -123,8 +153,16 @@ public class NamedRestartTests : FakeClusterTest
     public async Task Restart_waits_for_a_disruption_budget_that_does_not_count_a_returned_server_yet(bool isReady)
     {
         Lab.Set.SetReady("consul-2", isReady);
-        Lab.Set.Cluster.Change("default", "pods", "consul-2", pod => pod["status"]!["conditions"]![0]!["lastTransitionTime"] = Lab.Cluster.Clock.GetUtcNow());
-        Lab.Server.FailNext(1, "POST", ".*/eviction", 429, KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString());
+        Lab.Set.Cluster.Change("default", "pods", "consul-2", pod =>
+            pod["status"]!["conditions"]![0]!["lastTransitionTime"] = Lab.Cluster.Clock.GetUtcNow()
+        );
+        Lab.Server.FailNext(
+            1,
+            "POST",
+            ".*/eviction",
+            429,
+            KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString()
+        );
         string uid = Uid("consul-1");
         await RunAsync(Restart);
         Assert.NotEqual(uid, Uid("consul-1"));
@@ -134,7 +172,13 @@ public class NamedRestartTests : FakeClusterTest
     public async Task Disruption_budget_is_reported_if_the_Pod_of_a_healthy_server_never_becomes_ready()
     {
         Lab.Set.SetReady("consul-2", false);
-        Lab.Server.FailNext(999, "POST", ".*/eviction", 429, KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString());
+        Lab.Server.FailNext(
+            999,
+            "POST",
+            ".*/eviction",
+            429,
+            KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString()
+        );
         await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart, patience: 12));
         Assert.False(IsMarked());
     }
@@ -142,7 +186,9 @@ public class NamedRestartTests : FakeClusterTest
     [Fact]
     public async Task Stopping_Pod_is_not_deleted_again()
     {
-        Lab.Set.Cluster.Change("default", "pods", "consul-1", static pod => pod["metadata"]!["deletionTimestamp"] = "2026-11-22T20:00:00Z");
+        Lab.Set.Cluster.Change("default", "pods", "consul-1", static pod =>
+            pod["metadata"]!["deletionTimestamp"] = "2026-11-22T20:00:00Z"
+        );
         await RunAsync(Restart);
         Assert.Empty(Taken());
         Assert.False(IsMarked());
@@ -170,12 +216,16 @@ public class NamedRestartTests : FakeClusterTest
             }
         );
         PreparedRollout rollout = await Lab.PrepareAsync(Restart);
-        Exception? end = await Record.ExceptionAsync(() => runner.RunAsync(rollout, TimeSpan.FromSeconds(9), killed.Token));
+        Exception? end = await Record.ExceptionAsync(() =>
+            runner.RunAsync(rollout, TimeSpan.FromSeconds(9), killed.Token)
+        );
         Assert.Equal(writes < 3, end is OperationCanceledException);
         Assert.Equal(writes < 3, IsMarked());
         if (writes < 3)
         {
-            await FailsAsync(ErrorId.OperationInProgress, () => RunAsync(Restart with { Run = "other", Pets = ["consul-2"] }));
+            await FailsAsync(ErrorId.OperationInProgress, () =>
+                RunAsync(Restart with { Run = "other", Pets = ["consul-2"] })
+            );
             await RunAsync(Restart with { Run = "later", NoWait = false });
         }
 
@@ -195,21 +245,33 @@ public class NamedRestartTests : FakeClusterTest
                 OnWaiting = reason =>
                 {
                     reasons.Add(reason);
-                    Lab.Set.Consul.Change(static consul => consul.Peers[1] = consul.Peers[1] with { IsReported = true });
+                    Lab.Set.Consul.Change(static consul =>
+                        consul.Peers[1] = consul.Peers[1] with { IsReported = true }
+                    );
                 },
             }
         );
         await runner.RunAsync(await Lab.PrepareAsync(Restart with { NoWait = false }), TimeSpan.FromSeconds(9), Token);
-        Assert.Contains(reasons, static reason => reason.Contains("consul-1 is not a voter yet", StringComparison.Ordinal));
+        Assert.Contains(reasons, static reason =>
+            reason.Contains("consul-1 is not a voter yet", StringComparison.Ordinal)
+        );
     }
 
     private async Task RunAsync(OperationRequest operation, int patience = 9) =>
-        await new OperationRunner(Lab.Cluster).RunAsync(await Lab.PrepareAsync(operation), TimeSpan.FromSeconds(patience), Token);
+        await new OperationRunner(Lab.Cluster).RunAsync(
+            await Lab.PrepareAsync(operation),
+            TimeSpan.FromSeconds(patience),
+            Token
+        );
 
     private string Uid(string pod) => (string)Lab.Set.Cluster.Find("default", "pods", pod)!["metadata"]!["uid"]!;
 
     private bool IsMarked() => Lab.Set.Workload["metadata"]!["annotations"]?[OperationAnnotation.Name] is not null;
 
     private string[] Taken() =>
-        [.. Lab.Server.Writes.Where(static write => write.Path.Contains("/pods/consul-", StringComparison.Ordinal)).Select(static write => write.ToString())];
+        [
+            .. Lab
+                .Server.Writes.Where(static write => write.Path.Contains("/pods/consul-", StringComparison.Ordinal))
+                .Select(static write => write.ToString()),
+        ];
 }

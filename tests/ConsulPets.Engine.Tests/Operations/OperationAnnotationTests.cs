@@ -69,13 +69,17 @@ public class OperationAnnotationTests
         OperationState read = OperationAnnotation.TryRead<OperationState>(stored.ToJsonString())!;
 
         Assert.Equal("protect-run 99 true", $"{stored["run"]} {stored["restorePartition"]} {stored["restoreCleanup"]}");
-        Assert.All([read, read.Replaced!], one => Assert.Equal((state.Run, state.Purpose, state.Borrowed), (one.Run, one.Purpose, one.Borrowed)));
+        Assert.All([read, read.Replaced!], one =>
+            Assert.Equal((state.Run, state.Purpose, state.Borrowed), (one.Run, one.Purpose, one.Borrowed))
+        );
     }
 
     [Fact]
     public void Change_of_resources_keeps_its_stored_name()
     {
-        InPlaceChange change = OperationAnnotation.TryRead<InPlaceChange>("""{"run":"r","by":"r","ways":["Reload","Resize"]}""")!;
+        InPlaceChange change = OperationAnnotation.TryRead<InPlaceChange>(
+            """{"run":"r","by":"r","ways":["Reload","Resize"]}"""
+        )!;
 
         Assert.Equal(ChangeWay.Resources, change.Way);
         Assert.Contains("""["Reload","Resize"]""", OperationAnnotation.Write(change), StringComparison.Ordinal);
@@ -83,7 +87,13 @@ public class OperationAnnotationTests
 
     [Fact]
     public void No_annotation_means_no_operation() =>
-        Assert.Null(OperationAnnotation.Read(new Dictionary<string, string> { ["other"] = "x" }, PetSetKind.DaemonSet, "infra/consul"));
+        Assert.Null(
+            OperationAnnotation.Read(
+                new Dictionary<string, string> { ["other"] = "x" },
+                PetSetKind.DaemonSet,
+                "infra/consul"
+            )
+        );
 
     [Theory]
     [InlineData("nonsense")]
@@ -93,10 +103,18 @@ public class OperationAnnotationTests
     public void Invalid_annotation_is_an_error(string text)
     {
         var exception = Assert.Throws<ConsulPetsException>(() =>
-            OperationAnnotation.Read(new Dictionary<string, string> { [OperationAnnotation.Name] = text }, PetSetKind.DaemonSet, "infra/consul")
+            OperationAnnotation.Read(
+                new Dictionary<string, string> { [OperationAnnotation.Name] = text },
+                PetSetKind.DaemonSet,
+                "infra/consul"
+            )
         );
         Assert.Equal((ErrorId.OperationStateInvalid, ErrorKind.InvalidData), (exception.ErrorId, exception.Kind));
-        Assert.EndsWith("kubectl annotate daemonset consul consulpets.io/operation-", exception.RecommendedAction, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "kubectl annotate daemonset consul consulpets.io/operation-",
+            exception.RecommendedAction,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -105,7 +123,8 @@ public class OperationAnnotationTests
     [InlineData("""{"b":[1,2]}""", """{"b":[2,1]}""", false)]
     [InlineData("""{"a":1}""", """{"a":"1"}""", false)]
     [InlineData("""{"a":1}""", """{"a":1,"b":{}}""", false)]
-    public void Hash_does_not_depend_on_the_order_of_fields(string one, string other, bool isSame) => Assert.Equal(isSame, Hash(one) == Hash(other));
+    public void Hash_does_not_depend_on_the_order_of_fields(string one, string other, bool isSame) =>
+        Assert.Equal(isSame, Hash(one) == Hash(other));
 
     private static string Hash(string json) => OperationAnnotation.HashOf(JsonDocument.Parse(json).RootElement);
 
@@ -115,7 +134,9 @@ public class OperationAnnotationTests
     {
         Assert.Equal(
             new("consul:1.8.7", "1.8.7", "/a.snap", "pc"),
-            OperationAnnotation.TryRead<UpgradeSnapshot>("""{"image":"consul:1.8.7","version":"1.8.7","path":"/a.snap","computer":"pc"}""")
+            OperationAnnotation.TryRead<UpgradeSnapshot>(
+                """{"image":"consul:1.8.7","version":"1.8.7","path":"/a.snap","computer":"pc"}"""
+            )
         );
         Assert.Equal(
             new("r", DateTimeOffset.UnixEpoch, "c", "consul:1.8.7", 2),

@@ -22,7 +22,9 @@ public class OperationHolderTests : FakeClusterTest
         foreach (string run in (string[])["0123456789abcdef", "fedcba9876543210"])
         {
             PreparedRollout one = rollout with { Operation = rollout.Operation with { Run = run } };
-            await FailsAsync(ErrorId.WaitTimedOut, () => new OperationRunner(Lab.Cluster).RunAsync(one, TimeSpan.Zero, Token));
+            await FailsAsync(ErrorId.WaitTimedOut, () =>
+                new OperationRunner(Lab.Cluster).RunAsync(one, TimeSpan.Zero, Token)
+            );
         }
 
         Assert.Equal(2, holders.Count);
@@ -34,7 +36,10 @@ public class OperationHolderTests : FakeClusterTest
     {
         int requests = 0;
         Lab.Server.On("POST", Leases, static call => call.AnswerAsync(call.Json(), 201));
-        var api = new KubernetesApi(Lab.Connection) { OnRequest = _ => ObjectDisposedException.ThrowIf(++requests > 2, this) };
+        var api = new KubernetesApi(Lab.Connection)
+        {
+            OnRequest = _ => ObjectDisposedException.ThrowIf(++requests > 2, this),
+        };
         ClusterConnection cluster = Lab.Cluster with { Api = api, Clock = TestClock.Skipping() };
         OperationLease lease = await OperationLease.TakeAsync(cluster, await Lab.WorkloadAsync(), waits: false, Token);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.Delay(TimeSpan.FromSeconds(20), lease.Lost));

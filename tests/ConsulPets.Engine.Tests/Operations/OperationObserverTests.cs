@@ -57,7 +57,10 @@ public class OperationObserverTests : FakeClusterTest
             Lab.Set.Consul.LackedPermissions.Add("agent:read");
         }
 
-        Assert.Equal(expected, (await LookAsync(new OperationObserver(Lab.Cluster, OperationKind.Suspend))).LeavesOnTerminate);
+        Assert.Equal(
+            expected,
+            (await LookAsync(new OperationObserver(Lab.Cluster, OperationKind.Suspend))).LeavesOnTerminate
+        );
     }
 
     [Theory]
@@ -67,7 +70,10 @@ public class OperationObserverTests : FakeClusterTest
     public async Task Server_with_a_short_grace_period_does_not_leave(int grace, bool leaves)
     {
         Lab.Set.Change(set => set["spec"]!["template"]!["spec"]!["terminationGracePeriodSeconds"] = grace);
-        Assert.Equal(leaves, (await LookAsync(new OperationObserver(Lab.Cluster, OperationKind.Resize))).LeavesOnTerminate);
+        Assert.Equal(
+            leaves,
+            (await LookAsync(new OperationObserver(Lab.Cluster, OperationKind.Resize))).LeavesOnTerminate
+        );
     }
 
     [Fact]
@@ -87,6 +93,7 @@ public class OperationObserverTests : FakeClusterTest
 
     private int Asked(string pod = "") =>
         Lab.Server.Requests.Count(request =>
-            request.Path.EndsWith("/agent/self", StringComparison.Ordinal) && request.Path.Contains(pod, StringComparison.Ordinal)
+            request.Path.EndsWith("/agent/self", StringComparison.Ordinal)
+            && request.Path.Contains(pod, StringComparison.Ordinal)
         );
 }

@@ -10,29 +10,48 @@ public class OperationWriterTests : FakeClusterTest
 
     [Theory]
     [InlineData(OperationStepKind.AnnotateOperation, null, null)]
-    [InlineData(OperationStepKind.FreezePartition, 3, """{"updateStrategy":{"type":"RollingUpdate","rollingUpdate":{"partition":3}}}""")]
-    [InlineData(OperationStepKind.SetPartition, 0, """{"updateStrategy":{"type":"RollingUpdate","rollingUpdate":{"partition":0}}}""")]
+    [InlineData(
+        OperationStepKind.FreezePartition,
+        3,
+        """{"updateStrategy":{"type":"RollingUpdate","rollingUpdate":{"partition":3}}}"""
+    )]
+    [InlineData(
+        OperationStepKind.SetPartition,
+        0,
+        """{"updateStrategy":{"type":"RollingUpdate","rollingUpdate":{"partition":0}}}"""
+    )]
     [InlineData(OperationStepKind.SetOnDelete, null, """{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}""")]
     [InlineData(OperationStepKind.SetReplicas, 4, """{"replicas":4}""")]
     [InlineData(OperationStepKind.WriteTemplate, null, """{"template":{"spec":{}}}""")]
     public void Change_and_state_are_written_in_one_request(OperationStepKind kind, int? number, string? spec)
     {
-        JsonObject patch = new OperationWriter(Lab.Cluster, new PreparedTemplate(JsonNode.Parse("""{"spec":{}}""")!.AsObject(), "abc", null)).Patch(
+        JsonObject patch = new OperationWriter(
+            Lab.Cluster,
+            new PreparedTemplate(JsonNode.Parse("""{"spec":{}}""")!.AsObject(), "abc", null)
+        ).Patch(
             new OperationStep(kind, "consul", "why") { Number = number, State = State },
             PetSetKind.StatefulSet,
             "17"
         );
         Assert.Equal(spec, patch["spec"]?.ToJsonString());
         Assert.Equal("17", (string?)patch["metadata"]!["resourceVersion"]);
-        Assert.Equal(OperationAnnotation.Write(State), (string?)patch["metadata"]!["annotations"]![OperationAnnotation.Name]);
+        Assert.Equal(
+            OperationAnnotation.Write(State),
+            (string?)patch["metadata"]!["annotations"]![OperationAnnotation.Name]
+        );
     }
 
     [Fact]
     public async Task Unknown_kind_of_step_writes_nothing()
     {
-        (OperationObservation observation, _) = await new OperationObserver(Lab.Cluster, OperationKind.Restart).ObserveAsync(await Lab.WorkloadAsync(), Token);
+        (OperationObservation observation, _) = await new OperationObserver(
+            Lab.Cluster,
+            OperationKind.Restart
+        ).ObserveAsync(await Lab.WorkloadAsync(), Token);
         var step = new OperationStep((OperationStepKind)(-1), "consul", "why");
-        await Assert.ThrowsAsync<InvalidOperationException>(() => new OperationWriter(Lab.Cluster).CompleteAsync(step, observation, Token));
+        await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            new OperationWriter(Lab.Cluster).CompleteAsync(step, observation, Token)
+        );
         Assert.Empty(Lab.Server.Writes);
     }
 
@@ -40,7 +59,10 @@ public class OperationWriterTests : FakeClusterTest
     public async Task Turn_is_recorded_before_its_Pod_is_touched()
     {
         var observer = new OperationObserver(Lab.Cluster, OperationKind.Restart);
-        (OperationObservation observation, string version) = await observer.ObserveAsync(await Lab.WorkloadAsync(), Token);
+        (OperationObservation observation, string version) = await observer.ObserveAsync(
+            await Lab.WorkloadAsync(),
+            Token
+        );
         var turn = new ServerTurn("consul-2", observation.Set.Pods[2].Uid, ChangeWay.Restart, TurnPhase.Applying);
         var state = new OperationState
         {
@@ -49,7 +71,11 @@ public class OperationWriterTests : FakeClusterTest
             Written = observation.Shape,
             Turns = [turn],
         };
-        var step = new OperationStep(OperationStepKind.RestartInPlace, turn.Server, "restart") { Uid = turn.Pod, State = state };
+        var step = new OperationStep(OperationStepKind.RestartInPlace, turn.Server, "restart")
+        {
+            Uid = turn.Pod,
+            State = state,
+        };
 
         Assert.True(await new OperationWriter(Lab.Cluster).BeginAsync(step, observation, version, Token));
 
@@ -77,11 +103,20 @@ public class OperationWriterTests : FakeClusterTest
     public async Task Server_listed_as_leaving_joins_through_the_members_that_list_it()
     {
         Lab.Set.Consul.Change(static consul => consul.Members[2] = consul.Members[2] with { Status = 2 });
-        (OperationObservation observation, _) = await new OperationObserver(Lab.Cluster, OperationKind.Restart).ObserveAsync(await Lab.WorkloadAsync(), Token);
+        (OperationObservation observation, _) = await new OperationObserver(
+            Lab.Cluster,
+            OperationKind.Restart
+        ).ObserveAsync(await Lab.WorkloadAsync(), Token);
         Assert.Equal(["consul-2"], observation.Set.Consul!.LeavingToLeader);
-        string witness = observation.Set.Consul!.Members.Single(member => member.Name == observation.Set.Consul.AnsweredBy).Address;
+        string witness = observation
+            .Set.Consul!.Members.Single(member => member.Name == observation.Set.Consul.AnsweredBy)
+            .Address;
         Assert.True(
-            await new OperationWriter(Lab.Cluster).CompleteAsync(new OperationStep(OperationStepKind.JoinGossip, "consul-2", "why"), observation, Token)
+            await new OperationWriter(Lab.Cluster).CompleteAsync(
+                new OperationStep(OperationStepKind.JoinGossip, "consul-2", "why"),
+                observation,
+                Token
+            )
         );
         Assert.Contains(Lab.Server.Requests, request =>
             request.Method == "PUT"
@@ -97,8 +132,15 @@ public class OperationWriterTests : FakeClusterTest
     [InlineData(OperationKind.Suspend)]
     public async Task Every_agent_is_asked_if_servers_are_removed(OperationKind kind)
     {
-        Lab.Set.Consul.Views["consul-2"] = [.. Lab.Set.Consul.Members, new FakeMember("consul-3", "10.1.1.7", "gone", 3)];
-        (OperationObservation observation, _) = await new OperationObserver(Lab.Cluster, kind).ObserveAsync(await Lab.WorkloadAsync(), Token);
+        Lab.Set.Consul.Views["consul-2"] =
+        [
+            .. Lab.Set.Consul.Members,
+            new FakeMember("consul-3", "10.1.1.7", "gone", 3),
+        ];
+        (OperationObservation observation, _) = await new OperationObserver(Lab.Cluster, kind).ObserveAsync(
+            await Lab.WorkloadAsync(),
+            Token
+        );
         Assert.Contains(observation.Set.Consul!.Members, static member => member.Name == "consul-3");
     }
 
@@ -121,6 +163,9 @@ public class OperationWriterTests : FakeClusterTest
             PetSetKind.StatefulSet,
             "17"
         );
-        Assert.Equal("""{"metadata":{"resourceVersion":"17","annotations":{"consulpets.io/operation":null}}}""", patch.ToJsonString());
+        Assert.Equal(
+            """{"metadata":{"resourceVersion":"17","annotations":{"consulpets.io/operation":null}}}""",
+            patch.ToJsonString()
+        );
     }
 }

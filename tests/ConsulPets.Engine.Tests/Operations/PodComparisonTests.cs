@@ -25,7 +25,11 @@ public class PodComparisonTests
     [InlineData("envoy:1", "envoy:2", "NewPod")]
     [InlineData("1Gi", "2Gi", "Resources")]
     [InlineData("\"metadata\":{", "\"metadata\":{\"creationTimestamp\":null", "Nothing")]
-    [InlineData("\"metadata\":{", "\"metadata\":{\"annotations\":{\"consul.hashicorp.com/config-checksum\":\"a\"}", "Nothing")]
+    [InlineData(
+        "\"metadata\":{",
+        "\"metadata\":{\"annotations\":{\"consul.hashicorp.com/config-checksum\":\"a\"}",
+        "Nothing"
+    )]
     [InlineData("\"metadata\":{", "\"metadata\":{\"annotations\":{\"team\":\"a\"}", "NewPod")]
     [InlineData("\"agent\"", "\"agent\",\"-ui\"", "NewPod")]
     [InlineData("\"emptyDir\"", "\"ephemeral\"", "NewPod")]
@@ -41,7 +45,11 @@ public class PodComparisonTests
     [Fact]
     public void Webhook_that_rewrites_registries_needs_no_new_Pod()
     {
-        PodChange change = Compare(Changed("consul:1", "mirror/consul:1"), Changed("consul:1", "consul:2"), Changed("consul:1", "mirror/consul:2"));
+        PodChange change = Compare(
+            Changed("consul:1", "mirror/consul:1"),
+            Changed("consul:1", "consul:2"),
+            Changed("consul:1", "mirror/consul:2")
+        );
 
         Assert.Equal((ChangeWay.Restart, "mirror/consul:2"), (change.Update.Way, change.Image));
     }
@@ -57,7 +65,11 @@ public class PodComparisonTests
     public void Webhook_that_would_add_a_container_needs_a_new_Pod() =>
         Assert.Equal(
             "a new Pod would get the container agent",
-            Compare(Template, Template, Changed("\"containers\":[", "\"containers\":[{\"name\":\"agent\"},")).Update.Reason
+            Compare(
+                Template,
+                Template,
+                Changed("\"containers\":[", "\"containers\":[{\"name\":\"agent\"},")
+            ).Update.Reason
         );
 
     private static string Changed(string text, string other) => Template.Replace(text, other, StringComparison.Ordinal);

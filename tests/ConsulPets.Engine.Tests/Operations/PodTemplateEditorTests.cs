@@ -26,7 +26,10 @@ public class PodTemplateEditorTests
         """;
 
     [Theory]
-    [InlineData("""{"Image":"consul:1.9"}""", """{"spec":{"containers":[{"name":"sidecar","image":"envoy:1"},{"name":"consul","image":"consul:1.9",""")]
+    [InlineData(
+        """{"Image":"consul:1.9"}""",
+        """{"spec":{"containers":[{"name":"sidecar","image":"envoy:1"},{"name":"consul","image":"consul:1.9","""
+    )]
     [InlineData("""{"Image":"consul:1.8"}""", "{}")]
     [InlineData("""{"Resources":{"limits":{"cpu":"2"}}}""", "\"resources\":{\"limits\":{\"cpu\":\"2\"}}")]
     [InlineData("""{"Resources":{}}""", "\"command\":[\"consul\",\"agent\",\"-server\"],\"volumeMounts\"")]
@@ -36,7 +39,10 @@ public class PodTemplateEditorTests
     [InlineData("""{"Toleration":[{"key":"x"}]}""", """{"spec":{"tolerations":[{"key":"x"}]}}""")]
     [InlineData("""{"PriorityClass":"low"}""", """{"spec":{"priority":null,"priorityClassName":"low"}}""")]
     [InlineData("""{"PriorityClass":""}""", """{"spec":{"priorityClassName":null,"priority":null}}""")]
-    [InlineData("""{"Annotation":{"keep":null,"new":"1","none":null}}""", """{"metadata":{"annotations":{"keep":null,"new":"1"}}}""")]
+    [InlineData(
+        """{"Annotation":{"keep":null,"new":"1","none":null}}""",
+        """{"metadata":{"annotations":{"keep":null,"new":"1"}}}"""
+    )]
     [InlineData("""{"Label":{"team":"x","app":"consul"}}""", """{"metadata":{"labels":{"team":"x"}}}""")]
     [InlineData("""{"ImagePullSecret":["a"]}""", """{"spec":{"imagePullSecrets":[{"name":"a"}]}}""")]
     [InlineData("{}", "{}")]
@@ -56,7 +62,11 @@ public class PodTemplateEditorTests
     {
         var template = JsonNode.Parse(Template)!.AsObject();
         Assert.Equal(["consul-server"], PodTemplateEditor.ConfigMaps(template));
-        JsonObject changed = PodTemplateEditor.Apply(template, new TemplateChange(), ("consul-server", "consul-server-12345678"));
+        JsonObject changed = PodTemplateEditor.Apply(
+            template,
+            new TemplateChange(),
+            ("consul-server", "consul-server-12345678")
+        );
         Assert.Equal(["consul-server-12345678"], PodTemplateEditor.ConfigMaps(changed));
         Assert.Contains("unrelated", changed.ToJsonString(), StringComparison.Ordinal);
         Assert.Contains("defaultMode", changed.ToJsonString(), StringComparison.Ordinal);
@@ -89,9 +99,16 @@ public class PodTemplateEditorTests
         Assert.False(ServerConfigMaps.IsFromUpdate("consul-server", "consul"));
         Assert.Equal(changed.ToJsonString(), same.ToJsonString());
         Assert.NotEqual(name, (string)other["metadata"]!["name"]!);
-        Assert.Equal("""{"server":true,"log_level":"DEBUG"}""", JsonNode.Parse((string)changed["data"]!["server.json"]!)!.ToJsonString());
+        Assert.Equal(
+            """{"server":true,"log_level":"DEBUG"}""",
+            JsonNode.Parse((string)changed["data"]!["server.json"]!)!.ToJsonString()
+        );
         Assert.Equal("{}", (string?)changed["data"]!["more.json"]);
         Assert.Equal("consulpets", (string?)changed["metadata"]!["labels"]!["app.kubernetes.io/managed-by"]);
-        Assert.Equal("consul-server", (string?)ServerConfigMaps.Change(current.RootElement, workload, """{"log_level":"INFO"}""")["metadata"]!["name"]);
+        Assert.Equal(
+            "consul-server",
+            (string?)
+                ServerConfigMaps.Change(current.RootElement, workload, """{"log_level":"INFO"}""")["metadata"]!["name"]
+        );
     }
 }

@@ -13,7 +13,13 @@ public class ProtectionTests
     public void Only_settings_that_differ_from_the_stage_conflict(string configuration, string expected) =>
         Assert.Equal(
             expected,
-            string.Concat(ProtectionSettings.Conflicts(JsonNode.Parse(configuration)!.AsObject(), ProtectionStages.Of(default), ProtectionStages.Features))
+            string.Concat(
+                ProtectionSettings.Conflicts(
+                    JsonNode.Parse(configuration)!.AsObject(),
+                    ProtectionStages.Of(default),
+                    ProtectionStages.Features
+                )
+            )
         );
 
     [Fact]

@@ -15,7 +15,11 @@ public class RollUnderConsulFaultsTests : FakeClusterTest
     [InlineData("health 429", ErrorId.WaitTimedOut, "consul-2 is not healthy")]
     [InlineData("filtered", ErrorId.ConsulResultsFiltered, null)]
     [InlineData("health 500", ErrorId.WaitTimedOut, null)]
-    public async Task Rollout_writes_nothing_while_Consul_is_unhealthy_or_unknown(string fault, ErrorId? errorId, string? why)
+    public async Task Rollout_writes_nothing_while_Consul_is_unhealthy_or_unknown(
+        string fault,
+        ErrorId? errorId,
+        string? why
+    )
     {
         Lab.Server.On("POST", Leases, static call => call.AnswerAsync(call.Json(), 201));
         PreparedRollout rollout = await Lab.PrepareAsync(Begin());
@@ -23,7 +27,8 @@ public class RollUnderConsulFaultsTests : FakeClusterTest
 
         var writes = new List<OperationStep>();
         var runner = new OperationRunner(Lab.Cluster) { OnStep = writes.Add };
-        ConsulPetsException? exception = await Record.ExceptionAsync(() => runner.RunAsync(rollout, TimeSpan.Zero, Token)) as ConsulPetsException;
+        ConsulPetsException? exception =
+            await Record.ExceptionAsync(() => runner.RunAsync(rollout, TimeSpan.Zero, Token)) as ConsulPetsException;
 
         if (errorId is null)
         {
@@ -34,7 +39,9 @@ public class RollUnderConsulFaultsTests : FakeClusterTest
         Assert.Equal(errorId, exception?.ErrorId);
         Assert.Contains(why ?? string.Empty, exception!.Message, StringComparison.Ordinal);
         Assert.Empty(writes);
-        Assert.DoesNotContain(Lab.Server.Changes, static write => !write.Path.StartsWith(Leases, StringComparison.Ordinal));
+        Assert.DoesNotContain(Lab.Server.Changes, static write =>
+            !write.Path.StartsWith(Leases, StringComparison.Ordinal)
+        );
     }
 
     private void Break(FakeConsul consul, string fault)
@@ -51,7 +58,13 @@ public class RollUnderConsulFaultsTests : FakeClusterTest
                 consul.IsFiltered = true;
                 break;
             case "health 500":
-                Lab.Server.FailNext(int.MaxValue, "GET", ".*/operator/autopilot/health", 500, "rpc error making call: EOF");
+                Lab.Server.FailNext(
+                    int.MaxValue,
+                    "GET",
+                    ".*/operator/autopilot/health",
+                    500,
+                    "rpc error making call: EOF"
+                );
                 break;
             default:
                 break;

@@ -7,7 +7,9 @@ namespace ConsulPets.Engine.Tests.Operations;
 
 public sealed class RolloutPreparerTests() : FakeClusterTest(TestClock.Skipping())
 {
-    private static readonly byte[] Newer = File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap"));
+    private static readonly byte[] Newer = File.ReadAllBytes(
+        Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap")
+    );
 
     private int snapshots;
 
@@ -33,7 +35,9 @@ public sealed class RolloutPreparerTests() : FakeClusterTest(TestClock.Skipping(
     {
         Assert.NotNull(await CheckAsync(OperationKind.Undo, "1.20.6"));
 
-        ConsulPetsException refusal = await FailsAsync(ErrorId.DataNotReadable, () => CheckAsync(OperationKind.Undo, "1.8.7", force: true));
+        ConsulPetsException refusal = await FailsAsync(ErrorId.DataNotReadable, () =>
+            CheckAsync(OperationKind.Undo, "1.8.7", force: true)
+        );
 
         Assert.Contains("SystemMetadata", refusal.Message, StringComparison.Ordinal);
         Assert.Empty(Lab.Server.Writes);
@@ -61,7 +65,11 @@ public sealed class RolloutPreparerTests() : FakeClusterTest(TestClock.Skipping(
             foreach (string server in (string[])["consul-2", "consul-1"])
             {
                 await Task.Delay(TimeSpan.FromSeconds(seconds), Lab.Cluster.Clock);
-                await saver.RenewAsync(new(OperationStepKind.RestartInPlace, server, "change"), await Lab.ObserveAsync(), Token);
+                await saver.RenewAsync(
+                    new(OperationStepKind.RestartInPlace, server, "change"),
+                    await Lab.ObserveAsync(),
+                    Token
+                );
             }
         }
         finally
@@ -78,16 +86,30 @@ public sealed class RolloutPreparerTests() : FakeClusterTest(TestClock.Skipping(
         var preparer = new RolloutPreparer(Lab.Cluster, force);
         var change = new TemplateChange { Image = $"hashicorp/consul:{version}" };
         JsonObject revision = JsonNode
-            .Parse($$$"""{"revision":1,"metadata":{"name":"old","namespace":"default","ownerReferences":[{"controller":true,"uid":"{{{workload.Uid}}}"}]}}""")!
+            .Parse(
+                $$$"""{"revision":1,"metadata":{"name":"old","namespace":"default","ownerReferences":[{"controller":true,"uid":"{{{workload.Uid}}}"}]}}"""
+            )!
             .AsObject();
         revision["metadata"]!["labels"] = PetSetLabels.Json(workload.TemplateLabels);
         revision["data"] = new JsonObject
         {
-            ["spec"] = new JsonObject { ["template"] = Engine.Manifests.PodTemplateEditor.Apply(Lab.Set.Workload["spec"]!["template"]!.AsObject(), change) },
+            ["spec"] = new JsonObject
+            {
+                ["template"] = Engine.Manifests.PodTemplateEditor.Apply(
+                    Lab.Set.Workload["spec"]!["template"]!.AsObject(),
+                    change
+                ),
+            },
         };
         Lab.Set.Cluster.Put("controllerrevisions", revision);
         OperationRequest request = GivenOperation.Request(kind);
-        return (await (kind == OperationKind.Undo ? preparer.UndoAsync(workload, request, 1, Token) : preparer.UpdateAsync(workload, request, change, Token)))
+        return (
+            await (
+                kind == OperationKind.Undo
+                    ? preparer.UndoAsync(workload, request, 1, Token)
+                    : preparer.UpdateAsync(workload, request, change, Token)
+            )
+        )
             .Change
             .Version;
     }

@@ -7,16 +7,23 @@ using ConsulPets.Engine.Tests.Kubernetes;
 
 namespace ConsulPets.Engine.Tests.Quorum;
 
-/// <summary>Adds what a repair uses to a fake set: the Raft log and the Raft folder of each server. A server that is asked to stop keeps responding.</summary>
+/// <summary>
+/// Adds what a repair uses to a fake set: the Raft log and the Raft folder of each server. A server that is asked to
+/// stop keeps responding.
+/// </summary>
 internal sealed class FakeSurvivors
 {
-    public static readonly byte[] Snapshot = File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap"));
+    public static readonly byte[] Snapshot = File.ReadAllBytes(
+        Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap")
+    );
 
     private const string Agent = ".*/pods/http:(?<pod>[^:/]+):8500/proxy/v1/";
     private readonly FakeConsul consul;
     private readonly Dictionary<string, int> logs = [];
 
-    /// <param name="indexes">The last index in the log of each server, in the order of the Pods. It is 0 for a server that has lost its data.</param>
+    /// <param name="indexes">
+    /// The last index in the log of each server, in the order of the Pods. It is 0 for a server that has lost its data.
+    /// </param>
     public FakeSurvivors(FakeClusterFixture lab, params int[] indexes)
     {
         consul = lab.Set.Consul;
@@ -29,7 +36,9 @@ internal sealed class FakeSurvivors
         lab.Server.On("GET", Agent + "status/peers", call =>
             logs[call["pod"]] == 0 ? call.AnswerAsync(200, "[]") : consul.AnswerAsync(call["pod"], "status/peers", call)
         );
-        lab.Server.On("GET", Agent + "snapshot", static call => call.Context.Response.Body.WriteAsync(Snapshot).AsTask());
+        lab.Server.On("GET", Agent + "snapshot", static call =>
+            call.Context.Response.Body.WriteAsync(Snapshot).AsTask()
+        );
         lab.Server.On("PUT", Agent + "agent/leave", 200, string.Empty);
         lab.Server.On("GET", ".*/pods/(?<pod>[^/]+)/exec", ExecuteAsync);
     }
@@ -64,11 +73,17 @@ internal sealed class FakeSurvivors
     private JsonObject Self(string pod)
     {
         FakeMember member = consul.Members.Single(candidate => candidate.Name == pod);
-        IEnumerable<string> voters = logs[pod] == 0 ? [] : consul.Peers.Select(static peer => $"{{Suffrage:Voter ID:{peer.NodeId} Address:{peer.Address}}}");
+        IEnumerable<string> voters =
+            logs[pod] == 0
+                ? []
+                : consul.Peers.Select(static peer => $"{{Suffrage:Voter ID:{peer.NodeId} Address:{peer.Address}}}");
         return new JsonObject
         {
             ["Config"] = new JsonObject { ["NodeID"] = member.NodeId },
-            ["DebugConfig"] = new JsonObject { ["HTTPResponseHeaders"] = new JsonObject { [ServerStart.Header] = Start } },
+            ["DebugConfig"] = new JsonObject
+            {
+                ["HTTPResponseHeaders"] = new JsonObject { [ServerStart.Header] = Start },
+            },
             ["Member"] = new JsonObject
             {
                 ["Name"] = pod,
@@ -111,7 +126,12 @@ internal sealed class FakeSurvivors
             : ["\u0003{\"status\":\"Failure\",\"message\":\"exit code 2\"}"];
         foreach (string message in messages)
         {
-            await socket.SendAsync(Encoding.Latin1.GetBytes(message), WebSocketMessageType.Binary, endOfMessage: true, Token);
+            await socket.SendAsync(
+                Encoding.Latin1.GetBytes(message),
+                WebSocketMessageType.Binary,
+                endOfMessage: true,
+                Token
+            );
         }
 
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, Token);
@@ -127,7 +147,12 @@ internal sealed class FakeSurvivors
             return null;
         }
 
-        (string Part, string Name)[] steps = [("-node=copy", "recover"), ("chown", "store"), ("raft/snapshots/ &&", "install")];
+        (string Part, string Name)[] steps =
+        [
+            ("-node=copy", "recover"),
+            ("chown", "store"),
+            ("raft/snapshots/ &&", "install"),
+        ];
         if (steps.FirstOrDefault(step => script.Contains(step.Part, StringComparison.Ordinal)).Name is { } name)
         {
             Replays.Enqueue($"{name} {pod}");

@@ -4,7 +4,10 @@ using System.Text;
 
 namespace ConsulPets.Engine.Tests.Quorum;
 
-/// <summary>Runs the scripts of a repair in a local folder for each Pod. The stand-in for Consul recovers a log only if its client agent runs.</summary>
+/// <summary>
+/// Runs the scripts of a repair in a local folder for each Pod. The stand-in for Consul recovers a log only if its
+/// client agent runs.
+/// </summary>
 internal sealed class LocalScripts
 {
     private const string Consul = """

@@ -11,7 +11,10 @@ public sealed partial class QuorumRepairerTests
     [Theory]
     [InlineData("1.21.5")]
     [InlineData("1.22.7", "recover consul-log-replay", "store consul-1")]
-    public async Task Copy_of_the_log_is_recovered_in_a_helper_Pod_if_the_version_can_drop_writes(string build, params string[] scripts)
+    public async Task Copy_of_the_log_is_recovered_in_a_helper_Pod_if_the_version_can_drop_writes(
+        string build,
+        params string[] scripts
+    )
     {
         FakeSurvivors servers = LoseMajority(build);
 
@@ -32,14 +35,22 @@ public sealed partial class QuorumRepairerTests
 
         string snapshot = Path.Combine(servers.Scripts.SnapshotsOf("consul-1"), "2-42-repair");
         Assert.Equal("2-42-repair", await File.ReadAllTextAsync(Path.Combine(snapshot, "meta.json"), Token));
-        Assert.EndsWith("connect-proxy", await File.ReadAllTextAsync(Path.Combine(snapshot, "state.bin"), Token), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "connect-proxy",
+            await File.ReadAllTextAsync(Path.Combine(snapshot, "state.bin"), Token),
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
     [InlineData("127.0.0.1", "none", true)]
     [InlineData("127.0.0.1", "127.0.0.1", false)]
     [InlineData("none", "none", false)]
-    public async Task Resumed_repair_fails_only_if_it_has_relied_on_a_guard_that_has_failed(string before, string after, bool fails)
+    public async Task Resumed_repair_fails_only_if_it_has_relied_on_a_guard_that_has_failed(
+        string before,
+        string after,
+        bool fails
+    )
     {
         LoseMajority().Start = $"guard={before} memory=";
         await CancelAfterAsync(QuorumRepairStep.WritePeersFile);
@@ -57,18 +68,30 @@ public sealed partial class QuorumRepairerTests
     public async Task Helper_Pod_has_the_license_and_more_memory_but_not_the_volume()
     {
         LoseMajority();
-        Lab.Set.Cluster.Put("configmaps", Json("""{"metadata":{"name":"config","namespace":"default"},"data":{"a.hcl":"license_path = \"/license/key\""}}"""));
+        Lab.Set.Cluster.Put(
+            "configmaps",
+            Json(
+                """{"metadata":{"name":"config","namespace":"default"},"data":{"a.hcl":"license_path = \"/license/key\""}}"""
+            )
+        );
         Lab.Set.Cluster.Change("default", "pods", "consul-1", static pod =>
         {
             pod["spec"]!["volumes"]!.AsArray().Add(Json("""{"name":"settings","configMap":{"name":"config"}}"""));
             pod["spec"]!["volumes"]!.AsArray().Add(Json("""{"name":"license","secret":{"secretName":"license"}}"""));
-            pod["spec"]!["containers"]![0]!["volumeMounts"]!.AsArray().Add(Json("""{"name":"settings","mountPath":"/consul/config"}"""));
-            pod["spec"]!["containers"]![0]!["volumeMounts"]!.AsArray().Add(Json("""{"name":"license","mountPath":"/license"}"""));
+            pod["spec"]!["containers"]![0]!["volumeMounts"]!
+                .AsArray()
+                .Add(Json("""{"name":"settings","mountPath":"/consul/config"}"""));
+            pod["spec"]!["containers"]![0]!["volumeMounts"]!
+                .AsArray()
+                .Add(Json("""{"name":"license","mountPath":"/license"}"""));
         });
 
         await CancelAfterAsync(QuorumRepairStep.StartRepair);
 
-        Assert.Equal(["replay", "license"], replayPod!["volumes"]!.AsArray().Select(static volume => (string?)volume!["name"]));
+        Assert.Equal(
+            ["replay", "license"],
+            replayPod!["volumes"]!.AsArray().Select(static volume => (string?)volume!["name"])
+        );
         Assert.Equal("/license/key", (string?)replayPod["containers"]![0]!["env"]![0]!["value"]);
         Assert.Equal("328Mi", (string?)replayPod["containers"]![0]!["resources"]!["limits"]!["memory"]);
     }
@@ -82,7 +105,10 @@ public sealed partial class QuorumRepairerTests
 
         await CancelAfterAsync(QuorumRepairStep.StartRepair);
 
-        Assert.Equal(isAsked, Lab.Server.Requests.Any(static request => request.Path.EndsWith("/v1/snapshot", StringComparison.Ordinal)));
+        Assert.Equal(
+            isAsked,
+            Lab.Server.Requests.Any(static request => request.Path.EndsWith("/v1/snapshot", StringComparison.Ordinal))
+        );
         Assert.Empty(Lab.Warnings);
     }
 
@@ -90,7 +116,9 @@ public sealed partial class QuorumRepairerTests
     public async Task Empty_server_recovers_the_copy_if_the_helper_Pod_is_rejected()
     {
         FakeSurvivors servers = LoseMajority();
-        Lab.Server.On("POST", ".*/pods", static call => call.StatusAsync(403, "Forbidden", "User \"operator\" cannot create resource \"pods\""));
+        Lab.Server.On("POST", ".*/pods", static call =>
+            call.StatusAsync(403, "Forbidden", "User \"operator\" cannot create resource \"pods\"")
+        );
 
         await CancelAfterAsync(QuorumRepairStep.StartRepair);
 
@@ -101,7 +129,10 @@ public sealed partial class QuorumRepairerTests
     [Theory]
     [InlineData("200Mi", false)]
     [InlineData("4Gi", true)]
-    public async Task Only_the_archive_is_saved_if_the_copy_cannot_be_recovered_anywhere(string limit, bool triesSurvivor)
+    public async Task Only_the_archive_is_saved_if_the_copy_cannot_be_recovered_anywhere(
+        string limit,
+        bool triesSurvivor
+    )
     {
         LoseMajority(limit: limit).FailingScript = "-node=copy";
 
@@ -126,13 +157,20 @@ public sealed partial class QuorumRepairerTests
                 )
             );
 
-        Assert.StartsWith(start, (await FailsAsync(ErrorId.SnapshotUnwritable, () => RunAsync())).Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            start,
+            (await FailsAsync(ErrorId.SnapshotUnwritable, () => RunAsync())).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
     [InlineData(false, "recover consul-log-replay", "store consul-1", "install consul-1")]
     [InlineData(true, "store consul-1", "install consul-1")]
-    public async Task Interrupted_repair_recovers_the_copy_before_the_restart_unless_it_is_stored(bool isStored, params string[] scripts)
+    public async Task Interrupted_repair_recovers_the_copy_before_the_restart_unless_it_is_stored(
+        bool isStored,
+        params string[] scripts
+    )
     {
         FakeSurvivors servers = LoseMajority();
         Annotate("consul-1");
@@ -164,7 +202,11 @@ public sealed partial class QuorumRepairerTests
         servers.Archive = RaftArchiveTests.Tar([.. "connect-proxy"u8, .. new byte[3 << 20]], "raft/wal/1.wal");
         servers.FailingScript = "-node=copy";
 
-        Assert.Contains("in Pod 'consul-1'", (await FailsAsync(ErrorId.SnapshotUnwritable, () => RunAsync())).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "in Pod 'consul-1'",
+            (await FailsAsync(ErrorId.SnapshotUnwritable, () => RunAsync())).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -188,7 +230,9 @@ public sealed partial class QuorumRepairerTests
         {
             JsonObject helper = call.Json();
             replayPod = helper["spec"];
-            helper["status"] = Json("""{"phase":"Running","containerStatuses":[{"name":"task","state":{"running":{"startedAt":"2026-11-22T20:00:00Z"}}}]}""");
+            helper["status"] = Json(
+                """{"phase":"Running","containerStatuses":[{"name":"task","state":{"running":{"startedAt":"2026-11-22T20:00:00Z"}}}]}"""
+            );
             return call.AnswerAsync(Lab.Set.Cluster.Put("pods", helper).DeepClone(), 201);
         });
         return LoseLeader(0, 42, 0);

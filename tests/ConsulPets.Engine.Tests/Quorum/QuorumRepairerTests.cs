@@ -15,18 +15,25 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
 
     private string Folder => Directory.CreateDirectory(Path.Combine(Lab.Server.Folder, "saved")).FullName;
 
-    private string? Annotation => (string?)Lab.Set.Workload["metadata"]!["annotations"]?[UnfinishedOperation.RepairAnnotation];
+    private string? Annotation =>
+        (string?)Lab.Set.Workload["metadata"]!["annotations"]?[UnfinishedOperation.RepairAnnotation];
 
-    private string? LeaseHolder => (string?)Lab.Set.Cluster.Find("default", "leases", "consul-consulpets")!["spec"]!["holderIdentity"];
+    private string? LeaseHolder =>
+        (string?)Lab.Set.Cluster.Find("default", "leases", "consul-consulpets")!["spec"]!["holderIdentity"];
 
-    /// <summary>The writes to Kubernetes and Consul, except those of the Lease: <c>PATCH statefulsets/consul</c>, or <c>PUT consul-1/agent/leave</c>.</summary>
+    /// <summary>
+    /// The writes to Kubernetes and Consul, except those of the Lease: <c>PATCH statefulsets/consul</c>, or <c>PUT
+    /// consul-1/agent/leave</c>.
+    /// </summary>
     private string[] Writes =>
         [
             .. Lab
                 .Server.Writes.Where(static write => !write.Path.Contains("/leases", StringComparison.Ordinal))
                 .Select(static write => $"{write.Method} {write.Path.Split("/default/")[1]}")
                 .Select(static write =>
-                    write.Replace("pods/http:", string.Empty, StringComparison.Ordinal).Replace(":8500/proxy/v1", string.Empty, StringComparison.Ordinal)
+                    write
+                        .Replace("pods/http:", string.Empty, StringComparison.Ordinal)
+                        .Replace(":8500/proxy/v1", string.Empty, StringComparison.Ordinal)
                 ),
         ];
 
@@ -41,7 +48,16 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
             Lab.Set.Consul.Leader = Lab.Cluster.Clock.GetUtcNow() < end ? null : FakePetSet.IdOf("consul-0");
             return Lab.Set.Consul.AnswerAsync("consul-0", "status/leader", call);
         });
-        Assert.True((await new QuorumRepairer(Lab.Cluster, await Lab.WorkloadAsync(), ".").PlanAsync(TimeSpan.FromMinutes(10), Token)).First.IsDone);
+        Assert.True(
+            (
+                await new QuorumRepairer(Lab.Cluster, await Lab.WorkloadAsync(), ".").PlanAsync(
+                    TimeSpan.FromMinutes(10),
+                    Token
+                )
+            )
+                .First
+                .IsDone
+        );
     }
 
     [Fact]
@@ -100,16 +116,23 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
         LoseLeader(0, 42, 0);
         Lab.Set.Cluster.Put(
             "configmaps",
-            Json("""{"metadata":{"name":"config","namespace":"default"},"data":{"server.hcl":"bootstrap_expect = 1","other.hcl":"server = true"}}""")
+            Json(
+                """{"metadata":{"name":"config","namespace":"default"},"data":{"server.hcl":"bootstrap_expect = 1","other.hcl":"server = true"}}"""
+            )
         );
-        JsonObject revision = Json("""{"data":{"spec":{"template":{"spec":{"volumes":[{"name":"config","configMap":{"name":"config"}}]}}}}}""");
+        JsonObject revision = Json(
+            """{"data":{"spec":{"template":{"spec":{"volumes":[{"name":"config","configMap":{"name":"config"}}]}}}}}"""
+        );
         revision["metadata"] = Lab.Set.Cluster.Find("default", "pods", "consul-0")!["metadata"]!.DeepClone();
         Lab.Set.Cluster.Put("controllerrevisions", revision);
 
         await CancelAfterAsync(QuorumRepairStep.SetBootstrapExpect);
 
         JsonNode files = Lab.Set.Cluster.Find("default", "configmaps", "config")!["data"]!;
-        Assert.Equal(("bootstrap_expect = 3", "server = true"), ((string?)files["server.hcl"], (string?)files["other.hcl"]));
+        Assert.Equal(
+            ("bootstrap_expect = 3", "server = true"),
+            ((string?)files["server.hcl"], (string?)files["other.hcl"])
+        );
         Assert.Equal(["PATCH configmaps/config"], Writes);
     }
 
@@ -170,7 +193,9 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
         FakeSurvivors servers = LoseLeader(0, index, 0);
         QuorumRepairer repairer = await RepairerAsync();
 
-        await FailsAsync(ErrorId.PetSetChanged, () => repairer.RunAsync(hasConfirmedLoss ? Confirmed : null, TimeSpan.Zero, Token));
+        await FailsAsync(ErrorId.PetSetChanged, () =>
+            repairer.RunAsync(hasConfirmedLoss ? Confirmed : null, TimeSpan.Zero, Token)
+        );
 
         Assert.Empty(Writes);
         Assert.Empty(servers.PeersFiles);
@@ -196,7 +221,8 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
 
         await RunUntilWaitAsync();
 
-        string peers = $$"""[{"id":"{{FakePetSet.IdOf("consul-3")}}","address":"10.244.1.13:8300","non_voter":false}]""";
+        string peers =
+            $$"""[{"id":"{{FakePetSet.IdOf("consul-3")}}","address":"10.244.1.13:8300","non_voter":false}]""";
         Assert.Equal(KeyValuePair.Create("consul-3", peers), Assert.Single(servers.PeersFiles));
     }
 
@@ -229,7 +255,9 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
         servers.PeersFiles["consul-1"] = "[]";
         string[] afterStep = ["no step"];
 
-        await FailsAsync(ErrorId.WaitTimedOut, () => RunAsync(After(QuorumRepairStep.RemovePeersFile, () => afterStep = [.. servers.PeersFiles.Keys])));
+        await FailsAsync(ErrorId.WaitTimedOut, () =>
+            RunAsync(After(QuorumRepairStep.RemovePeersFile, () => afterStep = [.. servers.PeersFiles.Keys]))
+        );
 
         Assert.Empty(afterStep);
         Assert.Empty(Writes);
@@ -244,7 +272,9 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
         await RunUntilWaitAsync();
 
         Assert.Equal(["POST pods", "DELETE pods/consul-2-repair"], Writes);
-        JsonNode helper = Json(Lab.Server.Writes.Single(static write => write.Path.EndsWith("/pods", StringComparison.Ordinal)).Body)["spec"]!;
+        JsonNode helper = Json(
+            Lab.Server.Writes.Single(static write => write.Path.EndsWith("/pods", StringComparison.Ordinal)).Body
+        )["spec"]!;
         Assert.Equal("data-consul-2", (string?)helper["volumes"]![0]!["persistentVolumeClaim"]!["claimName"]);
     }
 
@@ -256,7 +286,9 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
         Lab.Server.On("POST", ".*/pods", call =>
         {
             JsonObject helper = call.Json();
-            helper["status"] = Json("""{"phase":"Failed","containerStatuses":[{"name":"task","state":{"terminated":{"exitCode":1}}}]}""");
+            helper["status"] = Json(
+                """{"phase":"Failed","containerStatuses":[{"name":"task","state":{"terminated":{"exitCode":1}}}]}"""
+            );
             return call.AnswerAsync(Lab.Set.Cluster.Put("pods", helper).DeepClone(), 201);
         });
 
@@ -280,7 +312,9 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
         await RunAsync();
 
         Assert.Equal(["PUT consul-0/txn", "PATCH statefulsets/consul"], Writes);
-        JsonNode changes = JsonNode.Parse(Lab.Server.Writes.Single(static write => write.Path.EndsWith("/txn", StringComparison.Ordinal)).Body)!;
+        JsonNode changes = JsonNode.Parse(
+            Lab.Server.Writes.Single(static write => write.Path.EndsWith("/txn", StringComparison.Ordinal)).Body
+        )!;
         Assert.Equal("consul-2", (string?)changes[0]!["Node"]!["Node"]!["Node"]);
         Assert.Null(Annotation);
     }
@@ -340,7 +374,9 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
         };
         var repairer = new QuorumRepairer(cluster, await Lab.WorkloadAsync(), Folder);
 
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => repairer.RunAsync(Confirmed, TimeSpan.FromMinutes(1), stop.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            repairer.RunAsync(Confirmed, TimeSpan.FromMinutes(1), stop.Token)
+        );
 
         Assert.NotNull(servers.FailingScript);
         Assert.Empty(servers.PeersFiles);
@@ -360,7 +396,9 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
     public async Task Cleanup_keeps_the_peers_file_if_the_server_stops_before_it_responds()
     {
         FakeSurvivors servers = LoseLeader(0, 42, 0);
-        Lab.Server.On("PUT", ".*/agent/leave", static call => call.StatusAsync(503, "ServiceUnavailable", "error trying to reach the service: EOF"));
+        Lab.Server.On("PUT", ".*/agent/leave", static call =>
+            call.StatusAsync(503, "ServiceUnavailable", "error trying to reach the service: EOF")
+        );
 
         await RunUntilWaitAsync();
 
@@ -394,7 +432,9 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
     {
         FakeSurvivors servers = LoseLeader(0, 42, 0);
 
-        await FailsAsync(ErrorId.LeaseLost, () => RunAsync(After(QuorumRepairStep.WritePeersFile, () => clock.Freeze(LeaseDuration, isAsleep: true))));
+        await FailsAsync(ErrorId.LeaseLost, () =>
+            RunAsync(After(QuorumRepairStep.WritePeersFile, () => clock.Freeze(LeaseDuration, isAsleep: true)))
+        );
 
         Assert.Equal(["consul-1"], servers.PeersFiles.Keys);
         AssertWarningAboutPeersFile();
@@ -411,7 +451,11 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
         Lab.Server.On("GET", ".*/http:consul-2:.*/raft/configuration", 500, "No cluster leader");
 
         // The run waits because consul-2 still reports the previous leader.
-        ClusterConnection cluster = Lab.Cluster with { Clock = clock, OnWaiting = _ => clock.Freeze(LeaseDuration, isAsleep: true) };
+        ClusterConnection cluster = Lab.Cluster with
+        {
+            Clock = clock,
+            OnWaiting = _ => clock.Freeze(LeaseDuration, isAsleep: true),
+        };
         var repairer = new QuorumRepairer(cluster, await Lab.WorkloadAsync(), Folder);
 
         await FailsAsync(ErrorId.WaitTimedOut, () => repairer.RunAsync(Confirmed, TimeSpan.Zero, Token));
@@ -456,12 +500,20 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
     }
 
     private void Annotate(string server) =>
-        Lab.Set.Change(set => set["metadata"]!["annotations"] = new JsonObject { [UnfinishedOperation.RepairAnnotation] = server });
+        Lab.Set.Change(set =>
+            set["metadata"]!["annotations"] = new JsonObject { [UnfinishedOperation.RepairAnnotation] = server }
+        );
 
     /// <summary>Fills the catalog. The entry of each server has the node ID of the name at its position.</summary>
     private void Register(params string[] owners)
     {
-        JsonNode[] nodes = [.. owners.Select((owner, ordinal) => new JsonObject { ["Node"] = Lab.Set.PodName(ordinal), ["ID"] = FakePetSet.IdOf(owner) })];
+        JsonNode[] nodes =
+        [
+            .. owners.Select(
+                (owner, ordinal) =>
+                    new JsonObject { ["Node"] = Lab.Set.PodName(ordinal), ["ID"] = FakePetSet.IdOf(owner) }
+            ),
+        ];
         Lab.Server.On("GET", ".*/v1/catalog/nodes", 200, new JsonArray(nodes).ToJsonString());
     }
 
@@ -476,7 +528,8 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
         };
 
     // With a timeout of zero, a run does all steps that are possible now, and fails at its first wait.
-    private async Task RunAsync(Action<string>? onWritten = null) => await (await RepairerAsync(onWritten)).RunAsync(Confirmed, TimeSpan.Zero, Token);
+    private async Task RunAsync(Action<string>? onWritten = null) =>
+        await (await RepairerAsync(onWritten)).RunAsync(Confirmed, TimeSpan.Zero, Token);
 
     private Task<ConsulPetsException> RunUntilWaitAsync() => FailsAsync(ErrorId.WaitTimedOut, () => RunAsync());
 
@@ -484,7 +537,9 @@ public sealed partial class QuorumRepairerTests() : FakeClusterTest(TestClock.Sk
     {
         using var stop = new CancellationTokenSource();
         QuorumRepairer repairer = await RepairerAsync(After(step, stop.Cancel));
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => repairer.RunAsync(Confirmed, TimeSpan.Zero, stop.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() =>
+            repairer.RunAsync(Confirmed, TimeSpan.Zero, stop.Token)
+        );
     }
 
     private void AssertWarningAboutPeersFile()

@@ -55,7 +55,10 @@ public sealed class RaftArchiveTests : FakeClusterTest
     [InlineData(32_730, "service-intentions", true)]
     public async Task Mesh_write_is_found_anywhere_in_the_log(int position, string text, bool isMesh)
     {
-        servers.Archive = Tar([.. new byte[position], .. Encoding.Latin1.GetBytes(text), .. new byte[100_000]], "raft/raft.db");
+        servers.Archive = Tar(
+            [.. new byte[position], .. Encoding.Latin1.GetBytes(text), .. new byte[100_000]],
+            "raft/raft.db"
+        );
         Assert.Equal(isMesh, (await SaveAsync()).HasMeshWrites);
     }
 
@@ -77,7 +80,9 @@ public sealed class RaftArchiveTests : FakeClusterTest
     public async Task Exit_code_1_is_harmless_only_for_GNU_tar(string version, int code, bool succeeds)
     {
         await SaveAsync();
-        string tar = FormattableString.Invariant($"tar() {{ if [ \"$1\" = --version ]; then echo '{version}'; else return {code}; fi; }}");
+        string tar = FormattableString.Invariant(
+            $"tar() {{ if [ \"$1\" = --version ]; then echo '{version}'; else return {code}; fi; }}"
+        );
         using Process shell = Process.Start("sh", ["-c", $"{tar}; {servers.LastScript}", Folder]);
         await shell.WaitForExitAsync(Token);
         Assert.Equal(succeeds, shell.ExitCode == 0);
@@ -103,7 +108,11 @@ public sealed class RaftArchiveTests : FakeClusterTest
 
     private async Task<RaftArchive> SaveAsync()
     {
-        PetSetObservation set = await Lab.Cluster.Observer.ObserveAsync(await Lab.WorkloadAsync(), new ConsulQuestions(), Token);
+        PetSetObservation set = await Lab.Cluster.Observer.ObserveAsync(
+            await Lab.WorkloadAsync(),
+            new ConsulQuestions(),
+            Token
+        );
         var data = new RaftFolder(Lab.Api, set.Workload, set.Pods[0]);
         return await new SurvivorSaver(Folder, TimeProvider.System).ArchiveAsync(set.Pods[0].Name, data, Token);
     }

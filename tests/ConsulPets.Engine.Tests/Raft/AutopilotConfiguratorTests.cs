@@ -30,7 +30,10 @@ public class AutopilotConfiguratorTests : FakeClusterTest
                 autopilot.HealthyVoters!.Value
             )
         );
-        Assert.Equal(["consul-0 (leader)", "consul-1 (voter, unhealthy)", "consul-2 (voter)"], autopilot.Servers.Select(static server => server.ToString()));
+        Assert.Equal(
+            ["consul-0 (leader)", "consul-1 (voter, unhealthy)", "consul-2 (voter)"],
+            autopilot.Servers.Select(static server => server.ToString())
+        );
     }
 
     [Fact]
@@ -47,7 +50,9 @@ public class AutopilotConfiguratorTests : FakeClusterTest
             request.Path.EndsWith("/autopilot/health", StringComparison.Ordinal)
             || (request.Path.EndsWith(Path, StringComparison.Ordinal) && request.Query != "?stale")
         );
-        await FailsAsync(ErrorId.NoConsulLeader, () => configurator.PlanAsync(new AutopilotChange { MinQuorum = 1 }, false, Token));
+        await FailsAsync(ErrorId.NoConsulLeader, () =>
+            configurator.PlanAsync(new AutopilotChange { MinQuorum = 1 }, false, Token)
+        );
         Assert.Empty(Lab.Server.Writes);
     }
 
@@ -103,7 +108,10 @@ public class AutopilotConfiguratorTests : FakeClusterTest
         Lab.Set.Consul.Peers.RemoveAt(4);
         AutopilotConfigurator configurator = await ConfiguratorAsync();
         Assert.Null((await configurator.PlanAsync(new AutopilotChange { MinQuorum = 5 }, false, Token)).Plan.Refusal);
-        Assert.Equal(ErrorId.MinQuorumTooLarge, (await configurator.PlanAsync(new AutopilotChange { MinQuorum = 6 }, false, Token)).Plan.Refusal?.ErrorId);
+        Assert.Equal(
+            ErrorId.MinQuorumTooLarge,
+            (await configurator.PlanAsync(new AutopilotChange { MinQuorum = 6 }, false, Token)).Plan.Refusal?.ErrorId
+        );
         Assert.Null((await configurator.PlanAsync(new AutopilotChange { MinQuorum = 6 }, true, Token)).Plan.Refusal);
     }
 

@@ -9,9 +9,11 @@ public class LeaderMoverTests() : FakeClusterTest(TestClock.Skipping())
 
     private LeaderMover Mover() => new(Lab.Cluster);
 
-    private async Task<PetSetObservation> MoveAsync(string? to) => await Mover().MoveAsync(await Lab.WorkloadAsync(), to, Timeout, Token);
+    private async Task<PetSetObservation> MoveAsync(string? to) =>
+        await Mover().MoveAsync(await Lab.WorkloadAsync(), to, Timeout, Token);
 
-    private void Transfer(Func<FakeCall, Task> answer) => Lab.Server.On("POST", ".*/operator/raft/transfer-leader", answer);
+    private void Transfer(Func<FakeCall, Task> answer) =>
+        Lab.Server.On("POST", ".*/operator/raft/transfer-leader", answer);
 
     [Theory]
     [InlineData("consul-2", "consul-2")]
@@ -67,7 +69,11 @@ public class LeaderMoverTests() : FakeClusterTest(TestClock.Skipping())
     {
         Lab.Set.Consul.LeaderAfterTransfer = FakePetSet.IdOf("consul-1");
         ConsulPetsException exception = await FailsAsync(ErrorId.LeaderNotInPetSet, () => MoveAsync("consul-2"));
-        Assert.Contains("made 'consul-1' the leader of 'consul' instead of 'consul-2'", exception.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "made 'consul-1' the leader of 'consul' instead of 'consul-2'",
+            exception.Message,
+            StringComparison.Ordinal
+        );
         await UseNewClusterAsync();
         Lab.Set.Consul.LeaderAfterTransfer = FakePetSet.IdOf("consul-2");
         Assert.Equal("consul-2", (await MoveAsync(null)).Consul?.Leader?.Name);
@@ -123,7 +129,10 @@ public class LeaderMoverTests() : FakeClusterTest(TestClock.Skipping())
                 },
             }
         );
-        Assert.Equal("consul-2", (await mover.MoveAsync(await Lab.WorkloadAsync(), "consul-2", Timeout, Token)).Consul?.Leader?.Name);
+        Assert.Equal(
+            "consul-2",
+            (await mover.MoveAsync(await Lab.WorkloadAsync(), "consul-2", Timeout, Token)).Consul?.Leader?.Name
+        );
         Assert.Equal(["no leader yet"], waited);
     }
 

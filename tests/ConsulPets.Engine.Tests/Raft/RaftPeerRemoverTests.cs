@@ -98,7 +98,9 @@ public class RaftPeerRemoverTests() : FakeClusterTest(TestClock.Skipping())
             });
             return call.TextAsync(200, string.Empty);
         });
-        ConsulPetsException exception = await FailsAsync(ErrorId.RaftPeerNotRemoved, () => remover.RemoveAsync(seen, Lost, Token));
+        ConsulPetsException exception = await FailsAsync(ErrorId.RaftPeerNotRemoved, () =>
+            remover.RemoveAsync(seen, Lost, Token)
+        );
         Assert.Contains("Cannot check whether", exception.Message, StringComparison.Ordinal);
     }
 

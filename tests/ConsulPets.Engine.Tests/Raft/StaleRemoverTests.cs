@@ -14,7 +14,8 @@ public class StaleRemoverTests() : FakeClusterTest(TestClock.Skipping())
     private string[] ConsulWrites() =>
         [
             .. Lab.Server.Writes.Select(static write =>
-                $"{write.Method} {write.PathAndQuery[(write.PathAndQuery.IndexOf("/v1/", 12, StringComparison.Ordinal) + 4)..]}"
+                $"{write.Method} "
+                + $"{write.PathAndQuery[(write.PathAndQuery.IndexOf("/v1/", 12, StringComparison.Ordinal) + 4)..]}"
             ),
         ];
 
@@ -55,8 +56,8 @@ public class StaleRemoverTests() : FakeClusterTest(TestClock.Skipping())
     }
 
     /// <summary>
-    /// Gossip does not reach every agent in time. On a busy machine, the first agent had removed the member, and another still
-    /// listed it.
+    /// Gossip does not reach every agent in time. On a busy machine, the first agent had removed the member, and
+    /// another still listed it.
     /// </summary>
     [Fact]
     public async Task Member_is_removed_from_the_list_of_every_agent()
@@ -74,7 +75,9 @@ public class StaleRemoverTests() : FakeClusterTest(TestClock.Skipping())
         Lab.Set.AddStaleMember(3);
         (StaleRemover remover, ObservedWorkload workload, StalePet stale) = await FindOneAsync();
         Lab.Set.Consul.Change(static consul => consul.Members[3] = consul.Members[3] with { Status = 1 });
-        ConsulPetsException exception = await FailsAsync(ErrorId.MemberNotStale, () => remover.RemoveAsync(stale, workload, Token));
+        ConsulPetsException exception = await FailsAsync(ErrorId.MemberNotStale, () =>
+            remover.RemoveAsync(stale, workload, Token)
+        );
         Assert.Same(stale, exception.Target);
         Assert.Empty(Lab.Server.Writes);
     }
@@ -139,7 +142,10 @@ public class StaleRemoverTests() : FakeClusterTest(TestClock.Skipping())
         (StaleRemover remover, ObservedWorkload workload, StalePet stale) = await FindOneAsync();
         Assert.Equal((StalePetKind.Volume, "data-consul-4"), (stale.Kind, stale.Name));
         await remover.RemoveAsync(stale, workload, Token);
-        Assert.Equal(["DELETE /api/v1/namespaces/default/persistentvolumeclaims/data-consul-4"], Lab.Server.Writes.Select(static write => write.ToString()));
+        Assert.Equal(
+            ["DELETE /api/v1/namespaces/default/persistentvolumeclaims/data-consul-4"],
+            Lab.Server.Writes.Select(static write => write.ToString())
+        );
     }
 
     [Theory]
@@ -151,7 +157,9 @@ public class StaleRemoverTests() : FakeClusterTest(TestClock.Skipping())
         Lab.Set.Consul.IsFiltered = state == "filtered";
         Lab.Set.DeadPods.UnionWith(state == "unreachable" ? ["consul-0", "consul-1", "consul-2"] : []);
         ObservedWorkload workload = await Lab.WorkloadAsync();
-        await FailsAsync(errorId, () => new StaleRemover(Lab.Cluster).FindAsync(workload, TimeSpan.FromSeconds(5), Token));
+        await FailsAsync(errorId, () =>
+            new StaleRemover(Lab.Cluster).FindAsync(workload, TimeSpan.FromSeconds(5), Token)
+        );
     }
 
     [Fact]
@@ -160,7 +168,9 @@ public class StaleRemoverTests() : FakeClusterTest(TestClock.Skipping())
         ObservedWorkload workload = await Lab.WorkloadAsync();
         var remover = new StaleRemover(Lab.Cluster);
         Assert.Empty(await remover.FindAsync(workload, TimeSpan.FromSeconds(5), Token));
-        Assert.DoesNotContain(Lab.Server.Requests, static request => request.Path.EndsWith("/statefulsets/consul", StringComparison.Ordinal));
+        Assert.DoesNotContain(Lab.Server.Requests, static request =>
+            request.Path.EndsWith("/statefulsets/consul", StringComparison.Ordinal)
+        );
         Lab.Set.AddStaleMember(3);
         Lab.Server.On("GET", "/apis/apps/v1/namespaces/default/statefulsets/consul", call =>
         {

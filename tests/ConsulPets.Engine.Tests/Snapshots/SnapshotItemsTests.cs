@@ -13,11 +13,31 @@ public class SnapshotItemsTests
         string path = Path.Combine(AppContext.BaseDirectory, "Recorded", version, "snapshot.snap");
         (List<SnapshotItem> measured, List<SnapshotItem> compared) = ([], []);
         SnapshotContent content = await SnapshotFile.ReadAsync(path, CancellationToken.None);
-        await SnapshotItems.ReadAsync(path, path, forComparing: false, measured.Add, static _ => { }, CancellationToken.None);
-        await SnapshotItems.ReadAsync(path, path, forComparing: true, compared.Add, static _ => { }, CancellationToken.None);
+        await SnapshotItems.ReadAsync(
+            path,
+            path,
+            forComparing: false,
+            measured.Add,
+            static _ => { },
+            CancellationToken.None
+        );
+        await SnapshotItems.ReadAsync(
+            path,
+            path,
+            forComparing: true,
+            compared.Add,
+            static _ => { },
+            CancellationToken.None
+        );
 
-        Assert.Equal((content.Records.Values.Sum(), content.Services), (measured.Count, measured.Count(static item => item.Kind == "Service")));
-        Assert.Equal(content.Count(SnapshotRecordType.Key), compared.Count(static item => item.Kind == SnapshotItem.Key));
+        Assert.Equal(
+            (content.Records.Values.Sum(), content.Services),
+            (measured.Count, measured.Count(static item => item.Kind == "Service"))
+        );
+        Assert.Equal(
+            content.Count(SnapshotRecordType.Key),
+            compared.Count(static item => item.Kind == SnapshotItem.Key)
+        );
         Assert.Contains(compared, static item => item is { Kind: "Service", Name: "consul" });
         Assert.DoesNotContain(compared, static item => item is { Name: "" } or { Fingerprint: 0 });
     }
@@ -28,8 +48,20 @@ public class SnapshotItemsTests
         List<SnapshotItem> items = [];
         foreach (string protocol in (string[])["http", "grpc"])
         {
-            string path = Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-2.1", $"proxy-defaults-{protocol}.snap");
-            await SnapshotItems.ReadAsync(path, path, forComparing: true, items.Add, static _ => { }, CancellationToken.None);
+            string path = Path.Combine(
+                AppContext.BaseDirectory,
+                "Recorded",
+                "consul-2.1",
+                $"proxy-defaults-{protocol}.snap"
+            );
+            await SnapshotItems.ReadAsync(
+                path,
+                path,
+                forComparing: true,
+                items.Add,
+                static _ => { },
+                CancellationToken.None
+            );
         }
 
         items.RemoveAll(static item => item.Kind != "ConfigEntry");
@@ -46,19 +78,33 @@ public class SnapshotItemsTests
     [InlineData("920102", "920201", false)]
     [InlineData("81A161C2", "81A161C3", false)]
     [InlineData("A100", "A20000", false)]
-    public void Fingerprint_depends_only_on_the_content(string one, string other, bool isSame) => Assert.Equal(isSame, Fingerprint(one) == Fingerprint(other));
+    public void Fingerprint_depends_only_on_the_content(string one, string other, bool isSame) =>
+        Assert.Equal(isSame, Fingerprint(one) == Fingerprint(other));
 
     [Fact]
     public void Items_that_wait_in_files_return_in_order()
     {
         SnapshotItem[] items =
         [
-            .. Enumerable.Range(0, 1000).Select(static number => new SnapshotItem("Key", $"ü{number * 7919 % 1000:000}", number, 5, "a/b", "text")),
+            .. Enumerable
+                .Range(0, 1000)
+                .Select(static number => new SnapshotItem(
+                    "Key",
+                    $"ü{number * 7919 % 1000:000}",
+                    number,
+                    5,
+                    "a/b",
+                    "text"
+                )),
         ];
         using var sorted = new SortedItems(runBytes: 10_000);
         Array.ForEach(items, sorted.Add);
-        Assert.Equal(items.OrderBy(static item => item.Name, StringComparer.Ordinal), sorted.Read(CancellationToken.None));
+        Assert.Equal(
+            items.OrderBy(static item => item.Name, StringComparer.Ordinal),
+            sorted.Read(CancellationToken.None)
+        );
     }
 
-    private static ulong Fingerprint(string hex) => new PackedReader(new MemoryStream(Convert.FromHexString(hex)), 16, CancellationToken.None).Fingerprint();
+    private static ulong Fingerprint(string hex) =>
+        new PackedReader(new MemoryStream(Convert.FromHexString(hex)), 16, CancellationToken.None).Fingerprint();
 }

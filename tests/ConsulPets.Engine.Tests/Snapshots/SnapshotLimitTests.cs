@@ -11,7 +11,9 @@ namespace ConsulPets.Engine.Tests.Snapshots;
 public sealed class SnapshotLimitTests
 {
     private const int MiB = 1024 * 1024;
-    private static readonly byte[] Recorded = File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap"));
+    private static readonly byte[] Recorded = File.ReadAllBytes(
+        Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap")
+    );
     private static readonly byte[] Header = [0x81, .. Text("LastIndex"), 1];
 
     [Theory]
@@ -21,7 +23,9 @@ public sealed class SnapshotLimitTests
     [InlineData(SnapshotRecordType.Token, 1_000_000)]
     public async Task Nested_record_is_counted(byte type, int levels)
     {
-        SnapshotContent content = await VerifyAsync(Snapshot([.. Header, type, 0x81, .. Text("X"), .. Filled(0x91, levels), 0xC0]));
+        SnapshotContent content = await VerifyAsync(
+            Snapshot([.. Header, type, 0x81, .. Text("X"), .. Filled(0x91, levels), 0xC0])
+        );
         Assert.Equal(1, content.Count(type));
     }
 
@@ -30,7 +34,15 @@ public sealed class SnapshotLimitTests
     [InlineData(0xDD)]
     public async Task Large_record_is_read_with_constant_memory(byte textOrList)
     {
-        byte[] snapshot = Snapshot([.. Header, 0, 0x81, .. Text("X"), textOrList, .. Length(8 * MiB), .. Filled(1, 8 * MiB)]);
+        byte[] snapshot = Snapshot([
+            .. Header,
+            0,
+            0x81,
+            .. Text("X"),
+            textOrList,
+            .. Length(8 * MiB),
+            .. Filled(1, 8 * MiB),
+        ]);
 
         // A MemoryStream never waits, so all work stays on this thread.
         long before = GC.GetAllocatedBytesForCurrentThread();
@@ -55,7 +67,9 @@ public sealed class SnapshotLimitTests
                 + "DE00010000DF000000010000"
                 + "90"
         );
-        SnapshotContent content = await VerifyAsync(Snapshot([.. Header, 3, .. values, SnapshotRecordType.ConfigEntry, 0xA6, .. Text("mesh"), 0x80]));
+        SnapshotContent content = await VerifyAsync(
+            Snapshot([.. Header, 3, .. values, SnapshotRecordType.ConfigEntry, 0xA6, .. Text("mesh"), 0x80])
+        );
         Assert.Equal((2, "mesh"), (content.Records.Values.Sum(), Assert.Single(content.EntryKinds)));
     }
 
@@ -63,7 +77,9 @@ public sealed class SnapshotLimitTests
     public async Task Names_of_servers_do_not_fill_the_memory()
     {
         byte[] service = [.. Text("Service"), 0x81, .. Text("Service"), .. Text("consul")];
-        IEnumerable<byte> records = Enumerable.Range(0, 3000).SelectMany(node => (byte[])[0, 0x82, .. Text("Node"), .. Text($"n{node}"), .. service]);
+        IEnumerable<byte> records = Enumerable
+            .Range(0, 3000)
+            .SelectMany(node => (byte[])[0, 0x82, .. Text("Node"), .. Text($"n{node}"), .. service]);
         SnapshotContent content = await VerifyAsync(Snapshot([.. Header, .. records]));
         Assert.Equal((3000, 1000), (content.Services, content.Servers.Count));
     }
@@ -74,7 +90,15 @@ public sealed class SnapshotLimitTests
     [Trait(Tier.Trait, Tier.CI)]
     public async Task Oversized_key_is_refused_only_if_it_is_selected(string field, int limit)
     {
-        byte[] large = [2, 0x81, .. Text(field), 0xDB, .. Length((limit * MiB) + 1), .. Filled((byte)'a', (limit * MiB) + 1)];
+        byte[] large =
+        [
+            2,
+            0x81,
+            .. Text(field),
+            0xDB,
+            .. Length((limit * MiB) + 1),
+            .. Filled((byte)'a', (limit * MiB) + 1),
+        ];
         byte[] snapshot = Snapshot([.. Header, .. large, 2, 0x81, .. Text("Key"), .. Text("small")]);
         Assert.Equal(2, (await VerifyAsync(snapshot, "small")).Count(SnapshotRecordType.Key));
         ConsulPetsException error = await Assert.ThrowsAsync<ConsulPetsException>(() => VerifyAsync(snapshot));
@@ -84,15 +108,21 @@ public sealed class SnapshotLimitTests
 
     [Fact]
     public async Task Oversized_metadata_is_refused() =>
-        Assert.Contains("1 MiB", (await ReadAsync(Snapshot(Header, new string('1', MiB)))).Problem, StringComparison.Ordinal);
+        Assert.Contains(
+            "1 MiB",
+            (await ReadAsync(Snapshot(Header, new string('1', MiB)))).Problem,
+            StringComparison.Ordinal
+        );
 
     [Theory]
     [InlineData("2-55-999999999999999999")]
     [InlineData("\\ud800")]
-    public async Task Impossible_time_is_unknown(string id) => Assert.Null((await ReadAsync(Snapshot(Header, id))).Time);
+    public async Task Impossible_time_is_unknown(string id) =>
+        Assert.Null((await ReadAsync(Snapshot(Header, id))).Time);
 
     [Fact]
-    public async Task Header_that_Consul_writes_from_8_GiB_is_accepted() => Assert.Null((await ReadAsync(Snapshot(Header, isPax: true))).Problem);
+    public async Task Header_that_Consul_writes_from_8_GiB_is_accepted() =>
+        Assert.Null((await ReadAsync(Snapshot(Header, isPax: true))).Problem);
 
     [Theory]
     [InlineData("gunzip", "again with gzip")]
@@ -135,7 +165,8 @@ public sealed class SnapshotLimitTests
             ));
     }
 
-    private static Task<SnapshotContent> ReadAsync(byte[] snapshot) => SnapshotReader.ReadAsync(new MemoryStream(snapshot), default);
+    private static Task<SnapshotContent> ReadAsync(byte[] snapshot) =>
+        SnapshotReader.ReadAsync(new MemoryStream(snapshot), default);
 
     private static async Task<SnapshotContent> VerifyAsync(byte[] snapshot, string key = "*") =>
         (await new SnapshotKeys(new MemoryStream(snapshot), "file", [key]).VerifyAsync(default)).Content;
@@ -153,9 +184,15 @@ public sealed class SnapshotLimitTests
 
     private static byte[] Snapshot(byte[] state, string id = "2-55-1798222962997", bool isPax = false)
     {
-        byte[] meta = Encoding.UTF8.GetBytes($$"""{"Version":1,"ID":"{{id}}","Index":55,"Term":2,"Size":{{state.Length}}}""");
-        string sums = $"{Convert.ToHexString(SHA256.HashData(meta))}  meta.json\n{Convert.ToHexString(SHA256.HashData(state))}  state.bin\n";
-        return Gzip(Tar(isPax, ("meta.json", meta), ("state.bin", state), ("SHA256SUMS", Encoding.ASCII.GetBytes(sums))));
+        byte[] meta = Encoding.UTF8.GetBytes(
+            $$"""{"Version":1,"ID":"{{id}}","Index":55,"Term":2,"Size":{{state.Length}}}"""
+        );
+        string sums =
+            $"{Convert.ToHexString(SHA256.HashData(meta))}  meta.json\n"
+            + $"{Convert.ToHexString(SHA256.HashData(state))}  state.bin\n";
+        return Gzip(
+            Tar(isPax, ("meta.json", meta), ("state.bin", state), ("SHA256SUMS", Encoding.ASCII.GetBytes(sums)))
+        );
     }
 
     private static byte[] Tar(bool isPax, params (string Name, byte[] Content)[] files)
@@ -166,7 +203,9 @@ public sealed class SnapshotLimitTests
             foreach ((string name, byte[] content) in files)
             {
                 TarEntry entry =
-                    isPax && name == "state.bin" ? new PaxTarEntry(TarEntryType.RegularFile, name) : new UstarTarEntry(TarEntryType.RegularFile, name);
+                    isPax && name == "state.bin"
+                        ? new PaxTarEntry(TarEntryType.RegularFile, name)
+                        : new UstarTarEntry(TarEntryType.RegularFile, name);
                 entry.DataStream = new MemoryStream(content);
                 writer.WriteEntry(entry);
             }

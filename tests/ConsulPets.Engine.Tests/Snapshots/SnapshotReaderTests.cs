@@ -12,20 +12,31 @@ public sealed class SnapshotReaderTests
 {
     private const string WrongState = "the checksum of state.bin is wrong";
 
-    private static readonly byte[] Recorded = File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap"));
+    private static readonly byte[] Recorded = File.ReadAllBytes(
+        Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap")
+    );
 
     [Fact]
     public async Task Content_is_what_consul_snapshot_inspect_reports()
     {
         SnapshotContent content = await ReadAsync(Recorded);
         Assert.Null(content.Problem);
-        Assert.Equal((28, 3, "dc1", new Version(1, 22, 0)), (content.Index, content.Term, content.Datacenter, content.ConsulVersion));
+        Assert.Equal(
+            (28, 3, "dc1", new Version(1, 22, 0)),
+            (content.Index, content.Term, content.Datacenter, content.ConsulVersion)
+        );
         Assert.Equal(DateTimeOffset.FromUnixTimeMilliseconds(1797517664270), content.Time);
         Assert.Equal(["consul-0", "consul-1", "consul-2"], content.Servers.Order());
         Assert.Equal(3, content.Services);
         Assert.Equal(
-            "Register 9, KVS 1, Autopilot 1, ConnectCA 1, ConnectCAProviderState 1, ConnectCAConfig 1, Index 21, ChunkingState 1, FederationState 1, SystemMetadata 3",
-            string.Join(", ", content.Records.OrderBy(static pair => pair.Key).Select(static pair => $"{SnapshotRecordType.NameOf(pair.Key)} {pair.Value}"))
+            "Register 9, KVS 1, Autopilot 1, ConnectCA 1, ConnectCAProviderState 1, ConnectCAConfig 1, "
+                + "Index 21, ChunkingState 1, FederationState 1, SystemMetadata 3",
+            string.Join(
+                ", ",
+                content
+                    .Records.OrderBy(static pair => pair.Key)
+                    .Select(static pair => $"{SnapshotRecordType.NameOf(pair.Key)} {pair.Value}")
+            )
         );
     }
 
@@ -34,7 +45,10 @@ public sealed class SnapshotReaderTests
     {
         for (int length = 0; length < Recorded.Length; length += 13)
         {
-            Assert.True((await ReadAsync(Recorded[..length])).Problem is not null, $"{length} of {Recorded.Length} bytes are accepted");
+            Assert.True(
+                (await ReadAsync(Recorded[..length])).Problem is not null,
+                $"{length} of {Recorded.Length} bytes are accepted"
+            );
         }
     }
 
@@ -64,7 +78,10 @@ public sealed class SnapshotReaderTests
     {
         foreach (string file in (string[])["meta.json", "state.bin", "SHA256SUMS"])
         {
-            Assert.Equal("it is incomplete", (await ReadAsync(Repack((name, content) => name == file ? null : content))).Problem);
+            Assert.Equal(
+                "it is incomplete",
+                (await ReadAsync(Repack((name, content) => name == file ? null : content))).Problem
+            );
         }
     }
 
@@ -79,7 +96,9 @@ public sealed class SnapshotReaderTests
     [Fact]
     public async Task Output_of_a_health_check_can_contain_control_characters()
     {
-        SnapshotContent content = await ReadAsync(ChangeState(static state => state.Replace("Agent alive", "\u001b[32mAgent ", StringComparison.Ordinal)));
+        SnapshotContent content = await ReadAsync(
+            ChangeState(static state => state.Replace("Agent alive", "\u001b[32mAgent ", StringComparison.Ordinal))
+        );
         Assert.Equal((WrongState, 3), (content.Problem, content.Services));
     }
 
@@ -95,7 +114,11 @@ public sealed class SnapshotReaderTests
     [Theory]
     [InlineData("Namespace", "default", "ab")]
     [InlineData("Partition", "ab", "default")]
-    public async Task Key_of_Consul_Enterprise_is_selected_only_in_its_scope(string field, string partition, string space)
+    public async Task Key_of_Consul_Enterprise_is_selected_only_in_its_scope(
+        string field,
+        string partition,
+        string space
+    )
     {
         // The new field is as long as the one that it replaces.
         string sums = string.Empty;
@@ -103,20 +126,31 @@ public sealed class SnapshotReaderTests
             Repack(
                 (name, content) =>
                 {
-                    string text = Regex.Replace(Encoding.Latin1.GetString(content), "\u00abCreateIndex[\0-\u007f]", $"\u00a9{field}\u00a2ab");
+                    string text = Regex.Replace(
+                        Encoding.Latin1.GetString(content),
+                        "\u00abCreateIndex[\0-\u007f]",
+                        $"\u00a9{field}\u00a2ab"
+                    );
                     byte[] changed = Encoding.Latin1.GetBytes(name == "SHA256SUMS" ? sums : text);
                     sums += $"{Convert.ToHexString(SHA256.HashData(changed))}  {name}\n";
                     return changed;
                 }
             )
         );
-        Assert.Empty((await new SnapshotKeys(file, "file", ["*"], new(partition, space)).VerifyAsync(default)).Unmatched);
-        Assert.Single((await new SnapshotKeys(file, "file", ["*"], new("default", "default")).VerifyAsync(default)).Unmatched);
+        Assert.Empty(
+            (await new SnapshotKeys(file, "file", ["*"], new(partition, space)).VerifyAsync(default)).Unmatched
+        );
+        Assert.Single(
+            (await new SnapshotKeys(file, "file", ["*"], new("default", "default")).VerifyAsync(default)).Unmatched
+        );
     }
 
     // Only the checksum shows the change, so everything could be read.
     private static byte[] ChangeState(Func<string, string> change) =>
-        Repack((name, content) => name == "state.bin" ? Encoding.Latin1.GetBytes(change(Encoding.Latin1.GetString(content))) : content);
+        Repack(
+            (name, content) =>
+                name == "state.bin" ? Encoding.Latin1.GetBytes(change(Encoding.Latin1.GetString(content))) : content
+        );
 
     private static async Task<SnapshotContent> ReadAsync(byte[] snapshot)
     {
@@ -138,7 +172,12 @@ public sealed class SnapshotReaderTests
                     entry.DataStream!.CopyTo(content);
                     if (change(entry.Name, content.ToArray()) is { } changed)
                     {
-                        writer.WriteEntry(new UstarTarEntry(TarEntryType.RegularFile, entry.Name) { DataStream = new MemoryStream(changed) });
+                        writer.WriteEntry(
+                            new UstarTarEntry(TarEntryType.RegularFile, entry.Name)
+                            {
+                                DataStream = new MemoryStream(changed),
+                            }
+                        );
                     }
                 }
             }

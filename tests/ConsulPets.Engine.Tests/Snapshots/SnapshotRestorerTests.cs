@@ -9,9 +9,26 @@ namespace ConsulPets.Engine.Tests.Snapshots;
 
 public sealed class SnapshotRestorerTests
 {
-    private static readonly string Recorded = Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap");
-    private static readonly string Other = Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-2.1", "snapshot.snap");
-    private static readonly RestoreStep[] WholeRestore = [RestoreStep.Save, RestoreStep.Record, RestoreStep.Restore, RestoreStep.Compare, RestoreStep.Finish];
+    private static readonly string Recorded = Path.Combine(
+        AppContext.BaseDirectory,
+        "Recorded",
+        "consul-1.22",
+        "snapshot.snap"
+    );
+    private static readonly string Other = Path.Combine(
+        AppContext.BaseDirectory,
+        "Recorded",
+        "consul-2.1",
+        "snapshot.snap"
+    );
+    private static readonly RestoreStep[] WholeRestore =
+    [
+        RestoreStep.Save,
+        RestoreStep.Record,
+        RestoreStep.Restore,
+        RestoreStep.Compare,
+        RestoreStep.Finish,
+    ];
 
     [Fact]
     public async Task Restore_saves_the_previous_data_and_sends_the_snapshot_once()
@@ -20,7 +37,17 @@ public sealed class SnapshotRestorerTests
         set.Lab.Set.Consul.SetMinQuorum(3);
         var written = new List<RestoreStep>();
         SnapshotRestorer restorer = await set.RestoreAsync(written.Add);
-        Assert.Equal([RestoreStep.Save, RestoreStep.Record, RestoreStep.Restore, RestoreStep.Compare, RestoreStep.SetMinQuorum, RestoreStep.Finish], written);
+        Assert.Equal(
+            [
+                RestoreStep.Save,
+                RestoreStep.Record,
+                RestoreStep.Restore,
+                RestoreStep.Compare,
+                RestoreStep.SetMinQuorum,
+                RestoreStep.Finish,
+            ],
+            written
+        );
         set.AssertFinished(requests: 1);
         Assert.Equal(2, (int)set.Lab.Set.Consul.Autopilot["MinQuorum"]!);
         Assert.True(File.Exists(restorer.Previous!.Path));
@@ -30,7 +57,8 @@ public sealed class SnapshotRestorerTests
     public async Task Restore_ends_when_Consul_reports_a_healthy_set()
     {
         await using RestorableSet set = await RestorableSet.StartAsync();
-        void change(bool isHealthy) => set.Lab.Set.Consul.Change(consul => consul.Peers[2] = consul.Peers[2] with { IsHealthy = isHealthy });
+        void change(bool isHealthy) =>
+            set.Lab.Set.Consul.Change(consul => consul.Peers[2] = consul.Peers[2] with { IsHealthy = isHealthy });
         var events = new List<string>();
         set.OnWaiting = reason =>
         {
@@ -45,7 +73,10 @@ public sealed class SnapshotRestorerTests
                 change(isHealthy: false);
             }
         });
-        Assert.Equal(["Consul does not report all servers as healthy yet", nameof(RestoreStep.Finish)], events.TakeLast(2));
+        Assert.Equal(
+            ["Consul does not report all servers as healthy yet", nameof(RestoreStep.Finish)],
+            events.TakeLast(2)
+        );
     }
 
     [Theory]
@@ -62,14 +93,18 @@ public sealed class SnapshotRestorerTests
         }
         else
         {
-            ConsulPetsException error = await FakeClusterFixture.FailsAsync(ErrorId.SnapshotNotRestored, () => set.RestoreAsync());
+            ConsulPetsException error = await FakeClusterFixture.FailsAsync(ErrorId.SnapshotNotRestored, () =>
+                set.RestoreAsync()
+            );
             Assert.Contains("previous data", error.Message, StringComparison.Ordinal);
         }
 
         set.AssertFinished(requests: 1);
     }
 
-    /// <summary>The leader fails before the others have the restored data, and they continue with the previous data.</summary>
+    /// <summary>
+    /// The leader fails before the others have the restored data, and they continue with the previous data.
+    /// </summary>
     [Fact]
     public async Task Restore_that_the_servers_lose_is_not_reported_as_successful()
     {
@@ -138,7 +173,11 @@ public sealed class SnapshotRestorerTests
     [InlineData(true, "", true)]
     [InlineData(false, "", false)]
     [InlineData(true, ",\"checksum\":\"00\"", false)]
-    public async Task Stored_restore_is_continued_only_with_its_own_snapshot(bool hasSameId, string checksum, bool continues)
+    public async Task Stored_restore_is_continued_only_with_its_own_snapshot(
+        bool hasSameId,
+        string checksum,
+        bool continues
+    )
     {
         await using RestorableSet set = await RestorableSet.StartAsync();
         string id = hasSameId ? RestoreState.IdOf(await SnapshotFile.ReadAsync(Recorded, Token)) : "2-41-1766536000000";
@@ -151,7 +190,10 @@ public sealed class SnapshotRestorerTests
         );
         var written = new List<RestoreStep>();
         await set.RestoreAsync(written.Add);
-        Assert.Equal(continues ? [RestoreStep.Compare, RestoreStep.Finish] : [RestoreStep.Finish, .. WholeRestore], written);
+        Assert.Equal(
+            continues ? [RestoreStep.Compare, RestoreStep.Finish] : [RestoreStep.Finish, .. WholeRestore],
+            written
+        );
         set.AssertFinished(requests: continues ? 0 : 1);
     }
 
@@ -168,7 +210,9 @@ public sealed class SnapshotRestorerTests
 
         SnapshotRestorer planned = await set.PlanAsync();
         await (finishes ? set.RestoreAsync() : set.InterruptAsync(RestoreStep.Restore));
-        await FakeClusterFixture.FailsAsync(ErrorId.PetSetChanged, () => planned.RunAsync(TimeSpan.FromSeconds(10), default));
+        await FakeClusterFixture.FailsAsync(ErrorId.PetSetChanged, () =>
+            planned.RunAsync(TimeSpan.FromSeconds(10), default)
+        );
         Assert.Equal(1, set.Requests);
     }
 
@@ -177,7 +221,9 @@ public sealed class SnapshotRestorerTests
     {
         await using RestorableSet set = await RestorableSet.StartAsync();
         set.Lab.Server.On("GET", "/api/v1/.+/proxy/v1/agent/members", call =>
-            set.Requests > 0 && set.RejectsToken ? call.TextAsync(403, "ACL not found") : set.Lab.Set.Consul.AnswerAsync("consul-0", "agent/members", call)
+            set.Requests > 0 && set.RejectsToken
+                ? call.TextAsync(403, "ACL not found")
+                : set.Lab.Set.Consul.AnswerAsync("consul-0", "agent/members", call)
         );
         set.RejectsToken = true;
         await FakeClusterFixture.FailsAsync(ErrorId.TokenNotRestored, () => set.RestoreAsync());
@@ -197,7 +243,10 @@ public sealed class SnapshotRestorerTests
             datacenter: error == ErrorId.SnapshotOfOtherDatacenter ? "dc2" : "dc1"
         );
         string file = Path.Combine(set.Lab.Server.Folder, "harmful.snap");
-        await File.WriteAllBytesAsync(file, (await File.ReadAllBytesAsync(Recorded))[..^(error == ErrorId.SnapshotInvalid ? 1 : 0)]);
+        await File.WriteAllBytesAsync(
+            file,
+            (await File.ReadAllBytesAsync(Recorded))[..^(error == ErrorId.SnapshotInvalid ? 1 : 0)]
+        );
         await FakeClusterFixture.FailsAsync(error, () => set.RestoreAsync(file: file));
         Assert.Empty(set.Lab.Server.Writes);
     }
@@ -220,7 +269,9 @@ public sealed class SnapshotRestorerTests
     public async Task Snapshot_is_not_sent_if_the_temporary_server_rejects_it()
     {
         await using RestorableSet set = await RestorableSet.StartAsync();
-        await using FakeApiServer temporary = await FakeApiServer.StartAsync(new FakeApiServerOptions { PlainHttp = true });
+        await using FakeApiServer temporary = await FakeApiServer.StartAsync(
+            new FakeApiServerOptions { PlainHttp = true }
+        );
         temporary.On("GET", "/v1/status/leader", 200, "\"10.244.0.9:8300\"");
         temporary.On("GET", "/v1/catalog/nodes", 200, """[{"Node":"temporary"}]""");
         temporary.On("PUT", "/v1/snapshot", static call => call.TextAsync(500, "unknown record type"));
@@ -244,7 +295,9 @@ public sealed class SnapshotRestorerTests
         {
             Lab = lab;
             const string Consul = "/api/v1/.+/proxy/v1";
-            lab.Server.On("GET", $"{Consul}/snapshot", static call => call.Context.Response.SendFileAsync(Recorded, call.Context.RequestAborted));
+            lab.Server.On("GET", $"{Consul}/snapshot", static call =>
+                call.Context.Response.SendFileAsync(Recorded, call.Context.RequestAborted)
+            );
             lab.Server.On("PUT", $"{Consul}/snapshot", call =>
             {
                 Requests++;
@@ -252,7 +305,9 @@ public sealed class SnapshotRestorerTests
                 marker = HasEffect ? null : marker;
                 return AnswerAsync(call, true);
             });
-            lab.Server.On("GET", $"{Consul}/kv/{RestoreState.Marker}", call => marker is null ? call.TextAsync(404, string.Empty) : call.AnswerAsync(Entry()));
+            lab.Server.On("GET", $"{Consul}/kv/{RestoreState.Marker}", call =>
+                marker is null ? call.TextAsync(404, string.Empty) : call.AnswerAsync(Entry())
+            );
             lab.Server.On("PUT", $"{Consul}/kv/{RestoreState.Marker}", call =>
             {
                 bool isWritten = call.Parameter("cas") is null || marker is not null;
@@ -345,7 +400,11 @@ public sealed class SnapshotRestorerTests
             );
         }
 
-        public async Task<SnapshotRestorer> PlanAsync(Action<RestoreStep>? onWritten = null, string? file = null, CancellationToken cancellationToken = default)
+        public async Task<SnapshotRestorer> PlanAsync(
+            Action<RestoreStep>? onWritten = null,
+            string? file = null,
+            CancellationToken cancellationToken = default
+        )
         {
             file ??= Recorded;
             string previous = Path.Combine(Lab.Server.Folder, $"{Guid.NewGuid():n}.snap");
@@ -357,7 +416,10 @@ public sealed class SnapshotRestorerTests
                     OnWaiting = OnWaiting,
                 },
                 await Lab.WorkloadAsync(),
-                new RestoreRequest(file, snapshot, previous, Force: false, SkipTest: skipsTest) { SettlingTime = TimeSpan.FromSeconds(1) }
+                new RestoreRequest(file, snapshot, previous, Force: false, SkipTest: skipsTest)
+                {
+                    SettlingTime = TimeSpan.FromSeconds(1),
+                }
             );
             await restorer.PlanAsync(cancellationToken);
             return restorer;
@@ -379,7 +441,11 @@ public sealed class SnapshotRestorerTests
         {
             Assert.Equal(requests, Requests);
             Assert.Null(marker);
-            Assert.Null(Lab.Set.Cluster.Find("default", "statefulsets", "consul")!["metadata"]!["annotations"]?[UnfinishedOperation.RestoreAnnotation]);
+            Assert.Null(
+                Lab.Set.Cluster.Find("default", "statefulsets", "consul")!["metadata"]!["annotations"]?[
+                    UnfinishedOperation.RestoreAnnotation
+                ]
+            );
         }
 
         public ValueTask DisposeAsync() => Lab.DisposeAsync();
@@ -395,6 +461,13 @@ public sealed class SnapshotRestorerTests
             return call.AnswerAsync(200, result ? "true" : "false");
         }
 
-        private JsonArray Entry() => new(new JsonObject { ["Value"] = Convert.ToBase64String(Encoding.UTF8.GetBytes(marker!)), ["ModifyIndex"] = 7 });
+        private JsonArray Entry() =>
+            new(
+                new JsonObject
+                {
+                    ["Value"] = Convert.ToBase64String(Encoding.UTF8.GetBytes(marker!)),
+                    ["ModifyIndex"] = 7,
+                }
+            );
     }
 }

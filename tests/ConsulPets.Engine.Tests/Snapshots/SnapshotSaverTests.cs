@@ -5,13 +5,20 @@ namespace ConsulPets.Engine.Tests.Snapshots;
 
 public sealed class SnapshotSaverTests : FakeClusterTest
 {
-    private static readonly byte[] Whole = File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap"));
+    private static readonly byte[] Whole = File.ReadAllBytes(
+        Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap")
+    );
     private static readonly byte[] Truncated = Whole[..2000];
     private readonly string folder = Directory.CreateTempSubdirectory("consulpets-snapshots-").FullName;
 
     private string Target => Path.Combine(folder, "consul.snap");
 
-    private FakeRequest[] Requests => [.. Lab.Server.Requests.Where(static request => request.Path.EndsWith("/v1/snapshot", StringComparison.Ordinal))];
+    private FakeRequest[] Requests =>
+        [
+            .. Lab.Server.Requests.Where(static request =>
+                request.Path.EndsWith("/v1/snapshot", StringComparison.Ordinal)
+            ),
+        ];
 
     public override async Task DisposeAsync()
     {
@@ -29,7 +36,9 @@ public sealed class SnapshotSaverTests : FakeClusterTest
             await call.Context.Response.Body.WriteAsync(Truncated);
         });
         var saver = new SnapshotSaver(Lab.Cluster with { Clock = clock }, await Lab.WorkloadAsync(), stale: false);
-        ConsulPetsException failure = await FailsAsync(ErrorId.SnapshotInvalid, () => saver.SaveAsync(Target, overwrites: false, Token));
+        ConsulPetsException failure = await FailsAsync(ErrorId.SnapshotInvalid, () =>
+            saver.SaveAsync(Target, overwrites: false, Token)
+        );
         Assert.Contains("http_config.write_timeout", failure.RecommendedAction, StringComparison.Ordinal);
         Assert.Single(Requests);
     }
@@ -41,9 +50,16 @@ public sealed class SnapshotSaverTests : FakeClusterTest
     [InlineData(40, "PeeringSecret", "PeeringSecretsWrite")]
     [InlineData(44, "Census", "Census")]
     [InlineData(45, "FeatureGate", "Unknown(45)")]
-    public void Records_have_the_names_of_Consul_and_are_found_by_released_names(byte type, string name, string released)
+    public void Records_have_the_names_of_Consul_and_are_found_by_released_names(
+        byte type,
+        string name,
+        string released
+    )
     {
-        ConsulSnapshot snapshot = new ConsulPets.Snapshots.SnapshotContent { Records = new Dictionary<byte, int> { [type] = 2 } }.ToSnapshot(Target, 1);
+        ConsulSnapshot snapshot = new ConsulPets.Snapshots.SnapshotContent
+        {
+            Records = new Dictionary<byte, int> { [type] = 2 },
+        }.ToSnapshot(Target, 1);
         Assert.Equal((name, 2), (Assert.Single(snapshot.Records.Keys), snapshot.Records[released]));
     }
 
@@ -54,7 +70,10 @@ public sealed class SnapshotSaverTests : FakeClusterTest
         Answer((200, Whole));
         ConsulSnapshot saved = await SaveAsync();
         Assert.Equal(Whole, await File.ReadAllBytesAsync(Target));
-        Assert.Equal((true, "consul", "default", "fake", 28, 1), (saved.IsValid, saved.PetSet, saved.Namespace, saved.Context, saved.Index, saved.Keys));
+        Assert.Equal(
+            (true, "consul", "default", "fake", 28, 1),
+            (saved.IsValid, saved.PetSet, saved.Namespace, saved.Context, saved.Index, saved.Keys)
+        );
         Assert.Contains("consul-1", Assert.Single(Requests).Path, StringComparison.Ordinal);
         if (!OperatingSystem.IsWindows())
         {
@@ -86,8 +105,20 @@ public sealed class SnapshotSaverTests : FakeClusterTest
     [Theory]
     [InlineData(403, "Permission denied", ErrorId.ConsulPermissionDenied, "acl:write", 1)]
     [InlineData(500, "No cluster leader", ErrorId.NoConsulLeader, "-Stale", 3)]
-    [InlineData(500, "failed to create snapshot file: open /tmp/snapshot1: read-only file system", ErrorId.SnapshotUnwritable, "/tmp", 1)]
-    public async Task Refusal_has_a_recommendation(int status, string text, ErrorId errorId, string recommended, int requests)
+    [InlineData(
+        500,
+        "failed to create snapshot file: open /tmp/snapshot1: read-only file system",
+        ErrorId.SnapshotUnwritable,
+        "/tmp",
+        1
+    )]
+    public async Task Refusal_has_a_recommendation(
+        int status,
+        string text,
+        ErrorId errorId,
+        string recommended,
+        int requests
+    )
     {
         Answer((status, Encoding.UTF8.GetBytes(text)));
         ConsulPetsException failure = await FailsAsync(errorId, () => SaveAsync());
@@ -112,7 +143,12 @@ public sealed class SnapshotSaverTests : FakeClusterTest
     public async Task Restarted_servers_get_a_write_if_they_have_a_leader(bool stale, bool hasLeader)
     {
         Lab.Set.Consul.Leader = hasLeader ? Lab.Set.Consul.Leader : null;
-        Answer((500, "Raft error when taking snapshot: cannot take snapshot now, wait until the configuration entry at 39 has been applied"u8.ToArray()));
+        Answer(
+            (
+                500,
+                "Raft error when taking snapshot: cannot take snapshot now, wait until the configuration entry at 39 has been applied"u8.ToArray()
+            )
+        );
         Lab.Server.On("DELETE", ".*/v1/kv/.*", call =>
         {
             Assert.Equal("?cas=0", call.Request.Query);
@@ -167,7 +203,8 @@ public sealed class SnapshotSaverTests : FakeClusterTest
     private void Answer(params (int Status, byte[] Body)[] answers) => Answer("28", answers);
 
     // The last answer is repeated.
-    private void Answer(string index, params (int Status, byte[] Body)[] answers) => Lab.Server.On("GET", ".*/v1/snapshot", async call =>
+    private void Answer(string index, params (int Status, byte[] Body)[] answers) =>
+        Lab.Server.On("GET", ".*/v1/snapshot", async call =>
         {
             (int status, byte[] body) = answers[Math.Min(Requests.Length, answers.Length) - 1];
             call.Context.Response.StatusCode = status;

@@ -15,11 +15,19 @@ public sealed class TemporaryServerPodTests : FakeClusterTest
             template["hostNetwork"] = true;
             template["nodeSelector"] = new JsonObject { ["disk"] = "ssd" };
             template["securityContext"] = new JsonObject { ["runAsNonRoot"] = true };
-            template["affinity"] = new JsonObject { ["podAntiAffinity"] = new JsonObject(), ["nodeAffinity"] = new JsonObject() };
+            template["affinity"] = new JsonObject
+            {
+                ["podAntiAffinity"] = new JsonObject(),
+                ["nodeAffinity"] = new JsonObject(),
+            };
             JsonObject server = template["containers"]![0]!.AsObject();
             server["securityContext"] = new JsonObject { ["readOnlyRootFilesystem"] = true };
-            server["env"] = new JsonArray(new JsonObject { ["name"] = "CONSUL_LICENSE_PATH", ["value"] = "/consul/license/key" });
-            server["volumeMounts"] = new JsonArray(new JsonObject { ["name"] = "license", ["mountPath"] = "/consul/license" });
+            server["env"] = new JsonArray(
+                new JsonObject { ["name"] = "CONSUL_LICENSE_PATH", ["value"] = "/consul/license/key" }
+            );
+            server["volumeMounts"] = new JsonArray(
+                new JsonObject { ["name"] = "license", ["mountPath"] = "/consul/license" }
+            );
             template["volumes"] = new JsonArray(
                 new JsonObject
                 {
@@ -46,6 +54,11 @@ public sealed class TemporaryServerPodTests : FakeClusterTest
         Assert.Superset(new HashSet<string> { "-bind=127.0.0.1", "-client=127.0.0.1" }, command.ToHashSet());
 
         // Otherwise, clients of the set could reach it, and the set's controller could adopt it.
-        Assert.Empty(pod["metadata"]!["labels"]!.AsObject().Select(static label => label.Key).Intersect(workload.TemplateLabels.Keys));
+        Assert.Empty(
+            pod["metadata"]!["labels"]!
+                .AsObject()
+                .Select(static label => label.Key)
+                .Intersect(workload.TemplateLabels.Keys)
+        );
     }
 }

@@ -12,9 +12,13 @@ public sealed class PetSetClaimsTests() : FakeClusterTest(TestClock.Skipping())
     [Fact]
     public async Task Volume_stays_while_its_Pod_is_still_stopping()
     {
-        Lab.Set.Cluster.Change("default", "pods", "consul-2", static pod => pod["metadata"]!["deletionTimestamp"] = "2026-11-22T20:00:00Z");
+        Lab.Set.Cluster.Change("default", "pods", "consul-2", static pod =>
+            pod["metadata"]!["deletionTimestamp"] = "2026-11-22T20:00:00Z"
+        );
 
-        ConsulPetsException error = await FailsAsync(ErrorId.WaitTimedOut, () => Claims.DeleteAsync(Names, Timeout, Token));
+        ConsulPetsException error = await FailsAsync(ErrorId.WaitTimedOut, () =>
+            Claims.DeleteAsync(Names, Timeout, Token)
+        );
 
         Assert.Contains("consul-2", error.Message, StringComparison.Ordinal);
         Assert.Empty(Lab.Server.Writes);
@@ -23,7 +27,9 @@ public sealed class PetSetClaimsTests() : FakeClusterTest(TestClock.Skipping())
     [Fact]
     public async Task Volume_that_Kubernetes_does_not_delete_is_named()
     {
-        ConsulPetsException error = await FailsAsync(ErrorId.WaitTimedOut, () => Claims.WaitUntilDeletedAsync(Names, Timeout, Token));
+        ConsulPetsException error = await FailsAsync(ErrorId.WaitTimedOut, () =>
+            Claims.WaitUntilDeletedAsync(Names, Timeout, Token)
+        );
 
         Assert.Contains("data-consul-2", error.Message, StringComparison.Ordinal);
     }

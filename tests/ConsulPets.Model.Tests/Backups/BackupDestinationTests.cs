@@ -17,7 +17,10 @@ public class BackupDestinationTests
     public void Remote_names_the_entry_of_the_Secret(string given, string path, string entry)
     {
         BackupDestination destination = BackupDestination.Of(new(given, "backups"), null)!;
-        Assert.Equal((new BackupDestination(path, "backups"), entry), (destination, RemoteSettings.EntryOf(destination.Path, "TYPE")));
+        Assert.Equal(
+            (new BackupDestination(path, "backups"), entry),
+            (destination, RemoteSettings.EntryOf(destination.Path, "TYPE"))
+        );
     }
 
     [Fact]
@@ -25,8 +28,21 @@ public class BackupDestinationTests
     {
         Assert.Null(BackupDestination.Of(new(), null));
         Assert.Equal(Current, BackupDestination.Of(new(), Current));
-        Assert.Equal(Current with { Path = "safe:other", Keep = 9 }, BackupDestination.Of(new("safe:other", Keep: 9), Current));
-        Assert.Equal(Current with { ServiceAccount = null }, BackupDestination.Of(new(ServiceAccount: string.Empty), Current));
+        Assert.Equal(
+            Current with
+            {
+                Path = "safe:other",
+                Keep = 9,
+            },
+            BackupDestination.Of(new("safe:other", Keep: 9), Current)
+        );
+        Assert.Equal(
+            Current with
+            {
+                ServiceAccount = null,
+            },
+            BackupDestination.Of(new(ServiceAccount: string.Empty), Current)
+        );
         Assert.Null(BackupDestination.Of(new(string.Empty), Current));
     }
 
@@ -42,7 +58,9 @@ public class BackupDestinationTests
     [InlineData("s3:hunter2\n", "line break")]
     public void Other_forms_are_refused_with_their_cause_and_without_being_repeated(string path, string cause)
     {
-        ConsulPetsException error = Assert.Throws<ConsulPetsException>(() => BackupDestination.Of(new(path, "backups"), null));
+        ConsulPetsException error = Assert.Throws<ConsulPetsException>(() =>
+            BackupDestination.Of(new(path, "backups"), null)
+        );
         Assert.Equal(ErrorId.InvalidArgument, error.ErrorId);
         Assert.Contains(cause, error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", $"{error} {error.RecommendedAction}", StringComparison.Ordinal);
@@ -73,10 +91,18 @@ public class BackupDestinationTests
         ];
         Assert.Equal(
             [
-                ("consul-west", "shop/20260103-ffffffff", "consul-west-20260104T030000Z.snap", 5_000_000_000, "safe:consul"),
+                (
+                    "consul-west",
+                    "shop/20260103-ffffffff",
+                    "consul-west-20260104T030000Z.snap",
+                    5_000_000_000,
+                    "safe:consul"
+                ),
                 ("consul", "shop/20260101-0a1b2c3d", "consul-20260102T030000Z.snap", 100, "safe:consul"),
             ],
-            Current.Backups(string.Join('\n', lines)).Select(static one => (one.PetSet, one.Series!, one.Name, one.Size, one.Destination!))
+            Current
+                .Backups(string.Join('\n', lines))
+                .Select(static one => (one.PetSet, one.Series!, one.Name, one.Size, one.Destination!))
         );
     }
 }

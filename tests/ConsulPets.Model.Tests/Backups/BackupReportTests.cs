@@ -37,7 +37,8 @@ public class BackupReportTests
     [Theory]
     [InlineData("")]
     [InlineData("failed to create containerd task: no such file")]
-    public void Message_of_Kubernetes_is_not_a_report(string message) => Assert.Null(BackupReport.Parse(message, "consul"));
+    public void Message_of_Kubernetes_is_not_a_report(string message) =>
+        Assert.Null(BackupReport.Parse(message, "consul"));
 
     // The runs are newest first. One of version 0.4 has no list.
     [Theory]
@@ -48,6 +49,14 @@ public class BackupReportTests
     public void Runs_say_which_backups_are_uploaded(string runs, string expected)
     {
         BackupReport[] reports = [.. runs.Split('|').Select(static run => BackupReport.Parse(run, "consul")!)];
-        Assert.Equal(expected, string.Join(' ', BackupReport.Parse($"{Stored}done", "consul")!.Backups.Select(one => BackupReport.IsUploaded(one, reports))));
+        Assert.Equal(
+            expected,
+            string.Join(
+                ' ',
+                BackupReport
+                    .Parse($"{Stored}done", "consul")!
+                    .Backups.Select(one => BackupReport.IsUploaded(one, reports))
+            )
+        );
     }
 }

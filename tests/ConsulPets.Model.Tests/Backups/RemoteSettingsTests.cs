@@ -27,7 +27,9 @@ public class RemoteSettingsTests
     [InlineData("password", "hunter2", "It defines no remote")]
     public void Secret_without_the_remote_is_explained_without_its_values(string entry, string value, string cause)
     {
-        string problem = new RemoteSettings(new Dictionary<string, string> { [entry] = value }).Undefined("safe:consul")!;
+        string problem = new RemoteSettings(new Dictionary<string, string> { [entry] = value }).Undefined(
+            "safe:consul"
+        )!;
         Assert.Contains(cause, problem, StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", problem, StringComparison.Ordinal);
     }
@@ -42,7 +44,12 @@ public class RemoteSettingsTests
     [InlineData("GCS_SERVICE_ACCOUNT_CREDENTIALS", "{}\n", null)]
     public void Mistyped_value_is_named(string entry, string value, string? flaw)
     {
-        var settings = new RemoteSettings(new Dictionary<string, string> { ["RCLONE_CONFIG_SAFE_TYPE"] = "crypt", [$"RCLONE_CONFIG_{entry}"] = value });
-        Assert.Matches(flaw is null ? "^$" : $"^The value of RCLONE_CONFIG_{entry} {flaw}", string.Join(' ', settings.Flaws()));
+        var settings = new RemoteSettings(
+            new Dictionary<string, string> { ["RCLONE_CONFIG_SAFE_TYPE"] = "crypt", [$"RCLONE_CONFIG_{entry}"] = value }
+        );
+        Assert.Matches(
+            flaw is null ? "^$" : $"^The value of RCLONE_CONFIG_{entry} {flaw}",
+            string.Join(' ', settings.Flaws())
+        );
     }
 }

@@ -7,5 +7,9 @@ public sealed class ConsulPreconditionsTests
 {
     [Fact]
     public void Refusal_ends_with_the_connection_error() =>
-        Assert.EndsWith("'consul': No response.", ConsulPreconditions.Refusal(Given.Healthy().NoConsul("No response."))!.Message, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "'consul': No response.",
+            ConsulPreconditions.Refusal(Given.Healthy().NoConsul("No response."))!.Message,
+            StringComparison.Ordinal
+        );
 }

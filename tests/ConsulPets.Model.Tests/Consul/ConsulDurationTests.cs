@@ -16,7 +16,8 @@ public class ConsulDurationTests
     [InlineData("250ns", 2)]
     [InlineData("-1s", -10_000_000)]
     [InlineData("-1ns", 0)]
-    public void Durations_of_Consul_are_parsed(string text, long ticks) => Assert.Equal(TimeSpan.FromTicks(ticks), ConsulDuration.Parse(text));
+    public void Durations_of_Consul_are_parsed(string text, long ticks) =>
+        Assert.Equal(TimeSpan.FromTicks(ticks), ConsulDuration.Parse(text));
 
     [Theory]
     [InlineData("")]
@@ -37,7 +38,8 @@ public class ConsulDurationTests
     [InlineData(15_000_000, "1500ms")]
     [InlineData(25, "2500ns")]
     [InlineData(-10_000_000, "-1s")]
-    public void Text_uses_the_largest_unit_without_a_fraction(long ticks, string text) => Assert.Equal(text, ConsulDuration.Text(TimeSpan.FromTicks(ticks)));
+    public void Text_uses_the_largest_unit_without_a_fraction(long ticks, string text) =>
+        Assert.Equal(text, ConsulDuration.Text(TimeSpan.FromTicks(ticks)));
 
     [Fact]
     public void Text_is_parsed_as_the_same_duration()

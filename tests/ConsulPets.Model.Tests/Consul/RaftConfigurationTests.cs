@@ -5,7 +5,15 @@ namespace ConsulPets.Model.Tests.Consul;
 /// <summary>Seen on Consul 1.8.7 when the only server restarted with another IP address.</summary>
 public class RaftConfigurationTests
 {
-    private static readonly ObservedPeer Unnamed = new(Given.Id("consul-0"), "(unknown)", "10.9.9.9:8300", IsLeader: false, IsVoter: true, "unknown", null);
+    private static readonly ObservedPeer Unnamed = new(
+        Given.Id("consul-0"),
+        "(unknown)",
+        "10.9.9.9:8300",
+        IsLeader: false,
+        IsVoter: true,
+        "unknown",
+        null
+    );
 
     [Theory]
     [InlineData("10.244.0.7", "10.244.0.7:8300", true)]
@@ -24,7 +32,11 @@ public class RaftConfigurationTests
         ObservedPeer leading = Given.Peer("consul-1", leader: true);
         Assert.Equal(
             [Unnamed with { Name = "consul-0" }, leading],
-            RaftConfiguration.Complete([Unnamed, leading], [Server("10.244.0.7"), Given.Member("consul-1")], "10.244.0.7:8300")
+            RaftConfiguration.Complete(
+                [Unnamed, leading],
+                [Server("10.244.0.7"), Given.Member("consul-1")],
+                "10.244.0.7:8300"
+            )
         );
     }
 

@@ -23,7 +23,10 @@ public class RaftQuorumTests
     {
         for (int size = 1; size <= voters; size++)
         {
-            int[] groups = [.. Enumerable.Range(0, 1 << voters).Where(group => BitOperations.PopCount((uint)group) == size)];
+            int[] groups =
+            [
+                .. Enumerable.Range(0, 1 << voters).Where(group => BitOperations.PopCount((uint)group) == size),
+            ];
             if (groups.All(one => groups.All(other => (one & other) != 0)))
             {
                 return size;
@@ -37,7 +40,8 @@ public class RaftQuorumTests
     [MemberData(nameof(AllSizes))]
     public void Size_and_tolerance_match_a_brute_force_count(int voters, int healthy)
     {
-        int quorum = voters <= 7 ? BruteForceQuorum(voters) : Enumerable.Range(1, voters).First(size => 2 * size > voters);
+        int quorum =
+            voters <= 7 ? BruteForceQuorum(voters) : Enumerable.Range(1, voters).First(size => 2 * size > voters);
         Assert.Equal(quorum, RaftQuorum.Majority(voters));
         var now = new RaftQuorum(voters, healthy);
         Assert.Equal(healthy >= quorum, now.HasQuorum);
@@ -55,7 +59,11 @@ public class RaftQuorumTests
     {
         for (int removed = 0; removed <= voters; removed++)
         {
-            for (int healthyRemoved = Math.Max(0, removed - (voters - healthy)); healthyRemoved <= Math.Min(removed, healthy); healthyRemoved++)
+            for (
+                int healthyRemoved = Math.Max(0, removed - (voters - healthy));
+                healthyRemoved <= Math.Min(removed, healthy);
+                healthyRemoved++
+            )
             {
                 int votersLeft = voters - removed;
                 bool expected = 2 * healthy > voters && votersLeft > 0 && 2 * (healthy - healthyRemoved) > votersLeft;
@@ -84,11 +92,17 @@ public class RaftQuorumTests
     [InlineData(3, 2, 1, 0, true)] // the unhealthy voter leaves
     [InlineData(3, 1, 1, 0, false)] // no quorum before
     [InlineData(1, 1, 1, 1, false)] // the last server
-    public void Unhealthy_server_can_leave_if_the_others_have_quorum(int voters, int healthy, int removed, int healthyRemoved, bool allowed) =>
-        Assert.Equal(allowed, new RaftQuorum(voters, healthy).CanRemove(removed, healthyRemoved));
+    public void Unhealthy_server_can_leave_if_the_others_have_quorum(
+        int voters,
+        int healthy,
+        int removed,
+        int healthyRemoved,
+        bool allowed
+    ) => Assert.Equal(allowed, new RaftQuorum(voters, healthy).CanRemove(removed, healthyRemoved));
 
     [Fact]
-    public void Negative_number_of_voters_is_rejected() => Assert.Throws<ArgumentOutOfRangeException>(static () => RaftQuorum.Majority(-1));
+    public void Negative_number_of_voters_is_rejected() =>
+        Assert.Throws<ArgumentOutOfRangeException>(static () => RaftQuorum.Majority(-1));
 
     [Fact]
     public void Servers_cannot_leave_one_after_another_if_quorum_is_lost_on_the_way()
@@ -102,7 +116,11 @@ public class RaftQuorumTests
                     // Each step needs a majority before it and after it.
                     bool expected = Enumerable
                         .Range(0, leaving)
-                        .All(gone => 2 * (healthy - gone) > voters - gone && voters - gone > 1 && 2 * (healthy - gone - 1) > voters - gone - 1);
+                        .All(gone =>
+                            2 * (healthy - gone) > voters - gone
+                            && voters - gone > 1
+                            && 2 * (healthy - gone - 1) > voters - gone - 1
+                        );
                     Assert.Equal(expected, new RaftQuorum(voters, healthy).AfterLeave(leaving) is not null);
                 }
             }

@@ -18,12 +18,18 @@ public class RemovalRulesTests
         PetSetObservation? set = state switch
         {
             "deleted" => null,
-            "has neighbors" => Given.Healthy() with { Neighbors = [new(Given.StatefulSet() with { Name = "other" }, [])] },
+            "has neighbors" => Given.Healthy() with
+            {
+                Neighbors = [new(Given.StatefulSet() with { Name = "other" }, [])],
+            },
             _ => Given.Healthy(),
         };
         RemovalScope scope = RemovalRules.Scope(keepPets, purge, set, sharesSecrets: state == "shares a Secret");
         bool Has(string part) => deleted.Contains(part, StringComparison.Ordinal);
-        Assert.Equal(new RemovalScope(Has("Objects"), Has("Services"), Has("OrphanedPods"), Has("Volumes"), Has("Secrets")), scope);
+        Assert.Equal(
+            new RemovalScope(Has("Objects"), Has("Services"), Has("OrphanedPods"), Has("Volumes"), Has("Secrets")),
+            scope
+        );
     }
 
     [Theory]
@@ -31,5 +37,10 @@ public class RemovalRulesTests
     [InlineData(true, 0, null)]
     [InlineData(false, 1, null)]
     public void Volumes_that_are_left_are_deleted_only_on_request(bool purge, int objects, ErrorId? refusal) =>
-        Assert.Equal(refusal, RemovalRules.Refusal("default/consul", RemovalRules.Scope(false, purge, null, false), objects, ["data-consul-0"])?.ErrorId);
+        Assert.Equal(
+            refusal,
+            RemovalRules
+                .Refusal("default/consul", RemovalRules.Scope(false, purge, null, false), objects, ["data-consul-0"])
+                ?.ErrorId
+        );
 }

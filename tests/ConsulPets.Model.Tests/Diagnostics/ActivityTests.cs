@@ -16,7 +16,13 @@ public class ActivityTests
     [InlineData(900, 2, 400, 400, "Warning: The disk of consul-1, consul-2 needs")]
     [InlineData(900, 2, 2, 400, "Warning: .*No disk explains")]
     [InlineData(9, 2, 2, 2, "Passed: A write takes 900 ms.*did not confirm")]
-    public void Slow_writes_need_a_second_measurement_and_name_their_cause(int later, int leader, int second, int third, string expected)
+    public void Slow_writes_need_a_second_measurement_and_name_their_cause(
+        int later,
+        int leader,
+        int second,
+        int third,
+        string expected
+    )
     {
         CheckInput input = Healthy.Where(read =>
             read with
@@ -45,26 +51,46 @@ public class ActivityTests
     [InlineData("Passed: No repeated", "consul-1 consul-2", 180, 100, 20)]
     [InlineData("Passed: No repeated", "", 100, 20)]
     [InlineData("Passed: 3 elections.*none in the last half hour", "", 3000, 2900, 2800)]
-    public void Elections_count_if_they_are_recent_and_a_majority_ran(string expected, string restarted, params int[] secondsAgo)
+    public void Elections_count_if_they_are_recent_and_a_majority_ran(
+        string expected,
+        string restarted,
+        params int[] secondsAgo
+    )
     {
         ObservedContainer container = GivenTrouble.Container() with { RunningSince = Given.Now };
         CheckInput input = Elections(GivenLog.Of("consul-0", SteppedDown, secondsAgo));
-        ObservedPod[] pods = [.. input.Look.Pods.Select(pod => restarted.Split(' ').Contains(pod.Name) ? pod with { Containers = [container] } : pod)];
+        ObservedPod[] pods =
+        [
+            .. input.Look.Pods.Select(pod =>
+                restarted.Split(' ').Contains(pod.Name) ? pod with { Containers = [container] } : pod
+            ),
+        ];
 
         Assert.Matches(expected, $"{input.See(set => set with { Pods = pods })["Elections"]}");
     }
 
     [Theory]
-    [InlineData("heartbeat timeout reached, starting election: last-leader-addr=10.0.0.1:8300 last-leader-id=a", "Warning: .*contact: consul-1")]
-    [InlineData("heartbeat timeout reached, starting election: last-leader=\"10.0.0.1:8300\"", "Warning: .*contact: consul-1")]
+    [InlineData(
+        "heartbeat timeout reached, starting election: last-leader-addr=10.0.0.1:8300 last-leader-id=a",
+        "Warning: .*contact: consul-1"
+    )]
+    [InlineData(
+        "heartbeat timeout reached, starting election: last-leader=\"10.0.0.1:8300\"",
+        "Warning: .*contact: consul-1"
+    )]
     [InlineData("heartbeat timeout reached, starting election: last-leader-addr=10.0.0.2:8300", "Passed")]
     [InlineData("election won: term=3 tally=2", "Passed")]
     public void Election_counts_only_after_the_timeout_of_a_known_leader(string before, string expected)
     {
-        IEnumerable<(int, string)> lines = ((int[])[90, 60, 30]).SelectMany(ago => new[] { (ago, $"[WARN]  agent.server.raft: {before}"), (ago, Won) });
+        IEnumerable<(int, string)> lines = ((int[])[90, 60, 30]).SelectMany(ago =>
+            new[] { (ago, $"[WARN]  agent.server.raft: {before}"), (ago, Won) }
+        );
         CheckInput input = Elections(GivenLog.Of("consul-0", lines));
 
-        Assert.Matches(expected, $"{input.See(static set => set.Peer("consul-1", static peer => peer with { Address = "10.0.0.1:8300" }))["Elections"]}");
+        Assert.Matches(
+            expected,
+            $"{input.See(static set => set.Peer("consul-1", static peer => peer with { Address = "10.0.0.1:8300" }))["Elections"]}"
+        );
     }
 
     [Theory]
@@ -73,12 +99,26 @@ public class ActivityTests
     [InlineData("PENDING", "Warning: ", true)]
     [InlineData("FAILING", "Warning: .*is FAILING.*\"connection refused\".*10.0.0.1:8503")]
     [InlineData("ESTABLISHING", "Warning: .*connection refused")]
-    public void Peering_without_a_connection_has_the_error_of_the_leader(string state, string expected, bool wasConnected = false)
+    public void Peering_without_a_connection_has_the_error_of_the_leader(
+        string state,
+        string expected,
+        bool wasConnected = false
+    )
     {
-        ObservedServing log = GivenLog.Of("consul-0", "[ERROR] agent.server: error managing peering stream: peer_id=a1 error=\"connection refused\"", 64);
-        var activity = new ObservedActivity { Peerings = new([new("a1", "east", state, ["10.0.0.1:8503"]) { WasConnected = wasConnected }]) };
+        ObservedServing log = GivenLog.Of(
+            "consul-0",
+            "[ERROR] agent.server: error managing peering stream: peer_id=a1 error=\"connection refused\"",
+            64
+        );
+        var activity = new ObservedActivity
+        {
+            Peerings = new([new("a1", "east", state, ["10.0.0.1:8503"]) { WasConnected = wasConnected }]),
+        };
 
-        Assert.Matches(expected, $"{Healthy.Where(read => read with { Serving = log, Activity = activity })["Peerings"]}");
+        Assert.Matches(
+            expected,
+            $"{Healthy.Where(read => read with { Serving = log, Activity = activity })["Peerings"]}"
+        );
     }
 
     [Theory]
@@ -86,14 +126,27 @@ public class ActivityTests
     [InlineData("lan", 0, 20, "Passed")]
     [InlineData("lan", 20, 50, "Passed")]
     [InlineData("wan", 0, 50, "Passed")]
-    public void Blocked_UDP_needs_a_long_series_of_failed_probes_that_continues(string pool, int newest, int count, string expected)
+    public void Blocked_UDP_needs_a_long_series_of_failed_probes_that_continues(
+        string pool,
+        int newest,
+        int count,
+        string expected
+    )
     {
         IEnumerable<(int, string)> lines =
             from ago in Enumerable.Range(newest, count).Reverse()
-            select (ago, $"[WARN]  agent.server.memberlist.{pool}: memberlist: Was able to connect to consul-{ago % 2} over TCP but UDP probes failed");
+            select (
+                ago,
+                $"[WARN]  agent.server.memberlist.{pool}: memberlist: Was able to connect to consul-{ago % 2} "
+                    + "over TCP but UDP probes failed"
+            );
 
-        Assert.Matches(expected, $"{Healthy.Where(read => read with { Serving = GivenLog.Of("consul-2", lines) })["Members"]}");
+        Assert.Matches(
+            expected,
+            $"{Healthy.Where(read => read with { Serving = GivenLog.Of("consul-2", lines) })["Members"]}"
+        );
     }
 
-    private static CheckInput Elections(ObservedServing serving) => Healthy.Where(read => read with { Activity = new() { ElectionLogs = serving.Logs } });
+    private static CheckInput Elections(ObservedServing serving) =>
+        Healthy.Where(read => read with { Activity = new() { ElectionLogs = serving.Logs } });
 }

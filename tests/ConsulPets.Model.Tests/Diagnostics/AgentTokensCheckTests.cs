@@ -8,38 +8,81 @@ public class AgentTokensCheckTests
 {
     private static readonly CheckInput Incomplete = CheckInput
         .Healthy()
-        .Where(static s => s with { Catalog = new([new CatalogNode("consul-1", Given.Id("consul-1"), "dc1", IsComplete: false)]) });
+        .Where(static s =>
+            s with
+            {
+                Catalog = new([new CatalogNode("consul-1", Given.Id("consul-1"), "dc1", IsComplete: false)]),
+            }
+        );
 
-    private static readonly CheckInput Rejected = Incomplete.Where(static s => s with { Serving = GivenLog.Of("consul-1", GivenLog.Blocked, 5) });
+    private static readonly CheckInput Rejected = Incomplete.Where(static s =>
+        s with
+        {
+            Serving = GivenLog.Of("consul-1", GivenLog.Blocked, 5),
+        }
+    );
 
     // An agent completes its entry at its next full sync.
     [Fact]
-    public void Incomplete_entry_after_a_restore_is_not_a_missing_token() => Assert.Equal(CheckResult.Skipped, Incomplete["AgentTokens"].Result);
+    public void Incomplete_entry_after_a_restore_is_not_a_missing_token() =>
+        Assert.Equal(CheckResult.Skipped, Incomplete["AgentTokens"].Result);
 
     [Fact]
     public void Server_without_ACLs_needs_no_token() =>
-        Assert.Equal(CheckResult.Passed, Rejected.See(static set => set.Member("consul-1", static member => member.Tagged("acls", "0")))["AgentTokens"].Result);
+        Assert.Equal(
+            CheckResult.Passed,
+            Rejected
+                .See(static set => set.Member("consul-1", static member => member.Tagged("acls", "0")))["AgentTokens"]
+                .Result
+        );
 
     [Theory]
     [InlineData(new[] { 40, 20 }, CheckResult.Failed)]
     [InlineData(new[] { 21, 20 }, CheckResult.Passed)]
     [InlineData(new[] { 200, 180 }, CheckResult.Passed)]
-    public void Unknown_token_fails_while_the_server_keeps_logging_it_although_its_entry_is_complete(int[] secondsAgo, string result)
+    public void Unknown_token_fails_while_the_server_keeps_logging_it_although_its_entry_is_complete(
+        int[] secondsAgo,
+        string result
+    )
     {
-        ObservedServing log = GivenLog.Of("consul-1", "[ERROR] agent.anti_entropy: failed to sync remote state: error=\"ACL not found\"", secondsAgo);
-        Assert.Equal(result, CheckInput.Healthy().Where(s => s with { Catalog = new([]), Serving = log })["AgentTokens"].Result);
+        ObservedServing log = GivenLog.Of(
+            "consul-1",
+            "[ERROR] agent.anti_entropy: failed to sync remote state: error=\"ACL not found\"",
+            secondsAgo
+        );
+        Assert.Equal(
+            result,
+            CheckInput.Healthy().Where(s => s with { Catalog = new([]), Serving = log })["AgentTokens"].Result
+        );
     }
 
     [Theory]
     [InlineData("consul-client", true)]
     [InlineData(null, false)]
-    public void Command_that_reads_the_mounted_token_is_only_for_a_set_from_parameters(string? clientService, bool hasFix)
+    public void Command_that_reads_the_mounted_token_is_only_for_a_set_from_parameters(
+        string? clientService,
+        bool hasFix
+    )
     {
-        ObservedServing log = GivenLog.Of("consul-1", "[ERROR] agent: Coordinate update error: error=\"ACL not found\"", 40, 20);
+        ObservedServing log = GivenLog.Of(
+            "consul-1",
+            "[ERROR] agent: Coordinate update error: error=\"ACL not found\"",
+            40,
+            20
+        );
         var credentials = new CredentialReferences { Token = new("Secret", "consul-token", "token") };
         CheckInput input = CheckInput
             .Healthy()
-            .See(set => set.Workload(workload => workload with { IsOurs = true, ServiceName = "consul", Credentials = credentials }))
+            .See(set =>
+                set.Workload(workload =>
+                    workload with
+                    {
+                        IsOurs = true,
+                        ServiceName = "consul",
+                        Credentials = credentials,
+                    }
+                )
+            )
             .Where(s => s with { Serving = log with { ClientService = clientService } });
         Assert.Equal(hasFix, input["AgentTokens"].Fix is not null);
     }
@@ -49,8 +92,13 @@ public class AgentTokensCheckTests
     [InlineData("consul")]
     public void Only_a_Helm_release_gets_advice_for_Helm(string? release)
     {
-        ConsulPetSetCheck check = Rejected.See(set => set.Workload(workload => workload with { Release = release }))["AgentTokens"];
-        Assert.Equal((CheckResult.Warning, release is not null), (check.Result, check.Detail.Contains("helm upgrade", StringComparison.Ordinal)));
+        ConsulPetSetCheck check = Rejected.See(set => set.Workload(workload => workload with { Release = release }))[
+            "AgentTokens"
+        ];
+        Assert.Equal(
+            (CheckResult.Warning, release is not null),
+            (check.Result, check.Detail.Contains("helm upgrade", StringComparison.Ordinal))
+        );
     }
 
     [Theory]
@@ -58,17 +106,25 @@ public class AgentTokensCheckTests
     [InlineData(new[] { 40, 20 }, false, CheckResult.Warning)]
     [InlineData(new[] { 21, 20 }, true, CheckResult.Passed)]
     [InlineData(new[] { 200, 180 }, true, CheckResult.Passed)]
-    public void Updates_that_stay_blocked_are_a_warning_whatever_the_catalog_shows(int[] secondsAgo, bool readsCatalog, string result)
+    public void Updates_that_stay_blocked_are_a_warning_whatever_the_catalog_shows(
+        int[] secondsAgo,
+        bool readsCatalog,
+        string result
+    )
     {
         ObservedServing log = GivenLog.Of("consul-1", GivenLog.Blocked, secondsAgo);
-        CheckInput input = CheckInput.Healthy().Where(s => s with { Catalog = new(readsCatalog ? [] : null, null), Serving = log });
+        CheckInput input = CheckInput
+            .Healthy()
+            .Where(s => s with { Catalog = new(readsCatalog ? [] : null, null), Serving = log });
         Assert.Equal(result, input["AgentTokens"].Result);
     }
 
     [Fact]
     public void New_server_that_waits_for_its_token_neither_passes_nor_warns()
     {
-        CheckInput input = Rejected.See(static set => set.Pod("consul-1", static pod => pod with { Created = Given.Now.AddSeconds(-20) }));
+        CheckInput input = Rejected.See(static set =>
+            set.Pod("consul-1", static pod => pod with { Created = Given.Now.AddSeconds(-20) })
+        );
         Assert.Equal(CheckResult.Skipped, input["AgentTokens"].Result);
     }
 
@@ -76,7 +132,9 @@ public class AgentTokensCheckTests
     public void Advice_for_the_chart_names_the_partition()
     {
         var labels = new Dictionary<string, string> { ["chart"] = "consul-helm" };
-        ConsulPetSetCheck check = Rejected.See(set => set.Workload(workload => workload with { Release = "mesh", TemplateLabels = labels }))["AgentTokens"];
+        ConsulPetSetCheck check = Rejected.See(set =>
+            set.Workload(workload => workload with { Release = "mesh", TemplateLabels = labels })
+        )["AgentTokens"];
         Assert.Contains("server.updatePartition=0", check.Detail, StringComparison.Ordinal);
         Assert.Equal("helm history mesh --max 1", check.Fix);
     }
@@ -89,7 +147,12 @@ public class AgentTokensCheckTests
     {
         PetSetObservation set = Given
             .Healthy()
-            .Workload(workload => workload with { TemplateLabels = new Dictionary<string, string> { ["chart"] = chart } })
+            .Workload(workload =>
+                workload with
+                {
+                    TemplateLabels = new Dictionary<string, string> { ["chart"] = chart },
+                }
+            )
             .Member("consul-1", member => member.Tagged("acls", acls));
         Assert.Equal(isLost, CatalogRules.WithLostTokens("Reset.", set) != "Reset.");
     }

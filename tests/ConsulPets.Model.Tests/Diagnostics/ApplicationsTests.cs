@@ -15,19 +15,33 @@ public sealed class ApplicationsTests
     {
         ["Failed: .*does not exist"] = Seen() with { Services = [] },
         ["Failed: .*no port for Consul's HTTP API"] = Seen(new EntranceResult(Dns, EntranceOutcome.Answered)),
-        ["Failed: A Pod cannot connect.*selects no server"] = Seen(Refused(Http with { Service = Client with { Servers = [] } })),
-        ["Failed: .*leads to port 80, and HTTP is at port 8500"] = Seen(Refused(Http with { Port = Api with { Target = 80 } })),
+        ["Failed: A Pod cannot connect.*selects no server"] = Seen(
+            Refused(Http with { Service = Client with { Servers = [] } })
+        ),
+        ["Failed: .*leads to port 80, and HTTP is at port 8500"] = Seen(
+            Refused(Http with { Port = Api with { Target = 80 } })
+        ),
         ["Failed: .*do not offer HTTP"] = Seen(Refused(Http with { Listening = null })),
         ["Failed: .*'client_addr'"] = Seen(Refused(Http)),
         ["Unknown: .*NetworkPolicy 'deny'"] = Seen(Refused(Http)) with { Policies = ["deny"] },
-        ["Failed: A Pod cannot resolve.*DNS of the cluster"] = Seen(new EntranceResult(Http, EntranceOutcome.NotResolved)),
+        ["Failed: A Pod cannot resolve.*DNS of the cluster"] = Seen(
+            new EntranceResult(Http, EntranceOutcome.NotResolved)
+        ),
         ["Failed: .*status 429.*limits"] = Seen(new EntranceResult(Http, EntranceOutcome.Throttled, "status 429")),
-        ["Failed: A Pod cannot read.*status 500"] = Seen(new EntranceResult(Http, EntranceOutcome.Rejected, "status 500")),
+        ["Failed: A Pod cannot read.*status 500"] = Seen(
+            new EntranceResult(Http, EntranceOutcome.Rejected, "status 500")
+        ),
         ["Failed: A DNS query"] = Seen(new(Http, EntranceOutcome.Answered), Refused(Dns)),
         ["Unknown: The check did not run, because no node has room"] = Seen() with { Obstacle = "no node has room" },
-        ["Passed: .*consul-client:80. DNS answers"] = Seen(new(Http, EntranceOutcome.Answered), new(Dns, EntranceOutcome.Answered)),
+        ["Passed: .*consul-client:80. DNS answers"] = Seen(
+            new(Http, EntranceOutcome.Answered),
+            new(Dns, EntranceOutcome.Answered)
+        ),
         ["Passed: .*DNS was not asked"] = Seen(new(Http, EntranceOutcome.Answered), new(Dns, EntranceOutcome.NotAsked)),
-        ["Passed: .*consul-client:80"] = Seen(new EntranceResult(Http, EntranceOutcome.Answered)) with { Published = "replaced" },
+        ["Passed: .*consul-client:80"] = Seen(new EntranceResult(Http, EntranceOutcome.Answered)) with
+        {
+            Published = "replaced",
+        },
         ["Skipped: No Service"] = new([]),
     };
 
@@ -35,7 +49,8 @@ public sealed class ApplicationsTests
 
     [Theory]
     [MemberData(nameof(Patterns))]
-    public void Result_names_the_step_and_the_cause(string pattern) => Assert.Matches($"^Applications: {pattern}", $"{Check(Findings[pattern])}");
+    public void Result_names_the_step_and_the_cause(string pattern) =>
+        Assert.Matches($"^Applications: {pattern}", $"{Check(Findings[pattern])}");
 
     [Fact]
     public void Service_without_a_healthy_instance_and_an_endless_session_come_first_and_pass()
@@ -43,9 +58,18 @@ public sealed class ApplicationsTests
         var discovery = new ObservedDiscovery
         {
             Unavailable = [new("orders", "service:orders-a", "no such host")],
-            Sessions = [new("a", "leader", "consul-0", true), new("b", "vault", "consul-0", true) { EndsByItself = true }, new("c", "app", "agent-1", true)],
+            Sessions =
+            [
+                new("a", "leader", "consul-0", true),
+                new("b", "vault", "consul-0", true) { EndsByItself = true },
+                new("c", "app", "agent-1", true),
+            ],
         };
-        var deep = new ObservedDeep { Applications = new(Seen(new EntranceResult(Http, EntranceOutcome.Answered))), Discovery = discovery };
+        var deep = new ObservedDeep
+        {
+            Applications = new(Seen(new EntranceResult(Http, EntranceOutcome.Answered))),
+            Discovery = discovery,
+        };
 
         ConsulPetSetCheck first = CheckInput
             .Healthy()
@@ -54,7 +78,8 @@ public sealed class ApplicationsTests
             .First(static check => check.Result == CheckResult.Passed);
 
         Assert.Matches(
-            "^Applications: Passed: No instance of 'orders' is healthy.*no such host.*Test-ConsulService orders.* the session 'leader' outlive",
+            "^Applications: Passed: No instance of 'orders' is healthy.*no such host.*Test-ConsulService "
+                + "orders.* the session 'leader' outlive",
             $"{first}"
         );
     }
@@ -62,7 +87,9 @@ public sealed class ApplicationsTests
     [Fact]
     public void Check_without_permission_fails_the_gate()
     {
-        CheckInput input = CheckInput.Healthy().Where(static around => around with { Deep = new() { Applications = new(null, CheckInput.Forbidden) } });
+        CheckInput input = CheckInput
+            .Healthy()
+            .Where(static around => around with { Deep = new() { Applications = new(null, CheckInput.Forbidden) } });
 
         Assert.False(PetSetChecks.AllWell([input["Applications"]]));
     }
@@ -80,8 +107,13 @@ public sealed class ApplicationsTests
     [Fact]
     public void Certificate_must_have_the_name_only_if_the_creator_of_the_set_promises_it()
     {
-        ObservedApplications seen = Seen(new EntranceResult(Http with { Kind = EntranceKind.Https }, EntranceOutcome.Answered) { LacksName = true });
-        CheckInput ours = CheckInput.Healthy().Tls(100, 100).See(static set => set.Workload(static workload => workload with { CAConfigMap = "consul-ca" }));
+        ObservedApplications seen = Seen(
+            new EntranceResult(Http with { Kind = EntranceKind.Https }, EntranceOutcome.Answered) { LacksName = true }
+        );
+        CheckInput ours = CheckInput
+            .Healthy()
+            .Tls(100, 100)
+            .See(static set => set.Workload(static workload => workload with { CAConfigMap = "consul-ca" }));
 
         Assert.Equal(CheckResult.Failed, Check(seen, ours).Result);
         Assert.Equal(CheckResult.Passed, Check(seen with { Published = null }, ours).Result);
@@ -131,8 +163,11 @@ public sealed class ApplicationsTests
 
     private static EntranceResult Refused(Entrance entrance) => new(entrance, EntranceOutcome.NotConnected);
 
-    private static ObservedApplications Seen(params EntranceResult[] results) => new([Client]) { Published = Client.Name, Results = results };
+    private static ObservedApplications Seen(params EntranceResult[] results) =>
+        new([Client]) { Published = Client.Name, Results = results };
 
     private static ConsulPetSetCheck Check(ObservedApplications seen, CheckInput? input = null) =>
-        (input ?? CheckInput.Healthy()).Where(around => around with { Deep = new() { Applications = new(seen) } })["Applications"];
+        (input ?? CheckInput.Healthy()).Where(around => around with { Deep = new() { Applications = new(seen) } })[
+            "Applications"
+        ];
 }

@@ -24,10 +24,22 @@ public class BackupChecksTests
         LastRun = Given.Now.AddHours(-1),
     };
 
-    private static readonly Dictionary<string, (ObservedBackups? Backups, string Result, string Detail, string? Fix)> Cases = new()
+    private static readonly Dictionary<
+        string,
+        (ObservedBackups? Backups, string Result, string Detail, string? Fix)
+    > Cases = new()
     {
         ["never enabled"] = (null, CheckResult.Skipped, "not enabled", null),
-        ["disabled"] = (Good with { Schedule = Good.Schedule with { IsDisabled = true }, Report = null }, CheckResult.Skipped, "disabled", null),
+        ["disabled"] = (
+            Good with
+            {
+                Schedule = Good.Schedule with { IsDisabled = true },
+                Report = null,
+            },
+            CheckResult.Skipped,
+            "disabled",
+            null
+        ),
         ["recent"] = (Good, CheckResult.Passed, "5 hours old", null),
         ["in the cluster"] = (
             Good with
@@ -66,7 +78,15 @@ public class BackupChecksTests
             "Schedule the backups again",
             Run
         ),
-        ["no room, and a run was missed"] = (Uploading with { Obstacle = new("exceeded quota: q", CanFit: false) }, CheckResult.Failed, "exceeded quota", null),
+        ["no room, and a run was missed"] = (
+            Uploading with
+            {
+                Obstacle = new("exceeded quota: q", CanFit: false),
+            },
+            CheckResult.Failed,
+            "exceeded quota",
+            null
+        ),
         ["outdated manifest"] = (
             Good with
             {
@@ -99,7 +119,15 @@ public class BackupChecksTests
             "result of the last backup is missing",
             Run
         ),
-        ["interrupted"] = (Good with { LastRun = Given.Now.AddHours(-1) }, CheckResult.Warning, "is missing. The newest tested backup is 5 hours old", Run),
+        ["interrupted"] = (
+            Good with
+            {
+                LastRun = Given.Now.AddHours(-1),
+            },
+            CheckResult.Warning,
+            "is missing. The newest tested backup is 5 hours old",
+            Run
+        ),
         ["failed"] = (
             Good with
             {
@@ -118,9 +146,25 @@ public class BackupChecksTests
             "Cannot write to s3:bucket. The newest tested backup is 5 hours",
             Run
         ),
-        ["upload timed out"] = (Uploading with { LastSuccess = Given.Now.AddHours(-5) }, CheckResult.Failed, "The last backup did not finish", Run),
+        ["upload timed out"] = (
+            Uploading with
+            {
+                LastSuccess = Given.Now.AddHours(-5),
+            },
+            CheckResult.Failed,
+            "The last backup did not finish",
+            Run
+        ),
         ["upload takes long"] = (Uploading with { IsRunning = true }, CheckResult.Warning, "is missing", Run),
-        ["Pod of an upload deleted"] = (Uploading with { LastSuccess = Given.Now.AddMinutes(-55) }, CheckResult.Warning, "is missing", Run),
+        ["Pod of an upload deleted"] = (
+            Uploading with
+            {
+                LastSuccess = Given.Now.AddMinutes(-55),
+            },
+            CheckResult.Warning,
+            "is missing",
+            Run
+        ),
         ["never tested"] = (
             Good with
             {
@@ -130,7 +174,15 @@ public class BackupChecksTests
             "no tested backup",
             Run
         ),
-        ["other image"] = (Good with { Image = "hashicorp/consul:0.1" }, CheckResult.Warning, "tested with hashicorp/consul:0.1", Run),
+        ["other image"] = (
+            Good with
+            {
+                Image = "hashicorp/consul:0.1",
+            },
+            CheckResult.Warning,
+            "tested with hashicorp/consul:0.1",
+            Run
+        ),
     };
 
     public static TheoryData<string> Names => [.. Cases.Keys];
@@ -142,7 +194,12 @@ public class BackupChecksTests
         (ObservedBackups? backups, string result, string detail, string? fix) = Cases[name];
         ConsulPetSetCheck check = CheckInput
             .Healthy()
-            .Where(around => around with { Backups = new Fact<IReadOnlyList<ObservedBackups>>(backups is null ? [] : [backups]) })[Check];
+            .Where(around =>
+                around with
+                {
+                    Backups = new Fact<IReadOnlyList<ObservedBackups>>(backups is null ? [] : [backups]),
+                }
+            )[Check];
         Assert.Equal((result, fix), (check.Result, check.Fix));
         Assert.Contains(detail, check.Detail, StringComparison.Ordinal);
     }
@@ -152,7 +209,12 @@ public class BackupChecksTests
     {
         CheckInput input = CheckInput
             .Healthy()
-            .Where(static around => around with { Backups = new Fact<IReadOnlyList<ObservedBackups>>(null, CheckInput.Forbidden) });
+            .Where(static around =>
+                around with
+                {
+                    Backups = new Fact<IReadOnlyList<ObservedBackups>>(null, CheckInput.Forbidden),
+                }
+            );
         Assert.Equal(CheckResult.Skipped, input[Check].Result);
     }
 

@@ -16,8 +16,15 @@ public class CapacityChecksTests
     public void Missing_data_is_skipped(ErrorId error)
     {
         var failure = new ObservedFailure(error, "It failed", "Ask");
-        CheckInput input = CheckInput.Healthy().Where(s => s with { Disks = new([], failure), Loads = new([], failure), MeshCA = new(null, failure) });
-        Assert.All(Checks, name => Assert.Equal((CheckResult.Skipped, CheckResult.Skipped), (input[name].Result, CheckInput.Healthy()[name].Result)));
+        CheckInput input = CheckInput
+            .Healthy()
+            .Where(s => s with { Disks = new([], failure), Loads = new([], failure), MeshCA = new(null, failure) });
+        Assert.All(Checks, name =>
+            Assert.Equal(
+                (CheckResult.Skipped, CheckResult.Skipped),
+                (input[name].Result, CheckInput.Healthy()[name].Result)
+            )
+        );
     }
 
     [Theory]
@@ -27,15 +34,24 @@ public class CapacityChecksTests
     [InlineData(500_000, 3000, 2000, CheckResult.Warning)] // No room for snapshots
     [InlineData(10_000, 900, 20, CheckResult.Warning)]
     [InlineData(10_000, 0, 20, CheckResult.Failed)]
-    public void Disk_warns_only_if_both_the_share_and_the_amount_are_small(long size, long free, long heap, string result) =>
-        Assert.Equal(result, Disk(size, free).Where(s => s with { Loads = new([new("consul-0", heap * Mi, heap * Mi)]) })["Disk"].Result);
+    public void Disk_warns_only_if_both_the_share_and_the_amount_are_small(
+        long size,
+        long free,
+        long heap,
+        string result
+    ) =>
+        Assert.Equal(
+            result,
+            Disk(size, free).Where(s => s with { Loads = new([new("consul-0", heap * Mi, heap * Mi)]) })["Disk"].Result
+        );
 
     [Fact]
     public void Full_disk_is_reported_without_a_leader()
     {
         ConsulPetSetCheck check = Disk(10_000, 0).See(static set => set.NoLeader())["Disk"];
         Assert.Equal(
-            "No space is left for consul-1, so Consul cannot write. consul-1 has 0Mi of 9.8Gi free in /consul/data. " + CapacityChecks.WhatFills,
+            "No space is left for consul-1, so Consul cannot write. consul-1 has 0Mi of 9.8Gi free in /consul/data. "
+                + CapacityChecks.WhatFills,
             check.Detail
         );
         Assert.Equal(["consul-1"], check.Target);
@@ -47,7 +63,11 @@ public class CapacityChecksTests
         Assert.Equal("Update-ConsulPetSet consul -StorageSize 20Gi", Disk(10_000, 10)["Disk"].Fix);
         Assert.Null(Disk(500_000, 10)["Disk"].Fix);
         Assert.Null(Disk(200, 10, isDataFolder: false)["Disk"].Fix);
-        Assert.Null(Disk(10_000, 10).See(static set => set.Pod("consul-1", static pod => pod with { DataClaim = null }))["Disk"].Fix);
+        Assert.Null(
+            Disk(10_000, 10)
+                .See(static set => set.Pod("consul-1", static pod => pod with { DataClaim = null }))["Disk"]
+                .Fix
+        );
         Assert.Null(Disk(10_000, 10).Unfinished(OperationKind.Resize, 3, 5)["Disk"].Fix);
     }
 
@@ -67,7 +87,10 @@ public class CapacityChecksTests
     public void Memory_says_without_a_warning_if_reads_can_reach_a_distant_limit(long heap, bool says)
     {
         ConsulPetSetCheck check = Memory(heap, heap + 30, new(MemoryLimit: 200 * Mi));
-        Assert.Equal((CheckResult.Passed, says), (check.Result, check.Detail.Contains("Ordinary reads", StringComparison.Ordinal)));
+        Assert.Equal(
+            (CheckResult.Passed, says),
+            (check.Result, check.Detail.Contains("Ordinary reads", StringComparison.Ordinal))
+        );
     }
 
     [Fact]
@@ -75,19 +98,32 @@ public class CapacityChecksTests
     {
         CheckInput input = CheckInput
             .Healthy()
-            .See(static set => set.Pod("consul-1", static pod => pod with { MemoryLimit = new(560 * Mi) { Soft = 450 * Mi } }));
+            .See(static set =>
+                set.Pod("consul-1", static pod => pod with { MemoryLimit = new(560 * Mi) { Soft = 450 * Mi } })
+            );
         Assert.Equal(
             CheckResult.Passed,
-            input.Where(static s => s with { Limits = new(MemoryLimit: 560 * Mi), Loads = new([new("consul-1", 400 * Mi, 523 * Mi)]) })["Memory"].Result
+            input
+                .Where(static s =>
+                    s with
+                    {
+                        Limits = new(MemoryLimit: 560 * Mi),
+                        Loads = new([new("consul-1", 400 * Mi, 523 * Mi)]),
+                    }
+                )["Memory"]
+                .Result
         );
     }
 
     [Fact]
     public void More_memory_keeps_the_other_resources()
     {
-        JsonObject resources = JsonNode.Parse("""{"requests":{"cpu":"100m","memory":"50Mi"},"limits":{"cpu":"1","memory":"100Mi"}}""")!.AsObject();
+        JsonObject resources = JsonNode
+            .Parse("""{"requests":{"cpu":"100m","memory":"50Mi"},"limits":{"cpu":"1","memory":"100Mi"}}""")!
+            .AsObject();
         Assert.Equal(
-            "Update-ConsulPetSet consul -Resources @{ requests = @{ cpu = '100m'; memory = '100Mi' }; limits = @{ cpu = '1'; memory = '200Mi' } }",
+            "Update-ConsulPetSet consul -Resources @{ requests = @{ cpu = '100m'; memory = '100Mi' }; "
+                + "limits = @{ cpu = '1'; memory = '200Mi' } }",
             Memory(60, 95, new(null, 100 * Mi, 50 * Mi, resources)).Fix
         );
     }
@@ -98,10 +134,19 @@ public class CapacityChecksTests
     [InlineData(2000, 500, 0, CheckResult.Warning)] // Before Consul 1.10
     [InlineData(2000, 500, 50, CheckResult.Warning)] // Shortly before the next snapshot
     [InlineData(2000, 500, 7200, CheckResult.Passed)] // A burst
-    public void CatchUp_warns_if_the_log_is_shorter_than_two_restores(long heap, double writes, double age, string result)
+    public void CatchUp_warns_if_the_log_is_shorter_than_two_restores(
+        long heap,
+        double writes,
+        double age,
+        string result
+    )
     {
         var log = new LeaderLog(writes, TrailingLogs: 10_240, LastIndex: 115_000, SnapshotIndex: 100_000, age);
-        PetSetSurroundings Loaded(PetSetSurroundings s) => s with { Loads = new([new("consul-0", heap * Mi, heap * Mi, log)]) };
+        PetSetSurroundings Loaded(PetSetSurroundings s) =>
+            s with
+            {
+                Loads = new([new("consul-0", heap * Mi, heap * Mi, log)]),
+            };
         Assert.Equal(result, CheckInput.Healthy().Where(Loaded)["CatchUp"].Result);
         Assert.Equal(CheckResult.Skipped, CheckInput.Healthy(1).Where(Loaded)["CatchUp"].Result);
     }
@@ -112,9 +157,18 @@ public class CapacityChecksTests
     [InlineData(-1, 200, CheckResult.Failed, "never renews")]
     [InlineData(3000, 20, CheckResult.Warning, "has not renewed")]
     [InlineData(20, -1, CheckResult.Failed, "has not renewed")]
-    public void MeshCA_judges_the_root_and_the_newest_intermediate(int root, int intermediate, string result, string detail)
+    public void MeshCA_judges_the_root_and_the_newest_intermediate(
+        int root,
+        int intermediate,
+        string result,
+        string detail
+    )
     {
-        ConsulPetSetCheck check = Mesh(Certificate("root", root, 3650), Certificate("new", intermediate, 365), Certificate("old", -100, 365));
+        ConsulPetSetCheck check = Mesh(
+            Certificate("root", root, 3650),
+            Certificate("new", intermediate, 365),
+            Certificate("old", -100, 365)
+        );
         Assert.Equal(result, check.Result);
         Assert.Contains(detail, check.Detail, StringComparison.Ordinal);
     }
@@ -134,16 +188,26 @@ public class CapacityChecksTests
                 s with
                 {
                     Limits = new(Storage: 10_240 * Mi),
-                    Disks = new([new("consul-0", "/consul/data", size * Mi, size * Mi), new("consul-1", "/consul/data", size * Mi, free * Mi, isDataFolder)]),
+                    Disks = new([
+                        new("consul-0", "/consul/data", size * Mi, size * Mi),
+                        new("consul-1", "/consul/data", size * Mi, free * Mi, isDataFolder),
+                    ]),
                 }
             );
 
     private static ConsulPetSetCheck Memory(long heap, long reserved, ObservedLimits limits) =>
-        CheckInput.Healthy().Where(s => s with { Limits = limits, Loads = new([new("consul-0", Mi, Mi), new("consul-1", heap * Mi, reserved * Mi)]) })[
-            "Memory"
-        ];
+        CheckInput
+            .Healthy()
+            .Where(s =>
+                s with
+                {
+                    Limits = limits,
+                    Loads = new([new("consul-0", Mi, Mi), new("consul-1", heap * Mi, reserved * Mi)]),
+                }
+            )["Memory"];
 
-    private static MeshCertificate Certificate(string key, int daysLeft, int days) => new(key, Given.Now.AddDays(daysLeft - days), Given.Now.AddDays(daysLeft));
+    private static MeshCertificate Certificate(string key, int daysLeft, int days) =>
+        new(key, Given.Now.AddDays(daysLeft - days), Given.Now.AddDays(daysLeft));
 
     private static ConsulPetSetCheck Mesh(MeshCertificate root, params MeshCertificate[] intermediates) =>
         CheckInput.Healthy().Where(s => s with { MeshCA = new(new ObservedMeshCA(root, intermediates)) })["MeshCA"];

@@ -38,11 +38,18 @@ public sealed class CauseTests
     [Fact]
     public void Running_server_that_stays_leaving_is_named_with_its_repair()
     {
-        PetSetObservation set = Given.Healthy().Is("consul-2", ConsulMemberStatus.Leaving).Unhealthy("consul-2").NotReadyFor(80, "consul-2");
+        PetSetObservation set = Given
+            .Healthy()
+            .Is("consul-2", ConsulMemberStatus.Leaving)
+            .Unhealthy("consul-2")
+            .NotReadyFor(80, "consul-2");
 
         ConsulPetSetCheck first = CheckInput.Of(set).Diagnosed().Run()[0];
 
-        Assert.Equal(("Members", "ReportedAsLeaving", "Repair-ConsulQuorum consul"), (first.Name, first.Cause, first.Fix));
+        Assert.Equal(
+            ("Members", "ReportedAsLeaving", "Repair-ConsulQuorum consul"),
+            (first.Name, first.Cause, first.Fix)
+        );
     }
 
     [Fact]
@@ -52,9 +59,15 @@ public sealed class CauseTests
     [Fact]
     public void Init_container_that_fails_is_named_and_ends_no_wait()
     {
-        Cause cause = Given.Healthy().Crashing("consul-1", Container(name: "setup")).CauseOf(Log("consul-1", "starting\ncannot reach Vault", "setup"))!;
+        Cause cause = Given
+            .Healthy()
+            .Crashing("consul-1", Container(name: "setup"))
+            .CauseOf(Log("consul-1", "starting\ncannot reach Vault", "setup"))!;
 
-        Assert.Equal("The container 'setup' of consul-1 exits with code 1. Its last error is: \"cannot reach Vault\".", cause.Detail);
+        Assert.Equal(
+            "The container 'setup' of consul-1 exits with code 1. Its last error is: \"cannot reach Vault\".",
+            cause.Detail
+        );
         Assert.Null(cause.Occurrence);
     }
 
@@ -62,7 +75,9 @@ public sealed class CauseTests
     public void Liveness_probe_that_stops_a_server_is_quoted() =>
         Assert.Contains(
             "Kubernetes stops the container because a probe fails: \"Liveness probe failed",
-            Crashed.CauseOf(new() { Warnings = [new("consul-1", "Unhealthy", "Liveness probe failed: refused")] })!.Detail,
+            Crashed
+                .CauseOf(new() { Warnings = [new("consul-1", "Unhealthy", "Liveness probe failed: refused")] })!
+                .Detail,
             StringComparison.Ordinal
         );
 
@@ -74,7 +89,10 @@ public sealed class CauseTests
     {
         ObservedContainer ended = Container() with { End = Container().End! with { Code = code } };
 
-        Cause cause = Given.Healthy().Crashing("consul-1", ended).CauseOf(Log("consul-1", $"[ERROR] agent: Coordinate update error\n[INFO]  agent: {line}"))!;
+        Cause cause = Given
+            .Healthy()
+            .Crashing("consul-1", ended)
+            .CauseOf(Log("consul-1", $"[ERROR] agent: Coordinate update error\n[INFO]  agent: {line}"))!;
 
         Assert.Equal(detail, cause.Detail);
         Assert.StartsWith("Kubernetes starts the container again", cause.Remedy, StringComparison.Ordinal);
@@ -82,7 +100,17 @@ public sealed class CauseTests
 
     [Fact]
     public void Restart_in_place_is_no_crash() =>
-        Assert.Null(Crashed.Pod("consul-1", static pod => pod with { PhaseDetail = null, Restarted = new("run", Given.Now, "old", null, 2) }).CauseOf());
+        Assert.Null(
+            Crashed
+                .Pod("consul-1", static pod =>
+                    pod with
+                    {
+                        PhaseDetail = null,
+                        Restarted = new("run", Given.Now, "old", null, 2),
+                    }
+                )
+                .CauseOf()
+        );
 
     [Theory]
     [InlineData(600, "Warning")]
@@ -95,7 +123,10 @@ public sealed class CauseTests
             RunningSince = Given.Now.AddSeconds(-secondsAgo),
         };
 
-        CheckInput input = CheckInput.Healthy().See(set => set.Pod("consul-1", pod => pod with { Containers = [container] })).Diagnosed();
+        CheckInput input = CheckInput
+            .Healthy()
+            .See(set => set.Pod("consul-1", pod => pod with { Containers = [container] }))
+            .Diagnosed();
 
         Assert.Equal(first, input.Run()[0].Result);
     }
@@ -103,21 +134,48 @@ public sealed class CauseTests
     [Fact]
     public void Kill_before_a_resize_does_not_ask_for_more_memory_again()
     {
-        ObservedContainer container = Container(reason: "OOMKilled", secondsAgo: 600) with { Ready = true, RunningSince = Given.Now.AddSeconds(-600) };
+        ObservedContainer container = Container(reason: "OOMKilled", secondsAgo: 600) with
+        {
+            Ready = true,
+            RunningSince = Given.Now.AddSeconds(-600),
+        };
 
-        Assert.Null(Given.Healthy().Pod("consul-1", pod => pod with { Containers = [container], ResourcesChanged = Given.Now.AddSeconds(-30) }).CauseOf());
+        Assert.Null(
+            Given
+                .Healthy()
+                .Pod("consul-1", pod =>
+                    pod with
+                    {
+                        Containers = [container],
+                        ResourcesChanged = Given.Now.AddSeconds(-30),
+                    }
+                )
+                .CauseOf()
+        );
     }
 
     [Theory]
     [InlineData("3 node(s) had volume node affinity conflict.", "VolumeOnOtherNode")]
     [InlineData("1 node(s) were unschedulable, 2 node(s) had volume node affinity conflict.", "Unschedulable")]
-    [InlineData("1 node(s) didn't match Pod's node affinity/selector, 2 node(s) had volume node affinity conflict.", "Unschedulable")]
-    [InlineData("1 node(s) had untolerated taint {maintenance: }, 2 node(s) had volume node affinity conflict.", "Unschedulable")]
-    [InlineData("1 node(s) had untolerated taint {node-role.kubernetes.io/control-plane: }, 2 node(s) had volume node affinity conflict.", "VolumeOnOtherNode")]
+    [InlineData(
+        "1 node(s) didn't match Pod's node affinity/selector, 2 node(s) had volume node affinity conflict.",
+        "Unschedulable"
+    )]
+    [InlineData(
+        "1 node(s) had untolerated taint {maintenance: }, 2 node(s) had volume node affinity conflict.",
+        "Unschedulable"
+    )]
+    [InlineData(
+        "1 node(s) had untolerated taint {node-role.kubernetes.io/control-plane: }, "
+            + "2 node(s) had volume node affinity conflict.",
+        "VolumeOnOtherNode"
+    )]
     [InlineData("1 Insufficient memory, 2 node(s) didn't match PersistentVolume's node affinity.", "Unschedulable")]
     public void Volume_is_given_up_only_if_its_node_is_gone(string reason, string cause)
     {
-        PetSetObservation set = Given.Healthy().Pod("consul-1", pod => pod with { Ready = false, Running = false, Node = null, PhaseDetail = reason });
+        PetSetObservation set = Given
+            .Healthy()
+            .Pod("consul-1", pod => pod with { Ready = false, Running = false, Node = null, PhaseDetail = reason });
 
         Assert.Equal(cause, $"{set.Unhealthy("consul-1").CauseOf()?.Kind}");
     }
@@ -125,12 +183,22 @@ public sealed class CauseTests
     [Fact]
     public void Timeout_quotes_the_scheduler_once()
     {
-        const string Reason = "3 Insufficient memory. no new claims to deallocate, preemption: Preemption is not helpful for scheduling.";
-        PetSetObservation set = Given.Healthy().Pod("consul-1", pod => pod with { Ready = false, Running = false, Node = null, PhaseDetail = Reason });
+        const string Reason =
+            "3 Insufficient memory. no new claims to deallocate, preemption: Preemption is not helpful for scheduling.";
+        PetSetObservation set = Given
+            .Healthy()
+            .Pod("consul-1", pod => pod with { Ready = false, Running = false, Node = null, PhaseDetail = Reason });
         set = set.Unhealthy("consul-1");
-        var timeout = new ConsulPetsException(ErrorId.WaitTimedOut, $"{PetSetHealth.PodProblem(set).TrimEnd('.')}.", "Retry.", "consul");
+        var timeout = new ConsulPetsException(
+            ErrorId.WaitTimedOut,
+            $"{PetSetHealth.PodProblem(set).TrimEnd('.')}.",
+            "Retry.",
+            "consul"
+        );
 
-        string message = CauseErrors.Explain(timeout, set with { Cause = set.CauseOf() }, "Wait-ConsulPetSet", []).Message;
+        string message = CauseErrors
+            .Explain(timeout, set with { Cause = set.CauseOf() }, "Wait-ConsulPetSet", [])
+            .Message;
 
         Assert.Equal(2, message.Split("Insufficient memory").Length);
         Assert.Contains("deallocate\".", message, StringComparison.Ordinal);
@@ -141,7 +209,9 @@ public sealed class CauseTests
     [InlineData("FailedScheduling", "worker-1", "NotKnown")]
     public void Event_explains_a_Pod_that_does_not_start(string reason, string node, string cause)
     {
-        PetSetObservation set = Given.Healthy().Pod("consul-1", pod => pod with { Ready = false, Running = false, Node = node });
+        PetSetObservation set = Given
+            .Healthy()
+            .Pod("consul-1", pod => pod with { Ready = false, Running = false, Node = node });
 
         Assert.Equal(cause, $"{set.CauseOf(new() { Warnings = [new("consul-1", reason, "secret not found")] })?.Kind}");
     }
@@ -151,7 +221,11 @@ public sealed class CauseTests
     [InlineData(true, true, "Change")]
     [InlineData(false, false, "Change")]
     [InlineData(false, true, "Show")]
-    public void Larger_volumes_are_suggested_only_if_the_command_can_provide_them(bool hasLeader, bool cannotExpand, string fix)
+    public void Larger_volumes_are_suggested_only_if_the_command_can_provide_them(
+        bool hasLeader,
+        bool cannotExpand,
+        string fix
+    )
     {
         var evidence = new Evidence
         {
@@ -160,7 +234,10 @@ public sealed class CauseTests
             CannotExpand = cannotExpand,
         };
 
-        Assert.Equal(fix, (hasLeader ? Given.Healthy() : Given.Healthy().NoLeader()).CauseOf(evidence)!.Fix!.GetType().Name);
+        Assert.Equal(
+            fix,
+            (hasLeader ? Given.Healthy() : Given.Healthy().NoLeader()).CauseOf(evidence)!.Fix!.GetType().Name
+        );
     }
 
     [Theory]
@@ -169,15 +246,25 @@ public sealed class CauseTests
     [InlineData(600L << 20, "Update")]
     public void Cure_for_memory_depends_on_the_limit_of_the_template(long? limit, string? fix)
     {
-        PetSetObservation set = Given.Healthy().Outdated("consul-1").Crashing("consul-1", Container(reason: "OOMKilled"));
+        PetSetObservation set = Given
+            .Healthy()
+            .Outdated("consul-1")
+            .Crashing("consul-1", Container(reason: "OOMKilled"));
 
         Assert.Equal(fix, set.CauseOf(new() { Limits = new(MemoryLimit: limit) })!.Fix?.GetType().Name);
     }
 
     [Theory]
-    [InlineData("2026-12-26T03:13:36.031Z [WARN]  agent: (WAN) couldn't join: error=\"Failed to join 10.0.0.1: No installed keys could decrypt the message\"")]
-    [InlineData("2026-12-26T03:13:36.031Z [ERROR] agent.http: Request error: error=\"write /tmp/snapshot1: no space left on device\"")]
-    public void Error_that_stops_no_server_is_no_cause(string line) => Assert.Null(Given.Healthy().NotReadyFor(10, "consul-1").CauseOf(Log("consul-1", line)));
+    [InlineData(
+        "2026-12-26T03:13:36.031Z [WARN]  agent: (WAN) couldn't join: error=\"Failed to join 10.0.0.1: "
+            + "No installed keys could decrypt the message\""
+    )]
+    [InlineData(
+        "2026-12-26T03:13:36.031Z [ERROR] agent.http: Request error: error=\"write /tmp/snapshot1: "
+            + "no space left on device\""
+    )]
+    public void Error_that_stops_no_server_is_no_cause(string line) =>
+        Assert.Null(Given.Healthy().NotReadyFor(10, "consul-1").CauseOf(Log("consul-1", line)));
 
     [Fact]
     public void Crash_ends_a_wait_only_if_it_occurs_again()
@@ -194,8 +281,15 @@ public sealed class CauseTests
     [InlineData(WaitCondition.Stable, false, true)]
     [InlineData(WaitCondition.Stable, true, false)]
     [InlineData(WaitCondition.Leader, false, false)]
-    public void One_broken_server_prevents_stability_unless_a_rollout_replaces_it(WaitCondition condition, bool isOutdated, bool prevents) =>
-        Assert.Equal(prevents, WaitRules.Prevents(Crashed.CauseOf()!, condition, isOutdated ? Crashed.Outdated("consul-1") : Crashed));
+    public void One_broken_server_prevents_stability_unless_a_rollout_replaces_it(
+        WaitCondition condition,
+        bool isOutdated,
+        bool prevents
+    ) =>
+        Assert.Equal(
+            prevents,
+            WaitRules.Prevents(Crashed.CauseOf()!, condition, isOutdated ? Crashed.Outdated("consul-1") : Crashed)
+        );
 
     [Theory]
     [InlineData(20, true)]
@@ -203,10 +297,22 @@ public sealed class CauseTests
     public void Waiting_is_suggested_only_in_the_first_minute_without_a_leader(int seconds, bool waits)
     {
         string[] all = ["consul-0", "consul-1", "consul-2"];
-        PetSetObservation set = GivenServers.Leaderless(3, [.. all.Select(name => GivenServers.Survivor(name, voters: all))]).NotReadyFor(seconds, all);
+        PetSetObservation set = GivenServers
+            .Leaderless(3, [.. all.Select(name => GivenServers.Survivor(name, voters: all))])
+            .NotReadyFor(seconds, all);
 
-        Assert.Equal(waits, CheckInput.Of(set).Diagnosed().Run().Any(static check => check.Fix?.StartsWith("Wait-", StringComparison.Ordinal) == true));
-        Assert.Equal(waits, ConsulPreconditions.Refusal(set)!.RecommendedAction.Contains("Wait-", StringComparison.Ordinal));
+        Assert.Equal(
+            waits,
+            CheckInput
+                .Of(set)
+                .Diagnosed()
+                .Run()
+                .Any(static check => check.Fix?.StartsWith("Wait-", StringComparison.Ordinal) == true)
+        );
+        Assert.Equal(
+            waits,
+            ConsulPreconditions.Refusal(set)!.RecommendedAction.Contains("Wait-", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -214,10 +320,14 @@ public sealed class CauseTests
     {
         CheckInput input = CheckInput
             .Healthy()
-            .See(static set => set.Outdated("consul-0", "consul-1").Workload(static workload => workload with { Partition = 2 }))
+            .See(static set =>
+                set.Outdated("consul-0", "consul-1").Workload(static workload => workload with { Partition = 2 })
+            )
             .See(static set => set.Pod("consul-2", static pod => pod with { Ready = false, Created = Given.Now }));
 
-        Assert.DoesNotContain(input.Run(), static check => check.Fix?.StartsWith("Wait-", StringComparison.Ordinal) == true);
+        Assert.DoesNotContain(input.Run(), static check =>
+            check.Fix?.StartsWith("Wait-", StringComparison.Ordinal) == true
+        );
     }
 
     [Theory]
@@ -228,10 +338,18 @@ public sealed class CauseTests
         PetSetObservation set = Crashed with { Cause = Crashed.CauseOf(Log("consul-1", Damaged)) };
         PlanRefusal refusal = ConsulPreconditions.QuorumWouldBeLost("Restarting 'consul-0'", set.Consul!.Quorum);
 
-        ConsulPetsException error = CauseErrors.Explain(new(refusal.ErrorId, refusal.Message, refusal.Advice, "consul"), set, command, ["Name"]);
+        ConsulPetsException error = CauseErrors.Explain(
+            new(refusal.ErrorId, refusal.Message, refusal.Advice, "consul"),
+            set,
+            command,
+            ["Name"]
+        );
 
         Assert.Equal((refusal.ErrorId, $"{refusal.Message} {set.Cause!.Detail}"), (error.ErrorId, error.Message));
-        Assert.Equal(suggestsReset, error.RecommendedAction.Contains("run: Reset-ConsulPet consul-1", StringComparison.Ordinal));
+        Assert.Equal(
+            suggestsReset,
+            error.RecommendedAction.Contains("run: Reset-ConsulPet consul-1", StringComparison.Ordinal)
+        );
         Assert.DoesNotContain("Wait", error.RecommendedAction, StringComparison.Ordinal);
     }
 
@@ -240,7 +358,11 @@ public sealed class CauseTests
     [InlineData("a:7 b:8 x:30", "a:7 b:8 x:30", false)]
     [InlineData("b:8 x:30 a:50", "a:7 b:8 x:30", false)] // a has just left and joined again
     [InlineData("a:7 b:8", "", false)] // ACLs hide the entries
-    public void Clusters_have_merged_only_if_each_lacks_the_oldest_entry_of_the_other(string own, string other, bool isMerged)
+    public void Clusters_have_merged_only_if_each_lacks_the_oldest_entry_of_the_other(
+        string own,
+        string other,
+        bool isMerged
+    )
     {
         static CatalogCopy Copy(string set, string entries) =>
             new(
@@ -252,6 +374,10 @@ public sealed class CauseTests
                 ]
             );
 
-        Assert.Equal(isMerged, MergedClusters.Of(Given.StatefulSet(), [Copy("default/consul", own), Copy("two/staging", other)]) is not null);
+        Assert.Equal(
+            isMerged,
+            MergedClusters.Of(Given.StatefulSet(), [Copy("default/consul", own), Copy("two/staging", other)])
+                is not null
+        );
     }
 }

@@ -15,7 +15,8 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
 
     public static CheckInput Healthy(int replicas = 3) => Of(OnOwnNodes(Given.Healthy(replicas)));
 
-    public static CheckInput Cattle() => Of(OnOwnNodes(Given.HealthyDaemonSet("cattle-bcdfg", "cattle-hjklm", "cattle-npqrs")));
+    public static CheckInput Cattle() =>
+        Of(OnOwnNodes(Given.HealthyDaemonSet("cattle-bcdfg", "cattle-hjklm", "cattle-npqrs")));
 
     public static CheckInput Of(PetSetObservation observation) =>
         new(
@@ -23,73 +24,127 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
             new PetSetSurroundings
             {
                 Update = new ObservedUpdate("RollingUpdate", observation.Workload.UpdateRevision),
-                Placement = new ObservedPlacement { Rules = [new SpreadingRule(SpreadingForm.Preferred, "kubernetes.io/hostname")] },
+                Placement = new ObservedPlacement
+                {
+                    Rules = [new SpreadingRule(SpreadingForm.Preferred, "kubernetes.io/hostname")],
+                },
                 Nodes = new Fact<IReadOnlyList<ObservedNode>>([
                     .. Enumerable
                         .Range(1, Math.Max(3, observation.Workload.Replicas))
                         .Select(static n => Node(string.Create(CultureInfo.InvariantCulture, $"worker-{n}"))),
                 ]),
                 Budgets = new Fact<IReadOnlyList<ObservedBudget>>([Budget("consul", maxUnavailable: "1")]),
-                Autopilot = new Fact<AutopilotConfiguration>(Configuration((observation.Workload.Replicas / 2) + 1, cleansUp: true)),
+                Autopilot = new Fact<AutopilotConfiguration>(
+                    Configuration((observation.Workload.Replicas / 2) + 1, cleansUp: true)
+                ),
                 Bootstrap = new Fact<ObservedBootstrap>(new ObservedBootstrap([observation.Workload.Replicas], null)),
             }
         );
 
     public static ObservedNode Node(string name) =>
-        new(name, new Dictionary<string, string> { ["kubernetes.io/hostname"] = name, ["zone"] = "a" }, Ready: true, Cordoned: false, []);
+        new(
+            name,
+            new Dictionary<string, string> { ["kubernetes.io/hostname"] = name, ["zone"] = "a" },
+            Ready: true,
+            Cordoned: false,
+            []
+        );
 
-    public static ObservedBudget Budget(string name, string? maxUnavailable = null, string? minAvailable = null, string app = "consul") =>
-        new(name, new LabelSelector(new Dictionary<string, string> { ["app"] = app }, []), minAvailable, maxUnavailable);
+    public static ObservedBudget Budget(
+        string name,
+        string? maxUnavailable = null,
+        string? minAvailable = null,
+        string app = "consul"
+    ) =>
+        new(
+            name,
+            new LabelSelector(new Dictionary<string, string> { ["app"] = app }, []),
+            minAvailable,
+            maxUnavailable
+        );
 
     public CheckInput See(Func<PetSetObservation, PetSetObservation> change) => this with { Look = change(Look) };
 
-    public CheckInput Where(Func<PetSetSurroundings, PetSetSurroundings> change) => this with { Surroundings = change(Surroundings) };
+    public CheckInput Where(Func<PetSetSurroundings, PetSetSurroundings> change) =>
+        this with
+        {
+            Surroundings = change(Surroundings),
+        };
 
     public CheckInput Nodes(Func<ObservedNode, ObservedNode?> change) =>
-        Where(around => around with { Nodes = new Fact<IReadOnlyList<ObservedNode>>([.. around.Nodes.Value!.Select(change).OfType<ObservedNode>()]) });
+        Where(around =>
+            around with
+            {
+                Nodes = new Fact<IReadOnlyList<ObservedNode>>([
+                    .. around.Nodes.Value!.Select(change).OfType<ObservedNode>(),
+                ]),
+            }
+        );
 
-    public CheckInput NoNodes() => Where(static around => around with { Nodes = new Fact<IReadOnlyList<ObservedNode>>(null, Forbidden) });
+    public CheckInput NoNodes() =>
+        Where(static around => around with { Nodes = new Fact<IReadOnlyList<ObservedNode>>(null, Forbidden) });
 
-    public CheckInput Apart(params SpreadingRule[] rules) => Where(around => around with { Placement = around.Placement with { Rules = rules } });
+    public CheckInput Apart(params SpreadingRule[] rules) =>
+        Where(around => around with { Placement = around.Placement with { Rules = rules } });
 
-    public CheckInput Budgets(params ObservedBudget[] budgets) => Where(around => around with { Budgets = new Fact<IReadOnlyList<ObservedBudget>>(budgets) });
+    public CheckInput Budgets(params ObservedBudget[] budgets) =>
+        Where(around => around with { Budgets = new Fact<IReadOnlyList<ObservedBudget>>(budgets) });
 
     public CheckInput MinQuorum(int number, bool cleansUp = true) =>
         Where(around => around with { Autopilot = new Fact<AutopilotConfiguration>(Configuration(number, cleansUp)) });
 
     public CheckInput Bootstrap(int[] configured, int? argument) =>
-        Where(around => around with { Bootstrap = new Fact<ObservedBootstrap>(new ObservedBootstrap(configured, argument)) });
+        Where(around =>
+            around with
+            {
+                Bootstrap = new Fact<ObservedBootstrap>(new ObservedBootstrap(configured, argument)),
+            }
+        );
 
-    public CheckInput Strategy(string strategy, string? current = "new") => Where(around => around with { Update = new ObservedUpdate(strategy, current) });
+    public CheckInput Strategy(string strategy, string? current = "new") =>
+        Where(around => around with { Update = new ObservedUpdate(strategy, current) });
 
     public CheckInput Unfinished(OperationKind kind, int from, int to)
     {
         OperationState state = Given.State(kind, new WorkloadShape(from, 0, false, "template"), from, to);
-        return See(observation => observation.Workload(workload => workload with { HasOperation = true, Operation = state }));
+        return See(observation =>
+            observation.Workload(workload => workload with { HasOperation = true, Operation = state })
+        );
     }
 
     /// <summary>Uses TLS, with certificates that expire in some days.</summary>
     public CheckInput Tls(int days, int daysOfCA) =>
-        See(static observation => observation with { Pods = [.. observation.Pods.Select(static pod => pod with { TlsPort = 8501 })] })
+        See(static observation =>
+                observation with
+                {
+                    Pods = [.. observation.Pods.Select(static pod => pod with { TlsPort = 8501 })],
+                }
+            )
             .See(static observation =>
                 observation.Workload(static workload =>
                     workload with
                     {
-                        Credentials = workload.Credentials with { ServerCertificate = new("Secret", "consul-server-secrets", "tls.crt") },
+                        Credentials = workload.Credentials with
+                        {
+                            ServerCertificate = new("Secret", "consul-server-secrets", "tls.crt"),
+                        },
                     }
                 )
             )
             .Where(around =>
                 around with
                 {
-                    Certificates = new([.. Look.Pods.Select(pod => new ObservedCertificate(pod.Name, Look.Taken.AddDays(days)))]),
+                    Certificates = new([
+                        .. Look.Pods.Select(pod => new ObservedCertificate(pod.Name, Look.Taken.AddDays(days))),
+                    ]),
                     CACertificates = new([new ObservedCertificate("CN=Consul CA", Look.Taken.AddDays(daysOfCA))]),
                 }
             );
 
     /// <summary>Adds the cause, as the commands do.</summary>
     public CheckInput Diagnosed(Evidence? evidence = null) =>
-        See(set => set with { Cause = Causes.Find(set, evidence ?? new()) }).Where(around => around with { Evidence = evidence ?? new() });
+        See(set => set with { Cause = Causes.Find(set, evidence ?? new()) })
+            .Where(around => around with { Evidence = evidence ?? new() });
 
     public IReadOnlyList<ConsulPetSetCheck> Run() => PetSetChecks.Run(Look, Surroundings);
 
@@ -105,7 +160,16 @@ internal sealed record CheckInput(PetSetObservation Look, PetSetSurroundings Sur
         );
         return labelled with
         {
-            Pods = [.. labelled.Pods.Select(static (pod, n) => pod with { Node = string.Create(CultureInfo.InvariantCulture, $"worker-{n + 1}") })],
+            Pods =
+            [
+                .. labelled.Pods.Select(
+                    static (pod, n) =>
+                        pod with
+                        {
+                            Node = string.Create(CultureInfo.InvariantCulture, $"worker-{n + 1}"),
+                        }
+                ),
+            ],
         };
     }
 

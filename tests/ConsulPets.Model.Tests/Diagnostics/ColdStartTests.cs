@@ -6,8 +6,18 @@ namespace ConsulPets.Model.Tests.Diagnostics;
 
 public sealed class ColdStartTests
 {
-    private static readonly ObservedProbe Leader = new("readiness", "curl localhost:8500/v1/status/leader | grep 8300", false, TimeSpan.FromSeconds(6));
-    private static readonly ObservedService Service = new("consul", IsHeadless: true, SelectsServers: true, PublishesUnready: true);
+    private static readonly ObservedProbe Leader = new(
+        "readiness",
+        "curl localhost:8500/v1/status/leader | grep 8300",
+        false,
+        TimeSpan.FromSeconds(6)
+    );
+    private static readonly ObservedService Service = new(
+        "consul",
+        IsHeadless: true,
+        SelectsServers: true,
+        PublishesUnready: true
+    );
 
     private static readonly ObservedStart Sound = new()
     {
@@ -21,14 +31,30 @@ public sealed class ColdStartTests
     {
         ["liveness probe needs a leader"] = Sound with { Probes = [Leader with { Kind = "liveness" }] },
         ["publishNotReadyAddresses"] = Sound with { Services = [Service with { PublishesUnready = false }] },
-        ["the Service 'peers', which lists only"] = Sound with { Joins = ["peers"], Services = [Service with { Name = "peers", PublishesUnready = false }] },
+        ["the Service 'peers', which lists only"] = Sound with
+        {
+            Joins = ["peers"],
+            Services = [Service with { Name = "peers", PublishesUnready = false }],
+        },
         ["selector does not match"] = Sound with { Services = [Service with { SelectsServers = false }] },
         ["which does not exist"] = Sound with { Services = [] },
-        ["'consul.default.svc' in 'retry_join' does not resolve"] = Sound with { Trial = Sound.Trial! with { Unresolved = ["consul.default.svc"] } },
+        ["'consul.default.svc' in 'retry_join' does not resolve"] = Sound with
+        {
+            Trial = Sound.Trial! with { Unresolved = ["consul.default.svc"] },
+        },
         ["address of a Pod"] = Sound with { Joins = [Given.Pod("consul-0").PodIP!] },
-        ["'key' of the Secret 'gossip' is not a gossip key"] = Sound with { BrokenEntries = [new("Secret", "gossip", "key", EntryFlaw.NotGossipKey)] },
-        ["refuses the present settings"] = Sound with { Trial = Sound.Trial! with { Consul = new("1.22.7") { Complaint = "failed to parse a.json" } } },
-        ["cannot use the image"] = Sound with { Trial = Sound.Trial! with { Consul = new(null, "no node can get it") } },
+        ["'key' of the Secret 'gossip' is not a gossip key"] = Sound with
+        {
+            BrokenEntries = [new("Secret", "gossip", "key", EntryFlaw.NotGossipKey)],
+        },
+        ["refuses the present settings"] = Sound with
+        {
+            Trial = Sound.Trial! with { Consul = new("1.22.7") { Complaint = "failed to parse a.json" } },
+        },
+        ["cannot use the image"] = Sound with
+        {
+            Trial = Sound.Trial! with { Consul = new(null, "no node can get it") },
+        },
         ["cannot get the image busybox"] = Sound with { Trial = Sound.Trial! with { MissingImages = ["busybox"] } },
         ["not on a persistent volume"] = Sound with { TemporaryData = "/consul/data" },
     };
@@ -58,7 +84,9 @@ public sealed class ColdStartTests
     [InlineData("consul members", "Passed")]
     public void Start_in_order_warns_only_with_a_probe_that_needs_a_leader(string probe, string result)
     {
-        CheckInput input = CheckInput.Healthy().See(static set => set.Workload(static workload => workload with { StartsInOrder = true }));
+        CheckInput input = CheckInput
+            .Healthy()
+            .See(static set => set.Workload(static workload => workload with { StartsInOrder = true }));
 
         Assert.Equal(result, Check(Sound with { Probes = [Leader with { Text = probe }] }, input).Result);
     }
@@ -73,36 +101,71 @@ public sealed class ColdStartTests
     [InlineData("/v1/catalog/nodes?stale", true, false)]
     [InlineData("consul operator raft list-peers -stale", false, false)]
     [InlineData("sh -c consul members | grep alive", false, false)]
-    public void Probe_needs_a_leader_unless_the_agent_answers_by_itself(string text, bool isRequest, bool needsLeader) =>
-        Assert.Equal(needsLeader, StartRules.NeedsLeader(Leader with { Text = text, IsRequest = isRequest }));
+    public void Probe_needs_a_leader_unless_the_agent_answers_by_itself(
+        string text,
+        bool isRequest,
+        bool needsLeader
+    ) => Assert.Equal(needsLeader, StartRules.NeedsLeader(Leader with { Text = text, IsRequest = isRequest }));
 
     [Fact]
     public void Patient_startup_probe_guards_the_liveness_probe() =>
         Assert.Null(
-            StartRules.Probe(new() { Probes = [Leader with { Kind = "liveness" }, Leader with { Kind = "startup", Patience = TimeSpan.FromMinutes(10) }] })
+            StartRules.Probe(
+                new()
+                {
+                    Probes =
+                    [
+                        Leader with
+                        {
+                            Kind = "liveness",
+                        },
+                        Leader with
+                        {
+                            Kind = "startup",
+                            Patience = TimeSpan.FromMinutes(10),
+                        },
+                    ],
+                }
+            )
         );
 
     [Fact]
     public void One_address_that_works_is_enough() =>
         Assert.Equal(
             CheckResult.Passed,
-            Check(Sound with { Joins = ["old.invalid", "consul"], Trial = Sound.Trial! with { Unresolved = ["old.invalid"] } }).Result
+            Check(
+                Sound with
+                {
+                    Joins = ["old.invalid", "consul"],
+                    Trial = Sound.Trial! with { Unresolved = ["old.invalid"] },
+                }
+            ).Result
         );
 
     [Fact]
-    public void Check_is_skipped_if_no_Pod_could_try_the_start() => Assert.Equal(CheckResult.Skipped, Check(Sound with { Trial = new() }).Result);
+    public void Check_is_skipped_if_no_Pod_could_try_the_start() =>
+        Assert.Equal(CheckResult.Skipped, Check(Sound with { Trial = new() }).Result);
 
     [Theory]
     [InlineData(false, "Skipped", "::warning")]
     [InlineData(true, "Unknown", "::error")]
     public void Check_that_cannot_run_says_why_and_fails_only_a_deep_gate(bool deep, string result, string annotation)
     {
-        ObservedStart denied = Sound with { Trial = new() { Consul = new(null, "forbidden", IsConclusive: false) { IsForbidden = true } } };
-        ConsulPetSetCheck check = Check(denied, CheckInput.Healthy().Where(around => around with { Deep = deep ? new() : null }));
+        ObservedStart denied = Sound with
+        {
+            Trial = new() { Consul = new(null, "forbidden", IsConclusive: false) { IsForbidden = true } },
+        };
+        ConsulPetSetCheck check = Check(
+            denied,
+            CheckInput.Healthy().Where(around => around with { Deep = deep ? new() : null })
+        );
         var report = new Report([new("default/consul", [check], null)], default, default, WarningAsError: true);
 
         Assert.Equal((result, deep), (check.Result, report.Failure() is not null));
-        Assert.Matches($"^{annotation} .*did not run.*cannot create the Pod", JobLog.Lines(report, CISystem.GitHub).First());
+        Assert.Matches(
+            $"^{annotation} .*did not run.*cannot create the Pod",
+            JobLog.Lines(report, CISystem.GitHub).First()
+        );
         Assert.Contains("did not run", JobLog.Lines(report, CISystem.None).First(), StringComparison.Ordinal);
     }
 
@@ -122,7 +185,12 @@ public sealed class ColdStartTests
     [Fact]
     public void Complaint_that_a_script_might_cure_is_shown_and_does_not_pass()
     {
-        ConsulPetSetCheck check = Check(Sound with { Trial = Sound.Trial! with { Consul = new("1.22.7") { Complaint = "datacenter cannot be empty" } } });
+        ConsulPetSetCheck check = Check(
+            Sound with
+            {
+                Trial = Sound.Trial! with { Consul = new("1.22.7") { Complaint = "datacenter cannot be empty" } },
+            }
+        );
 
         Assert.Equal(CheckResult.Skipped, check.Result);
         Assert.Contains("datacenter cannot be empty", check.Detail, StringComparison.Ordinal);
@@ -154,7 +222,11 @@ public sealed class ColdStartTests
             .Leaderless(3, Alone("consul-0"), Alone("consul-1"), Alone("consul-2"))
             .Consul(static consul => consul with { Peers = [] });
 
-        Assert.Equal(connects, ConsulPets.Quorum.QuorumRepairPlanner.Decide(new() { Set = set }).Step == ConsulPets.Quorum.QuorumRepairStep.JoinServers);
+        Assert.Equal(
+            connects,
+            ConsulPets.Quorum.QuorumRepairPlanner.Decide(new() { Set = set }).Step
+                == ConsulPets.Quorum.QuorumRepairStep.JoinServers
+        );
     }
 
     [Theory]
@@ -163,7 +235,10 @@ public sealed class ColdStartTests
     public void Only_a_server_that_responds_is_known_to_lack_a_join_address(bool responds)
     {
         PetSetObservation set = Given.Healthy().Reporting(static _ => new() { ["Datacenter"] = "dc1" });
-        ObservedServer[] others = [.. set.Servers.Take(2).Select(static server => server with { Joins = Sound.Joins! })];
+        ObservedServer[] others =
+        [
+            .. set.Servers.Take(2).Select(static server => server with { Joins = Sound.Joins! }),
+        ];
         set = set.NotReadyFor(90, "consul-2").Is("consul-2", ConsulMemberStatus.Failed).Unhealthy("consul-2") with
         {
             Servers = responds ? [.. others, set.Servers[2]] : others,

@@ -19,10 +19,16 @@ public class ConsulChecksTests
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput.Healthy(replicas).Run();
         Assert.Equal(
             warned.Split(',', StringSplitOptions.RemoveEmptyEntries),
-            checks.Where(static check => check.Result is not (CheckResult.Passed or CheckResult.Skipped)).Select(static check => check.Name).Order()
+            checks
+                .Where(static check => check.Result is not (CheckResult.Passed or CheckResult.Skipped))
+                .Select(static check => check.Name)
+                .Order()
         );
         Assert.DoesNotContain(checks, static check => check.Result is CheckResult.Failed or CheckResult.Unknown);
-        Assert.Equal(PetSetChecks.Names.Except(["ColdStart", "Data", "Applications", "Mesh"]).Order(), checks.Select(static check => check.Name).Order());
+        Assert.Equal(
+            PetSetChecks.Names.Except(["ColdStart", "Data", "Applications", "Mesh"]).Order(),
+            checks.Select(static check => check.Name).Order()
+        );
         Assert.True(PetSetChecks.AllWell(checks));
     }
 
@@ -33,17 +39,35 @@ public class ConsulChecksTests
             Servers =
             [
                 .. set
-                    .Pods.Select(pod => GivenServers.Survivor(pod.Name, voters: ["consul-0", "consul-1"]) with { Leader = "10.0.0.1:8300" })
-                    .Select(one => one.Pod == server ? one with { Leader = null, Alive = [Given.Id(server)], Joins = [$"{server}.consul"] } : one),
+                    .Pods.Select(pod =>
+                        GivenServers.Survivor(pod.Name, voters: ["consul-0", "consul-1"]) with
+                        {
+                            Leader = "10.0.0.1:8300",
+                        }
+                    )
+                    .Select(one =>
+                        one.Pod == server
+                            ? one with
+                            {
+                                Leader = null,
+                                Alive = [Given.Id(server)],
+                                Joins = [$"{server}.consul"],
+                            }
+                            : one
+                    ),
             ],
         };
 
     [Fact]
-    public void Healthy_DaemonSet_passes_every_check() => Assert.All(CheckInput.Cattle().Run(), static check => Assert.Matches("Passed|Skipped", check.Result));
+    public void Healthy_DaemonSet_passes_every_check() =>
+        Assert.All(CheckInput.Cattle().Run(), static check => Assert.Matches("Passed|Skipped", check.Result));
 
     private static readonly Dictionary<string, int> Key = new() { ["old"] = 3 };
 
-    internal static readonly Dictionary<string, (Func<CheckInput, CheckInput> Make, string Check, string Result, string Detail, string? Fix)> Problems = new()
+    internal static readonly Dictionary<
+        string,
+        (Func<CheckInput, CheckInput> Make, string Check, string Result, string Detail, string? Fix)
+    > Problems = new()
     {
         ["unreachable"] = (
             static a => a.See(static observation => observation.NoConsul("connection refused")),
@@ -62,7 +86,8 @@ public class ConsulChecksTests
                 ),
             "Consul",
             CheckResult.Unknown,
-            "The Secret 's' is empty. Specify a token with -Token. If you have no valid token, see docs/runbooks/acl-token.md",
+            "The Secret 's' is empty. Specify a token with -Token. If you have no valid token, "
+                + "see docs/runbooks/acl-token.md",
             "Test-ConsulPetSet consul -Token (Read-Host -AsSecureString)"
         ),
         ["no leader because of expired certificates"] = (
@@ -87,7 +112,13 @@ public class ConsulChecksTests
             "Restart-ConsulPet consul-2 -PetSet consul -Wait"
         ),
         ["another gossip key in the Secret"] = (
-            static a => a.Where(static s => s with { GossipKeys = new(new GossipKeyUse("new", [new GossipPool(false, "dc1", 3, Key, Key, null)])) }),
+            static a =>
+                a.Where(static s =>
+                    s with
+                    {
+                        GossipKeys = new(new GossipKeyUse("new", [new GossipPool(false, "dc1", 3, Key, Key, null)])),
+                    }
+                ),
             "GossipKey",
             CheckResult.Failed,
             "New servers cannot join. The Secret '' does not contain the gossip key in use.",
@@ -114,7 +145,12 @@ public class ConsulChecksTests
                     {
                         Pods = [],
                         Consul = null,
-                        Claims = [Given.Claim("data-consul-0", 0), Given.Claim("data-consul-1", 1), Given.Claim("data-consul-2", 2)],
+                        Claims =
+                        [
+                            Given.Claim("data-consul-0", 0),
+                            Given.Claim("data-consul-1", 1),
+                            Given.Claim("data-consul-2", 2),
+                        ],
                     }
                 ),
             "Consul",
@@ -130,7 +166,10 @@ public class ConsulChecksTests
             "Resize-ConsulPetSet consul -Replicas 5"
         ),
         ["interrupted restart with expired certificates"] = (
-            static a => a.Tls(days: -1, daysOfCA: 300).Unfinished(OperationKind.Restart, from: 3, to: 3).See(static observation => observation.NoLeader()),
+            static a =>
+                a.Tls(days: -1, daysOfCA: 300)
+                    .Unfinished(OperationKind.Restart, from: 3, to: 3)
+                    .See(static observation => observation.NoLeader()),
             "Operation",
             CheckResult.Warning,
             "The operation cannot continue without a leader.",
@@ -149,7 +188,15 @@ public class ConsulChecksTests
                     .See(static observation =>
                         observation
                             .Outdated("consul-0")
-                            .Pod("consul-2", static pod => pod with { Ready = false, Running = false, Restarts = 4, PhaseDetail = "back-off" })
+                            .Pod("consul-2", static pod =>
+                                pod with
+                                {
+                                    Ready = false,
+                                    Running = false,
+                                    Restarts = 4,
+                                    PhaseDetail = "back-off",
+                                }
+                            )
                     ),
             "Operation",
             CheckResult.Warning,
@@ -165,7 +212,13 @@ public class ConsulChecksTests
         ),
         ["scaled to zero during a restore"] = (
             static a =>
-                a.See(static observation => observation.Workload(static w => w with { Replicas = 0, Restore = "{}" }) with { Pods = [], Consul = null }),
+                a.See(static observation =>
+                    observation.Workload(static w => w with { Replicas = 0, Restore = "{}" }) with
+                    {
+                        Pods = [],
+                        Consul = null,
+                    }
+                ),
             "Consul",
             CheckResult.Failed,
             "is suspended",
@@ -181,14 +234,21 @@ public class ConsulChecksTests
         ["scaled to zero by Suspend-ConsulPetSet"] = (
             static a =>
                 a.Unfinished(OperationKind.Suspend, from: 3, to: 0)
-                    .See(static observation => observation.Workload(static w => w with { Replicas = 0 }) with { Pods = [], Consul = null }),
+                    .See(static observation =>
+                        observation.Workload(static w => w with { Replicas = 0 }) with
+                        {
+                            Pods = [],
+                            Consul = null,
+                        }
+                    ),
             "Consul",
             CheckResult.Failed,
             "is suspended",
             "Resume-ConsulPetSet consul"
         ),
         ["token without node:read"] = (
-            static a => a.See(static observation => observation.NoConsul() with { ConsulRefusal = TokenWithout("node:read") }),
+            static a =>
+                a.See(static observation => observation.NoConsul() with { ConsulRefusal = TokenWithout("node:read") }),
             "Consul",
             CheckResult.Unknown,
             "node:read",
@@ -209,21 +269,34 @@ public class ConsulChecksTests
             "Wait-ConsulPetSet consul -For Stable"
         ),
         ["no leader without quorum"] = (
-            static a => a.See(static observation => observation.NoLeader().Is("consul-1", ConsulMemberStatus.Failed).Is("consul-2", ConsulMemberStatus.Failed)),
+            static a =>
+                a.See(static observation =>
+                    observation
+                        .NoLeader()
+                        .Is("consul-1", ConsulMemberStatus.Failed)
+                        .Is("consul-2", ConsulMemberStatus.Failed)
+                ),
             "Leader",
             CheckResult.Failed,
             "Quorum is lost: 1 of 3 voters are healthy, and 2 are required.",
             "Wait-ConsulPetSet consul -For Stable"
         ),
         ["before the first election"] = (
-            static a => a.See(static observation => observation.Consul(static c => c with { Peers = [], Health = null })),
+            static a =>
+                a.See(static observation => observation.Consul(static c => c with { Peers = [], Health = null })),
             "Leader",
             CheckResult.Failed,
             "3 of 3 servers have joined",
             "Wait-ConsulPetSet consul -For Stable"
         ),
         ["Quorum is lost"] = (
-            static a => a.See(static observation => observation.NoLeader().Is("consul-1", ConsulMemberStatus.Failed).Is("consul-2", ConsulMemberStatus.Failed)),
+            static a =>
+                a.See(static observation =>
+                    observation
+                        .NoLeader()
+                        .Is("consul-1", ConsulMemberStatus.Failed)
+                        .Is("consul-2", ConsulMemberStatus.Failed)
+                ),
             "Quorum",
             CheckResult.Failed,
             "Quorum is lost",
@@ -237,7 +310,10 @@ public class ConsulChecksTests
             null
         ),
         ["non-voter beside two voters of which one is unhealthy"] = (
-            static a => a.See(static observation => observation.Peer("consul-1", static peer => peer with { IsVoter = false }).Unhealthy("consul-2")),
+            static a =>
+                a.See(static observation =>
+                    observation.Peer("consul-1", static peer => peer with { IsVoter = false }).Unhealthy("consul-2")
+                ),
             "Voters",
             CheckResult.Failed,
             "Not a voter: consul-1",
@@ -251,7 +327,10 @@ public class ConsulChecksTests
             null
         ),
         ["no health report"] = (
-            static a => a.See(static observation => observation.Consul(static c => c with { Health = null, Problem = "rate limited." })),
+            static a =>
+                a.See(static observation =>
+                    observation.Consul(static c => c with { Health = null, Problem = "rate limited." })
+                ),
             "Consul",
             CheckResult.Unknown,
             "rate limited",
@@ -272,7 +351,8 @@ public class ConsulChecksTests
             "Restart-ConsulPet consul-2 -PetSet consul -Wait"
         ),
         ["server that is not a voter"] = (
-            static a => a.See(static observation => observation.Peer("consul-1", static peer => peer with { IsVoter = false })),
+            static a =>
+                a.See(static observation => observation.Peer("consul-1", static peer => peer with { IsVoter = false })),
             "Voters",
             CheckResult.Failed,
             "Not a voter: consul-1",
@@ -290,7 +370,13 @@ public class ConsulChecksTests
             "Not a voter yet: consul-1",
             "Wait-ConsulPetSet consul -For Stable"
         ),
-        ["missing server"] = (static a => a.See(static observation => observation.WithoutPod("consul-2")), "Voters", CheckResult.Failed, "2 of 3", null),
+        ["missing server"] = (
+            static a => a.See(static observation => observation.WithoutPod("consul-2")),
+            "Voters",
+            CheckResult.Failed,
+            "2 of 3",
+            null
+        ),
         ["failed member with a Pod"] = (
             static a => a.See(static observation => observation.Is("consul-2", ConsulMemberStatus.Failed)),
             "Members",
@@ -306,14 +392,20 @@ public class ConsulChecksTests
             "Restart-ConsulPet consul-2 -PetSet consul -Wait"
         ),
         ["running server reported as leaving by the leader"] = (
-            static a => a.See(static observation => observation.Consul(static consul => consul with { LeavingToLeader = ["consul-2"] })),
+            static a =>
+                a.See(static observation =>
+                    observation.Consul(static consul => consul with { LeavingToLeader = ["consul-2"] })
+                ),
             "Members",
             CheckResult.Failed,
             "consul-2 runs, but the leader reports it as leaving",
             "Restart-ConsulPet consul-2 -PetSet consul -Wait"
         ),
         ["running server reported as leaving that quorum needs"] = (
-            static a => a.See(static observation => observation.Is("consul-2", ConsulMemberStatus.Leaving).Unhealthy("consul-1")),
+            static a =>
+                a.See(static observation =>
+                    observation.Is("consul-2", ConsulMemberStatus.Leaving).Unhealthy("consul-1")
+                ),
             "Members",
             CheckResult.Failed,
             "consul-2 runs, but consul-0 reports it as leaving",
@@ -322,7 +414,9 @@ public class ConsulChecksTests
         ["failed member without a Pod"] = (
             static a =>
                 a.See(static observation =>
-                    observation.Plus(Given.Member("consul-7", ConsulMemberStatus.Failed, address: "10.244.1.7")).Plus(Given.Claim("data-consul-7", 7))
+                    observation
+                        .Plus(Given.Member("consul-7", ConsulMemberStatus.Failed, address: "10.244.1.7"))
+                        .Plus(Given.Claim("data-consul-7", 7))
                 ),
             "Members",
             CheckResult.Failed,
@@ -332,7 +426,9 @@ public class ConsulChecksTests
         ["failed member of another set"] = (
             static a =>
                 a.See(static observation =>
-                    observation.Plus(Given.Member("vm-1", ConsulMemberStatus.Failed, address: "10.244.1.7")).Plus(Given.Claim("data-consul-7", 7))
+                    observation
+                        .Plus(Given.Member("vm-1", ConsulMemberStatus.Failed, address: "10.244.1.7"))
+                        .Plus(Given.Claim("data-consul-7", 7))
                 ),
             "Members",
             CheckResult.Failed,
@@ -340,7 +436,10 @@ public class ConsulChecksTests
             "Get-ConsulMember vm-1 -PetSet consul | Format-List"
         ),
         ["stale member that left"] = (
-            static a => a.See(static observation => observation.Plus(Given.Member("consul-7", ConsulMemberStatus.Left, address: "10.1.1.7"))),
+            static a =>
+                a.See(static observation =>
+                    observation.Plus(Given.Member("consul-7", ConsulMemberStatus.Left, address: "10.1.1.7"))
+                ),
             "Members",
             CheckResult.Warning,
             "still listed: consul-7",
@@ -381,7 +480,11 @@ public class ConsulChecksTests
         ),
         ["duplicate node ID"] = (
             static a =>
-                a.See(static observation => observation.Member("consul-2", SameId).Peer("consul-1", static peer => peer with { Address = "10.244.0.49:8300" })),
+                a.See(static observation =>
+                    observation
+                        .Member("consul-2", SameId)
+                        .Peer("consul-1", static peer => peer with { Address = "10.244.0.49:8300" })
+                ),
             "NodeIds",
             CheckResult.Failed,
             "consul-1 and consul-2 have the same node ID id-of-consul-1",
@@ -389,7 +492,11 @@ public class ConsulChecksTests
         ),
         ["duplicate node ID, with the other server as the copy"] = (
             static a =>
-                a.See(static observation => observation.Member("consul-2", SameId).Peer("consul-1", static peer => peer with { Address = "10.244.0.50:8300" })),
+                a.See(static observation =>
+                    observation
+                        .Member("consul-2", SameId)
+                        .Peer("consul-1", static peer => peer with { Address = "10.244.0.50:8300" })
+                ),
             "NodeIds",
             CheckResult.Failed,
             "consul-1 and consul-2",
@@ -403,7 +510,10 @@ public class ConsulChecksTests
             "Get-ConsulMember consul-1, consul-2 -PetSet consul | Format-List"
         ),
         ["duplicate node ID of a failed member"] = (
-            static a => a.See(static observation => observation.Plus(Given.Member("vm-1", ConsulMemberStatus.Failed, Given.Id("consul-1"), "10.1.1.7"))),
+            static a =>
+                a.See(static observation =>
+                    observation.Plus(Given.Member("vm-1", ConsulMemberStatus.Failed, Given.Id("consul-1"), "10.1.1.7"))
+                ),
             "NodeIds",
             CheckResult.Failed,
             "consul-1 and vm-1",
@@ -422,7 +532,8 @@ public class ConsulChecksTests
             "Get-ConsulMember vm-1 -PetSet consul | Format-List"
         ),
         ["different versions"] = (
-            static a => a.See(static observation => observation.Member("consul-1", static m => m.Tagged("build", "1.9.2:abc"))),
+            static a =>
+                a.See(static observation => observation.Member("consul-1", static m => m.Tagged("build", "1.9.2:abc"))),
             "Versions",
             CheckResult.Warning,
             "1.9.2 on consul-1; 1.21.4 on consul-0, consul-2",
@@ -443,7 +554,8 @@ public class ConsulChecksTests
             "Set-ConsulAutopilot consul -MinQuorum 2"
         ),
         ["MinQuorum with two virtual machines"] = (
-            static a => a.See(static observation => Given.Healthy(5) with { Workload = observation.Workload }).MinQuorum(3),
+            static a =>
+                a.See(static observation => Given.Healthy(5) with { Workload = observation.Workload }).MinQuorum(3),
             "MinQuorum",
             CheckResult.Passed,
             "MinQuorum is 3 for 5 servers",
@@ -458,7 +570,15 @@ public class ConsulChecksTests
         ),
         ["Consul without MinQuorum"] = (
             static a =>
-                a.Where(static s => s with { Autopilot = s.Autopilot with { Value = s.Autopilot.Value! with { MinQuorum = 0, HasMinQuorum = false } } }),
+                a.Where(static s =>
+                    s with
+                    {
+                        Autopilot = s.Autopilot with
+                        {
+                            Value = s.Autopilot.Value! with { MinQuorum = 0, HasMinQuorum = false },
+                        },
+                    }
+                ),
             "MinQuorum",
             CheckResult.Skipped,
             "has no MinQuorum",
@@ -472,7 +592,10 @@ public class ConsulChecksTests
             null
         ),
         ["more voters than servers"] = (
-            static a => a.See(static observation => observation.Plus(Given.Member("vm-1", address: "10.1.1.7")).Plus(Given.Peer("vm-1"))),
+            static a =>
+                a.See(static observation =>
+                    observation.Plus(Given.Member("vm-1", address: "10.1.1.7")).Plus(Given.Peer("vm-1"))
+                ),
             "Size",
             CheckResult.Warning,
             "Raft has 4 voters for 3 servers",
@@ -506,9 +629,20 @@ public class ConsulChecksTests
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
             .Healthy()
             .See(static observation => observation.NoConsul("refused"))
-            .Where(static s => s with { Autopilot = new Fact<AutopilotConfiguration>(null, new ObservedFailure(ErrorId.NoConsulLeader, "none", "wait")) })
+            .Where(static s =>
+                s with
+                {
+                    Autopilot = new Fact<AutopilotConfiguration>(
+                        null,
+                        new ObservedFailure(ErrorId.NoConsulLeader, "none", "wait")
+                    ),
+                }
+            )
             .Run();
-        Dictionary<string, string> results = checks.ToDictionary(static check => check.Name, static check => check.Result);
+        Dictionary<string, string> results = checks.ToDictionary(
+            static check => check.Name,
+            static check => check.Result
+        );
         Assert.Equal((CheckResult.Passed, CheckResult.Passed), (results["Pods"], results["Budget"]));
         Assert.Equal((CheckResult.Unknown, CheckResult.Unknown), (results["Leader"], results["Quorum"]));
         Assert.DoesNotContain(CheckResult.Warning, results.Values);
@@ -522,7 +656,15 @@ public class ConsulChecksTests
         IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
             .Healthy()
             .See(static observation => observation.NoLeader())
-            .Where(static s => s with { Autopilot = new Fact<AutopilotConfiguration>(null, new ObservedFailure(ErrorId.NoConsulLeader, "none", "wait")) })
+            .Where(static s =>
+                s with
+                {
+                    Autopilot = new Fact<AutopilotConfiguration>(
+                        null,
+                        new ObservedFailure(ErrorId.NoConsulLeader, "none", "wait")
+                    ),
+                }
+            )
             .Run();
         Assert.Equal(
             ["MinQuorum", "Quorum", "RaftPeers", "Voters"],
@@ -541,18 +683,29 @@ public class ConsulChecksTests
                 {
                     Autopilot = new Fact<AutopilotConfiguration>(
                         null,
-                        new ObservedFailure(ErrorId.ConsulPermissionDenied, "Permission denied", "Specify a token with the permission operator:read.")
+                        new ObservedFailure(
+                            ErrorId.ConsulPermissionDenied,
+                            "Permission denied",
+                            "Specify a token with the permission operator:read."
+                        )
                     ),
                 }
             )
             .Run();
-        Assert.Equal(["Consul"], checks.Where(static check => check.Fix is not null).Select(static check => check.Name));
+        Assert.Equal(
+            ["Consul"],
+            checks.Where(static check => check.Fix is not null).Select(static check => check.Name)
+        );
         Assert.Single(checks, static check => check.Detail.Contains("operator:read", StringComparison.Ordinal));
-        Assert.DoesNotContain(checks, static check => check.Detail.Contains("Permission denied", StringComparison.Ordinal));
+        Assert.DoesNotContain(checks, static check =>
+            check.Detail.Contains("Permission denied", StringComparison.Ordinal)
+        );
         Assert.Equal(
             ["MinQuorum", "Quorum", "RaftPeers", "Voters"],
             checks
-                .ExceptBy(CheckInput.Healthy().Run().Select(static check => (check.Name, check.Result)), static check => (check.Name, check.Result))
+                .ExceptBy(CheckInput.Healthy().Run().Select(static check => (check.Name, check.Result)), static check =>
+                    (check.Name, check.Result)
+                )
                 .Where(static check => check.Result == CheckResult.Skipped)
                 .Select(static check => check.Name)
                 .Order()
@@ -565,7 +718,9 @@ public class ConsulChecksTests
             CheckResult.Passed,
             CheckInput
                 .Healthy()
-                .See(static observation => observation.Plus(Given.Member("vm-1", ConsulMemberStatus.Left, Given.Id("consul-1"), "10.1.1.7")))["NodeIds"]
+                .See(static observation =>
+                    observation.Plus(Given.Member("vm-1", ConsulMemberStatus.Left, Given.Id("consul-1"), "10.1.1.7"))
+                )["NodeIds"]
                 .Result
         );
 
@@ -587,24 +742,35 @@ public class ConsulChecksTests
                 .Run()
                 .Select(static check => check.Result),
         ];
-        Assert.Equal([CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning, CheckResult.Passed, CheckResult.Skipped], results.Distinct());
+        Assert.Equal(
+            [CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning, CheckResult.Passed, CheckResult.Skipped],
+            results.Distinct()
+        );
         Assert.Equal(
             results.Distinct(),
-            results.Aggregate(new List<string>(), static (runs, result) => runs.Count == 0 || runs[^1] != result ? [.. runs, result] : runs)
+            results.Aggregate(new List<string>(), static (runs, result) =>
+                runs.Count == 0 || runs[^1] != result ? [.. runs, result] : runs
+            )
         );
     }
 
     [Fact]
-    public void Random_observations_never_pass_a_check_without_data() => RandomObservation.ForEach(20_000, static observation =>
+    public void Random_observations_never_pass_a_check_without_data() =>
+        RandomObservation.ForEach(20_000, static observation =>
         {
             CheckInput around = CheckInput.Of(observation);
             IReadOnlyList<ConsulPetSetCheck> checks = around.Run();
-            Assert.Equal(["ColdStart", "Data", "Applications", "Mesh"], PetSetChecks.Names.Except(checks.Select(static check => check.Name)));
+            Assert.Equal(
+                ["ColdStart", "Data", "Applications", "Mesh"],
+                PetSetChecks.Names.Except(checks.Select(static check => check.Name))
+            );
             Assert.All(checks, static check => Assert.NotEmpty(check.Detail));
             ConsulPetSetCheck of(string name) => checks.Single(check => check.Name == name);
             if (observation.Consul is not { FilteredByAcls: false, HasLeader: true })
             {
-                Assert.All(new[] { "Quorum", "Voters", "RaftPeers" }, name => Assert.NotEqual(CheckResult.Passed, of(name).Result));
+                Assert.All(new[] { "Quorum", "Voters", "RaftPeers" }, name =>
+                    Assert.NotEqual(CheckResult.Passed, of(name).Result)
+                );
             }
 
             if (observation.Consul is not { Health: not null })
@@ -633,5 +799,9 @@ public class ConsulChecksTests
     private static ObservedMember SameId(ObservedMember member) => member.Tagged("id", Given.Id("consul-1"));
 
     private static ObservedFailure TokenWithout(string permission) =>
-        new(ErrorId.ConsulPermissionDenied, "Consul refused the token.", $"Specify a token with the permission {permission}: -Token");
+        new(
+            ErrorId.ConsulPermissionDenied,
+            "Consul refused the token.",
+            $"Specify a token with the permission {permission}: -Token"
+        );
 }

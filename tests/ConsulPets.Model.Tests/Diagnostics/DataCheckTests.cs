@@ -11,7 +11,8 @@ public class DataCheckTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public void Equal_servers_pass(int servers) => Assert.Equal(CheckResult.Passed, Run(Survey(servers), Given.Healthy(servers)).Result);
+    public void Equal_servers_pass(int servers) =>
+        Assert.Equal(CheckResult.Passed, Run(Survey(servers), Given.Healthy(servers)).Result);
 
     [Theory]
     [InlineData(19, "Restart-ConsulPet consul-2 ")]
@@ -20,7 +21,11 @@ public class DataCheckTests
     {
         ConsulPetSetCheck check = Run(Survey(3, snapshot, "consul-2"));
         Assert.Equal((CheckResult.Failed, "consul-2"), (check.Result, check.Target.Single()));
-        Assert.StartsWith("consul-2 lacks the current version of service-intentions 'db'.", check.Detail, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "consul-2 lacks the current version of service-intentions 'db'.",
+            check.Detail,
+            StringComparison.Ordinal
+        );
         Assert.StartsWith(fix, check.Fix, StringComparison.Ordinal);
     }
 
@@ -31,7 +36,11 @@ public class DataCheckTests
             .Healthy(5)
             .Peer("consul-0", static peer => peer with { IsLeader = false })
             .Peer("consul-3", static peer => peer with { IsLeader = true });
-        Assert.StartsWith("Reset-ConsulPet consul-3 ", Run(Survey(5, 20, "consul-1", "consul-3"), set).Fix, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Reset-ConsulPet consul-3 ",
+            Run(Survey(5, 20, "consul-1", "consul-3"), set).Fix,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -49,7 +58,12 @@ public class DataCheckTests
     public void Majority_with_an_older_version_is_named()
     {
         DataComparison data = Survey(3, 0, "consul-0", "consul-1").Comparison;
-        ConsulPetSetCheck check = Run(new() { Comparison = data with { Gaps = [.. data.Gaps.Select(static gap => gap with { Own = new(10, 2) })] } });
+        ConsulPetSetCheck check = Run(
+            new()
+            {
+                Comparison = data with { Gaps = [.. data.Gaps.Select(static gap => gap with { Own = new(10, 2) })] },
+            }
+        );
         Assert.Equal(["consul-0", "consul-1"], check.Target);
     }
 
@@ -58,7 +72,12 @@ public class DataCheckTests
     {
         DataSurvey survey = Survey(3, 20, "consul-1");
         DataGap other = new("consul-2", new(DataItem.Key, "a"), null, new(5, 1));
-        ConsulPetSetCheck check = Run(survey with { Comparison = survey.Comparison with { Gaps = [.. survey.Comparison.Gaps, other] } });
+        ConsulPetSetCheck check = Run(
+            survey with
+            {
+                Comparison = survey.Comparison with { Gaps = [.. survey.Comparison.Gaps, other] },
+            }
+        );
         Assert.Contains("No majority holds the same data.", check.Detail, StringComparison.Ordinal);
         Assert.Null(check.Fix);
     }
@@ -67,13 +86,22 @@ public class DataCheckTests
     public void Server_without_a_volume_does_not_restart_without_a_majority()
     {
         PetSetObservation set = Given.Healthy().Pod("consul-1", static pod => pod with { KeepsData = false });
-        Assert.StartsWith("Restart-ConsulPet consul-2, consul-0 ", Run(Survey(3, 0, "consul-0", "consul-1"), set).Fix, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Restart-ConsulPet consul-2, consul-0 ",
+            Run(Survey(3, 0, "consul-0", "consul-1"), set).Fix,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void Difference_counts_but_nothing_is_deleted_if_the_comparison_ended_early()
     {
-        ConsulPetSetCheck check = Run(Survey(3, 20, "consul-2") with { Failure = new(ErrorId.PodUnreachable, "No answer.", "Retry.") });
+        ConsulPetSetCheck check = Run(
+            Survey(3, 20, "consul-2") with
+            {
+                Failure = new(ErrorId.PodUnreachable, "No answer.", "Retry."),
+            }
+        );
         Assert.Equal((CheckResult.Failed, null), (check.Result, check.Fix));
     }
 
@@ -81,15 +109,26 @@ public class DataCheckTests
     public void Other_virtual_addresses_alone_are_a_warning()
     {
         DataGap gap = new("consul-2", new(DataItem.VirtualAddress, "node/web"), new(20, 2, 2), new(20, 1, 1));
-        Assert.Equal(CheckResult.Warning, Run(Survey(3) with { Comparison = Survey(3).Comparison with { Gaps = [gap] } }).Result);
+        Assert.Equal(
+            CheckResult.Warning,
+            Run(Survey(3) with { Comparison = Survey(3).Comparison with { Gaps = [gap] } }).Result
+        );
     }
 
     [Fact]
     public void Check_that_cannot_run_says_why_and_fails_a_gate()
     {
-        ConsulPetSetCheck denied = Run(Survey(3) with { Failure = new(ErrorId.ConsulPermissionDenied, "Denied.", "Use -Token.") });
+        ConsulPetSetCheck denied = Run(
+            Survey(3) with
+            {
+                Failure = new(ErrorId.ConsulPermissionDenied, "Denied.", "Use -Token."),
+            }
+        );
         ConsulPetSetCheck silent = Run(Survey(2), Given.Healthy().Unhealthy("consul-2"));
-        Assert.Equal((CheckResult.Unknown, "Not all data was compared. Denied. Use -Token."), (denied.Result, denied.Detail));
+        Assert.Equal(
+            (CheckResult.Unknown, "Not all data was compared. Denied. Use -Token."),
+            (denied.Result, denied.Detail)
+        );
         Assert.StartsWith("The data of consul-2 was not compared", silent.Detail, StringComparison.Ordinal);
         Assert.False(PetSetChecks.AllWell([denied]) || PetSetChecks.AllWell([silent]));
     }
@@ -99,7 +138,11 @@ public class DataCheckTests
         string[] names = [.. Enumerable.Range(0, servers).Select(static server => $"consul-{server}")];
         return new()
         {
-            Comparison = new() { Compared = names, Gaps = [.. lacking.Select(static server => new DataGap(server, Intention, null, new(20, 1)))] },
+            Comparison = new()
+            {
+                Compared = names,
+                Gaps = [.. lacking.Select(static server => new DataGap(server, Intention, null, new(20, 1)))],
+            },
             SnapshotIndexes = names.ToDictionary(static name => name, _ => (long)snapshot),
         };
     }
@@ -107,6 +150,8 @@ public class DataCheckTests
     private static ConsulPetSetCheck Run(DataSurvey survey, PetSetObservation? set = null)
     {
         var input = CheckInput.Of(set ?? Given.Healthy());
-        return PetSetChecks.Run(input.Look, input.Surroundings with { Deep = new() { Data = survey } }).Single(static check => check.Name == DataCheck.Name);
+        return PetSetChecks
+            .Run(input.Look, input.Surroundings with { Deep = new() { Data = survey } })
+            .Single(static check => check.Name == DataCheck.Name);
     }
 }

@@ -10,7 +10,12 @@ internal static class GivenLog
 
     /// <param name="line">The line without its time. Each # becomes the number of seconds.</param>
     public static ObservedServing Of(string pod, string line, params int[] secondsAgo) =>
-        Of(pod, secondsAgo.Select(seconds => (seconds, line.Replace("#", FormattableString.Invariant($"{seconds}"), StringComparison.Ordinal))));
+        Of(
+            pod,
+            secondsAgo.Select(seconds =>
+                (seconds, line.Replace("#", FormattableString.Invariant($"{seconds}"), StringComparison.Ordinal))
+            )
+        );
 
     public static ObservedServing Of(string pod, IEnumerable<(int SecondsAgo, string Line)> lines) =>
         new()
@@ -18,7 +23,15 @@ internal static class GivenLog
             Reads = new Dictionary<string, ObservedReads> { [pod] = new(ReadResult.Answered) },
             Logs =
             [
-                new(pod, "consul", LogEnd.Parse(lines.Select(static one => (Given.Now.AddSeconds(-one.SecondsAgo), $"2026-01-01T00:00:00.000Z {one.Line}")))),
+                new(
+                    pod,
+                    "consul",
+                    LogEnd.Parse(
+                        lines.Select(static one =>
+                            (Given.Now.AddSeconds(-one.SecondsAgo), $"2026-01-01T00:00:00.000Z {one.Line}")
+                        )
+                    )
+                ),
             ],
         };
 }

@@ -6,10 +6,26 @@ namespace ConsulPets.Model.Tests.Diagnostics;
 /// <summary>Servers in trouble, and their evidence.</summary>
 internal static class GivenTrouble
 {
-    public static ObservedContainer Container(int restarts = 3, string reason = "Error", string name = "consul", int secondsAgo = 5) =>
-        new(name, Ready: false, null, restarts, 100 << 20, new(1, reason, Given.Now.AddSeconds(-secondsAgo), TimeSpan.FromSeconds(1)));
+    public static ObservedContainer Container(
+        int restarts = 3,
+        string reason = "Error",
+        string name = "consul",
+        int secondsAgo = 5
+    ) =>
+        new(
+            name,
+            Ready: false,
+            null,
+            restarts,
+            100 << 20,
+            new(1, reason, Given.Now.AddSeconds(-secondsAgo), TimeSpan.FromSeconds(1))
+        );
 
-    public static PetSetObservation Crashing(this PetSetObservation set, string name, ObservedContainer? container = null) =>
+    public static PetSetObservation Crashing(
+        this PetSetObservation set,
+        string name,
+        ObservedContainer? container = null
+    ) =>
         set.Pod(name, pod =>
                 pod with
                 {
@@ -37,7 +53,10 @@ internal static class GivenTrouble
         );
 
     /// <summary>Lets each server report itself, with some settings.</summary>
-    public static PetSetObservation Reporting(this PetSetObservation set, Func<string, Dictionary<string, string>> settings) =>
+    public static PetSetObservation Reporting(
+        this PetSetObservation set,
+        Func<string, Dictionary<string, string>> settings
+    ) =>
         set with
         {
             Servers =
@@ -57,5 +76,6 @@ internal static class GivenTrouble
     public static Evidence Log(string pod, string text, string container = "consul") =>
         new() { Logs = [new(pod, container, LogEnd.Parse(text.Split('\n').Select(static line => (Given.Now, line))))] };
 
-    public static Cause? CauseOf(this PetSetObservation set, Evidence? evidence = null) => Causes.Find(set, evidence ?? new());
+    public static Cause? CauseOf(this PetSetObservation set, Evidence? evidence = null) =>
+        Causes.Find(set, evidence ?? new());
 }

@@ -18,9 +18,14 @@ public sealed class LastChangeTests
     [Fact]
     public void Template_from_kubectl_is_rolled_back()
     {
-        Cause cause = InRollout.CauseOf(Changes(new ObservedChange(null, "consul", Ago(301), "kubectl-edit") { Differences = ["image a -> b"] }))!;
+        Cause cause = InRollout.CauseOf(
+            Changes(new ObservedChange(null, "consul", Ago(301), "kubectl-edit") { Differences = ["image a -> b"] })
+        )!;
 
-        Assert.Equal("Before the trouble began, kubectl changed the Pod template 5 minutes ago: image a -> b.", cause.Facts[^1]);
+        Assert.Equal(
+            "Before the trouble began, kubectl changed the Pod template 5 minutes ago: image a -> b.",
+            cause.Facts[^1]
+        );
         Assert.IsType<Suggestion.Undo>(cause.Fix);
     }
 
@@ -29,41 +34,72 @@ public sealed class LastChangeTests
     {
         Evidence evidence = Changes(new ObservedChange("ConfigMap", "settings", Ago(302), "helm"));
 
-        Assert.Contains("do not restart consul-0, consul-1,", InRollout.Unhealthy("consul-1").CauseOf(evidence)!.Remedy, StringComparison.Ordinal);
+        Assert.Contains(
+            "do not restart consul-0, consul-1,",
+            InRollout.Unhealthy("consul-1").CauseOf(evidence)!.Remedy,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void Value_from_Helm_goes_back_to_Helm_and_no_check_suggests_a_rollback()
     {
-        Evidence evidence = Changes(new(null, "consul", Ago(301), "helm") { Earlier = 4 }, new("ConfigMap", "settings", Ago(302), "helm"));
+        Evidence evidence = Changes(
+            new(null, "consul", Ago(301), "helm") { Earlier = 4 },
+            new("ConfigMap", "settings", Ago(302), "helm")
+        );
 
-        IReadOnlyList<ConsulPetSetCheck> checks = CheckInput.Of(InRollout).Unfinished(OperationKind.Update, 3, 3).Diagnosed(evidence).Run();
+        IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
+            .Of(InRollout)
+            .Unfinished(OperationKind.Update, 3, 3)
+            .Diagnosed(evidence)
+            .Run();
 
         Assert.Matches(
-            "Helm changed .* Get the previous values of the Helm release, and upgrade with them.* do not restart consul-0, consul-1",
+            "Helm changed .* Get the previous values of the Helm release, "
+                + "and upgrade with them.* do not restart consul-0, consul-1",
             checks[0].Detail
         );
         Assert.Equal("helm get values consul --revision 4 --output yaml", checks[0].Fix);
-        Assert.DoesNotContain(checks, static check => check.Fix?.Contains("-ConsulPetSet", StringComparison.Ordinal) == true);
+        Assert.DoesNotContain(checks, static check =>
+            check.Fix?.Contains("-ConsulPetSet", StringComparison.Ordinal) == true
+        );
     }
 
     [Fact]
     public void File_that_changed_with_the_template_is_not_rolled_back()
     {
-        Cause cause = InRollout.CauseOf(Changes(new(null, "consul", Ago(301), "kubectl"), new("Secret", "keys", Ago(302), "kubectl")))!;
+        Cause cause = InRollout.CauseOf(
+            Changes(new(null, "consul", Ago(301), "kubectl"), new("Secret", "keys", Ago(302), "kubectl"))
+        )!;
 
-        Assert.StartsWith("Correct or revert the change of the Pod template and the Secret 'keys'", cause.Remedy, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Correct or revert the change of the Pod template and the Secret 'keys'",
+            cause.Remedy,
+            StringComparison.Ordinal
+        );
         Assert.IsType<Suggestion.Show>(cause.Fix);
     }
 
     [Fact]
     public void File_that_changed_long_before_the_template_does_not_prevent_the_rollback() =>
-        Assert.IsType<Suggestion.Undo>(InRollout.CauseOf(Changes(new(null, "consul", Ago(301), "consulpets"), new("Secret", "keys", Ago(900), "vault")))!.Fix);
+        Assert.IsType<Suggestion.Undo>(
+            InRollout
+                .CauseOf(
+                    Changes(new(null, "consul", Ago(301), "consulpets"), new("Secret", "keys", Ago(900), "vault"))
+                )!
+                .Fix
+        );
 
     [Fact]
     public void File_with_which_another_server_works_is_not_blamed()
     {
-        PetSetObservation set = Crashed.Pod("consul-0", static pod => pod with { Containers = [new("consul", true, Ago(400), 0, null, null)] });
+        PetSetObservation set = Crashed.Pod("consul-0", static pod =>
+            pod with
+            {
+                Containers = [new("consul", true, Ago(400), 0, null, null)],
+            }
+        );
 
         Assert.Empty(set.CauseOf(Changes(new ObservedChange("ConfigMap", "settings", Ago(500), "kubectl")))!.Facts);
     }
@@ -72,7 +108,13 @@ public sealed class LastChangeTests
     [InlineData(20, "Restart")]
     [InlineData(200, "Show")]
     public void Corrected_file_gets_a_restart_until_the_server_has_failed_with_it_too(int seconds, string fix) =>
-        Assert.Equal(fix, Crashed.CauseOf(Changes(new ObservedChange("ConfigMap", "settings", Ago(seconds), "kubectl")))!.Fix!.GetType().Name);
+        Assert.Equal(
+            fix,
+            Crashed
+                .CauseOf(Changes(new ObservedChange("ConfigMap", "settings", Ago(seconds), "kubectl")))!
+                .Fix!.GetType()
+                .Name
+        );
 
     [Fact]
     public void Server_that_crashes_on_an_older_revision_is_updated_first() =>
@@ -80,7 +122,9 @@ public sealed class LastChangeTests
 
     [Fact]
     public void Template_that_crashes_another_server_does_not_spread() =>
-        Assert.IsNotType<Suggestion.Update>(Crashed.Crashing("consul-0", Container(name: "setup")).Outdated("consul-0").CauseOf()!.Fix);
+        Assert.IsNotType<Suggestion.Update>(
+            Crashed.Crashing("consul-0", Container(name: "setup")).Outdated("consul-0").CauseOf()!.Fix
+        );
 
     [Theory]
     [InlineData(5L, "Undo-ConsulPetSet consul -ToRevision 5")]
@@ -89,7 +133,9 @@ public sealed class LastChangeTests
     {
         PetSetObservation set = Crashed.Crashing("consul-0").Crashing("consul-1").NoConsul();
 
-        Cause cause = set.CauseOf(Changes(new ObservedChange(null, "consul", Ago(301), "kubectl") { Earlier = earlier }))!;
+        Cause cause = set.CauseOf(
+            Changes(new ObservedChange(null, "consul", Ago(301), "kubectl") { Earlier = earlier })
+        )!;
 
         Assert.StartsWith(fix, cause.Fix!.Text(set.Workload), StringComparison.Ordinal);
     }
@@ -98,7 +144,11 @@ public sealed class LastChangeTests
     public void Crash_with_the_template_and_files_of_healthy_servers_points_to_the_volume()
     {
         Assert.IsType<Suggestion.Preview>(Crashed.CauseOf(new() { Start = new() })!.Fix);
-        Assert.IsType<Suggestion.Show>(Crashed.CauseOf(Changes(new ObservedChange("Secret", "keys", Ago(400), "vault")) with { Start = new() })!.Fix);
+        Assert.IsType<Suggestion.Show>(
+            Crashed
+                .CauseOf(Changes(new ObservedChange("Secret", "keys", Ago(400), "vault")) with { Start = new() })!
+                .Fix
+        );
     }
 
     [Theory]
@@ -107,7 +157,10 @@ public sealed class LastChangeTests
     public void Waiting_template_is_rolled_out_only_if_it_answers_the_trouble(int seconds, bool updates) =>
         Assert.Equal(
             updates,
-            InRollout.Outdated("consul-2").CauseOf(Changes(new ObservedChange(null, "consul", Ago(seconds), "helm")))!.Fix is Suggestion.Update
+            InRollout
+                .Outdated("consul-2")
+                .CauseOf(Changes(new ObservedChange(null, "consul", Ago(seconds), "helm")))!
+                .Fix is Suggestion.Update
         );
 
     [Theory]
@@ -116,7 +169,10 @@ public sealed class LastChangeTests
     public void Pods_without_a_leader_are_deleted_only_if_their_data_stays(string? temporary, bool deletes)
     {
         PetSetObservation set = Given.Healthy().NoLeader().NotReadyFor(300, "consul-0", "consul-1", "consul-2");
-        Evidence evidence = Changes(new ObservedChange("Secret", "keys", Ago(20), "kubectl")) with { Start = new() { TemporaryData = temporary } };
+        Evidence evidence = Changes(new ObservedChange("Secret", "keys", Ago(20), "kubectl")) with
+        {
+            Start = new() { TemporaryData = temporary },
+        };
 
         Assert.Equal(deletes, set.CauseOf(evidence)!.Fix is Suggestion.DeletePods);
     }
@@ -126,12 +182,22 @@ public sealed class LastChangeTests
     [InlineData("Service", 600, ConsulMemberStatus.Failed, true)]
     [InlineData("NetworkPolicy", 600, ConsulMemberStatus.Alive, true)]
     [InlineData("NetworkPolicy", 50_000, ConsulMemberStatus.Alive, false)]
-    public void Change_of_the_network_is_named_only_if_it_can_explain_the_trouble(string kind, int seconds, ConsulMemberStatus status, bool isNamed)
+    public void Change_of_the_network_is_named_only_if_it_can_explain_the_trouble(
+        string kind,
+        int seconds,
+        ConsulMemberStatus status,
+        bool isNamed
+    )
     {
         PetSetObservation set = Given
             .Healthy()
             .NotReadyFor(90, "consul-1")
-            .Pod("consul-1", static pod => pod with { Containers = [new("consul", false, Ago(100_000), 0, null, null)] })
+            .Pod("consul-1", static pod =>
+                pod with
+                {
+                    Containers = [new("consul", false, Ago(100_000), 0, null, null)],
+                }
+            )
             .Unhealthy("consul-1")
             .Is("consul-1", status);
 
@@ -155,7 +221,9 @@ public sealed class LastChangeTests
             }
         );
 
-        Cause cause = set.CauseOf(Changes(new(null, "consul", Ago(301), "kubectl"), new("ConfigMap", "settings", Ago(seconds), "kubectl")))!;
+        Cause cause = set.CauseOf(
+            Changes(new(null, "consul", Ago(301), "kubectl"), new("ConfigMap", "settings", Ago(seconds), "kubectl"))
+        )!;
 
         Assert.DoesNotContain("ConfigMap", cause.Text, StringComparison.Ordinal);
         Assert.IsType<Suggestion.Undo>(cause.Fix);

@@ -8,32 +8,72 @@ public sealed class LastingTroubleTests
 {
     private static readonly string[] All = ["consul-0", "consul-1", "consul-2"];
 
-    private static readonly Dictionary<string, (Func<DateTimeOffset, PetSetObservation> Since, string Detail)> Troubles = new()
+    private static readonly Dictionary<
+        string,
+        (Func<DateTimeOffset, PetSetObservation> Since, string Detail)
+    > Troubles = new()
     {
-        ["no response"] = (static since => Started(Given.Healthy().NoConsul("connection refused"), since), "connection refused"),
+        ["no response"] = (
+            static since => Started(Given.Healthy().NoConsul("connection refused"), since),
+            "connection refused"
+        ),
         ["no first election"] = (
-            static since => Started(GivenServers.Leaderless(3, [.. All.Select(GivenServers.Empty)]).Consul(static consul => consul with { Peers = [] }), since),
+            static since =>
+                Started(
+                    GivenServers
+                        .Leaderless(3, [.. All.Select(GivenServers.Empty)])
+                        .Consul(static consul => consul with { Peers = [] }),
+                    since
+                ),
             "first election cannot take place"
         ),
         ["no leader, and no probe"] = (
             static since =>
                 Started(
-                    GivenServers.Leaderless(3, [.. All.Select(name => GivenServers.Survivor(name, voters: All) with { SinceLeader = Given.Now - since })]),
+                    GivenServers.Leaderless(
+                        3,
+                        [
+                            .. All.Select(name =>
+                                GivenServers.Survivor(name, voters: All) with
+                                {
+                                    SinceLeader = Given.Now - since,
+                                }
+                            ),
+                        ]
+                    ),
                     Given.Now.AddHours(-1)
                 ),
             "elections have failed"
         ),
         ["Pod that does not start"] = (
-            static since => Given.Healthy().Pod("consul-1", pod => pod with { Ready = false, Running = false, Phase = "Pending", Created = since }),
+            static since =>
+                Given
+                    .Healthy()
+                    .Pod("consul-1", pod =>
+                        pod with
+                        {
+                            Ready = false,
+                            Running = false,
+                            Phase = "Pending",
+                            Created = since,
+                        }
+                    ),
             "consul-1 is not ready"
         ),
         ["Pod that does not end"] = (
-            static since => Given.Healthy().Pod("consul-1", pod => pod with { Ready = false, Deleting = true, DeletionDue = since }),
+            static since =>
+                Given
+                    .Healthy()
+                    .Pod("consul-1", pod => pod with { Ready = false, Deleting = true, DeletionDue = since }),
             "has not ended"
         ),
         ["Pod that is not created"] = (
             static since =>
-                Given.Healthy().WithoutPod("consul-2").Is("consul-2", ConsulMemberStatus.Left).Workload(workload => workload with { Changed = since }),
+                Given
+                    .Healthy()
+                    .WithoutPod("consul-2")
+                    .Is("consul-2", ConsulMemberStatus.Left)
+                    .Workload(workload => workload with { Changed = since }),
             "only 2 of 3 Pods"
         ),
     };
@@ -44,7 +84,10 @@ public sealed class LastingTroubleTests
     [MemberData(nameof(Names))]
     public void Trouble_that_has_lasted_has_a_cause_and_no_wait(string name)
     {
-        IReadOnlyList<ConsulPetSetCheck> checks = CheckInput.Of(Troubles[name].Since(Given.Now.AddSeconds(-80))).Diagnosed().Run();
+        IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
+            .Of(Troubles[name].Since(Given.Now.AddSeconds(-80)))
+            .Diagnosed()
+            .Run();
 
         Assert.NotNull(checks[0].Cause);
         Assert.Contains(Troubles[name].Detail, checks[0].Detail, StringComparison.Ordinal);
@@ -53,7 +96,8 @@ public sealed class LastingTroubleTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Trouble_that_has_just_begun_has_no_cause(string name) => Assert.Null(Troubles[name].Since(Given.Now.AddSeconds(-10)).CauseOf());
+    public void Trouble_that_has_just_begun_has_no_cause(string name) =>
+        Assert.Null(Troubles[name].Since(Given.Now.AddSeconds(-10)).CauseOf());
 
     [Theory]
     [InlineData(5, null)]
@@ -63,7 +107,15 @@ public sealed class LastingTroubleTests
         PetSetObservation set = Given
             .Healthy()
             .NotReadyFor(300, "consul-1")
-            .Consul(consul => consul with { Health = [.. consul.Health!.Select(one => one with { StableSince = Given.Now.AddSeconds(-seconds) })] });
+            .Consul(consul =>
+                consul with
+                {
+                    Health =
+                    [
+                        .. consul.Health!.Select(one => one with { StableSince = Given.Now.AddSeconds(-seconds) }),
+                    ],
+                }
+            );
 
         Assert.Equal(cause, set.CauseOf()?.Kind.ToString());
     }
@@ -93,16 +145,29 @@ public sealed class LastingTroubleTests
     public void Denial_ends_a_wait_unless_a_token_can_still_arrive(int seconds, string? tokenProblem, bool ends) =>
         Assert.Equal(
             ends,
-            WaitRules.FinalAnswer(Started(Given.Healthy().Denied() with { TokenProblem = tokenProblem }, Given.Now.AddSeconds(-seconds))) is not null
+            WaitRules.FinalAnswer(
+                Started(Given.Healthy().Denied() with { TokenProblem = tokenProblem }, Given.Now.AddSeconds(-seconds))
+            )
+                is not null
         );
 
     [Fact]
     public void Normal_Event_says_what_a_claim_waits_for()
     {
-        PetSetObservation set = Given.Healthy().Pod("consul-1", static pod => pod with { Ready = false, Running = false, Node = null, Phase = "Pending" });
+        PetSetObservation set = Given
+            .Healthy()
+            .Pod("consul-1", static pod => pod with { Ready = false, Running = false, Node = null, Phase = "Pending" });
         set = set with { Claims = [new("data-consul-1", 1, "Pending", false)] };
 
-        Cause cause = set.CauseOf(new() { Warnings = [new("data-consul-1", "ExternalProvisioning", "Waiting for ebs.csi.aws.com", IsNormal: true)] })!;
+        Cause cause = set.CauseOf(
+            new()
+            {
+                Warnings =
+                [
+                    new("data-consul-1", "ExternalProvisioning", "Waiting for ebs.csi.aws.com", IsNormal: true),
+                ],
+            }
+        )!;
 
         Assert.Equal(CauseKind.Unschedulable, cause.Kind);
         Assert.Contains("has no volume: \"Waiting for ebs.csi.aws.com", cause.Detail, StringComparison.Ordinal);
@@ -113,19 +178,32 @@ public sealed class LastingTroubleTests
     {
         CheckInput input = CheckInput.Healthy().See(static set => set.Outdated("consul-0"));
 
-        CheckVerdict update = PetSetChecks.Judge(input.Look, input.Surroundings).Single(static check => check.Name == "Update").Verdict;
+        CheckVerdict update = PetSetChecks
+            .Judge(input.Look, input.Surroundings)
+            .Single(static check => check.Name == "Update")
+            .Verdict;
 
-        Assert.Equal((null, "Wait-ConsulPetSet consul -For Updated is not suggested, because nothing advances"), (update.Fix, update.Withheld));
+        Assert.Equal(
+            (null, "Wait-ConsulPetSet consul -For Updated is not suggested, because nothing advances"),
+            (update.Fix, update.Withheld)
+        );
     }
 
     [Fact]
     public void Voter_without_a_server_is_the_cause_after_a_minute()
     {
-        PetSetObservation set = Given.Healthy(4).WithoutPod("consul-3").Is("consul-3", ConsulMemberStatus.Failed).Unhealthy("consul-3");
+        PetSetObservation set = Given
+            .Healthy(4)
+            .WithoutPod("consul-3")
+            .Is("consul-3", ConsulMemberStatus.Failed)
+            .Unhealthy("consul-3");
 
         Cause cause = set.Workload(static workload => workload with { Replicas = 3 }).CauseOf()!;
 
-        Assert.Equal((CauseKind.StalePeers, "Members", new Suggestion.RemoveStale()), (cause.Kind, cause.Check, cause.Fix));
+        Assert.Equal(
+            (CauseKind.StalePeers, "Members", new Suggestion.RemoveStale()),
+            (cause.Kind, cause.Check, cause.Fix)
+        );
     }
 
     [Fact]
@@ -144,7 +222,11 @@ public sealed class LastingTroubleTests
             []
         );
 
-        Assert.EndsWith("run: Update-ConsulPetSet consul -UnhealthyFirst. Then continue.", error.RecommendedAction, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "run: Update-ConsulPetSet consul -UnhealthyFirst. Then continue.",
+            error.RecommendedAction,
+            StringComparison.Ordinal
+        );
     }
 
     private static PetSetObservation Started(PetSetObservation set, DateTimeOffset time) =>

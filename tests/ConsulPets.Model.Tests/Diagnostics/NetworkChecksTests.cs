@@ -12,7 +12,12 @@ public class NetworkChecksTests
     [InlineData("dc2", "Left", "Left", "Failed")]
     [InlineData("dc1", "", "NotJoined", "Warning")]
     [InlineData("dc2", "", "NotJoined", "Failed")]
-    public void Servers_of_the_other_datacenter_decide_the_Wan_check(string primary, string servers, string status, string result)
+    public void Servers_of_the_other_datacenter_decide_the_Wan_check(
+        string primary,
+        string servers,
+        string status,
+        string result
+    )
     {
         IEnumerable<ObservedMember> others = servers
             .Split(' ', StringSplitOptions.RemoveEmptyEntries)
@@ -45,7 +50,11 @@ public class NetworkChecksTests
             .Of(GivenServers.Leaderless(3, server with { Pod = "consul-0" }, server with { Pod = "consul-1" }))
             .Diagnosed()
             .Run();
-        Assert.StartsWith("consul-0, consul-1 have the same node name 'worker-1'", checks[0].Detail, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "consul-0, consul-1 have the same node name 'worker-1'",
+            checks[0].Detail,
+            StringComparison.Ordinal
+        );
         Assert.DoesNotContain(checks, static check => check.Fix?.StartsWith("Wait-", StringComparison.Ordinal) == true);
     }
 }

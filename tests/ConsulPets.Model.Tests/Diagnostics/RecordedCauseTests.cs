@@ -6,7 +6,10 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Model.Tests.Diagnostics;
 
-/// <summary>Replays what the module has read about real sets that the scenarios broke. CONTRIBUTING.md explains how to record them.</summary>
+/// <summary>
+/// Replays what the module has read about real sets that the scenarios broke. CONTRIBUTING.md explains how to record
+/// them.
+/// </summary>
 public sealed class RecordedCauseTests
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Diagnostics", "Recorded");
@@ -14,25 +17,80 @@ public sealed class RecordedCauseTests
 
     private static readonly Dictionary<string, (string Check, string Cause, string Detail, string Fix)> Expected = new()
     {
-        ["certificate-not-loaded"] = ("Certificates", "CertificateExpired", "The Secret has a newer certificate", "^Update-ConsulServerCertificate consul$"),
-        ["changed-configmaps"] = ("Pods", "Crash", "log_levl.*changed the ConfigMap 'consul-server'.*Correct or revert", "^Get-ConsulPetLog "),
-        ["changed-secrets"] = ("Pods", "Crash", "'tls.key' of the Secret 'consul-server-secrets' is not the private key", "^Get-ConsulPetLog "),
-        ["follower-never-catches-up"] = ("CatchUp", "FallsBehind", @"trails the leader by \d+ entries. The leader has deleted", "^Get-ConsulPetLog "),
-        ["gossip-key-not-encoded"] = ("Pods", "PodCannotStart", "'key' of the Secret 'gossip' is not a gossip key.*stringData", "^kubectl describe pod "),
-        ["helm-unknown-config-key"] = ("Pods", "Crash", "ui_konfig.*Helm changed the release.*do not restart", "^helm get values consul --revision 1 "),
+        ["certificate-not-loaded"] = (
+            "Certificates",
+            "CertificateExpired",
+            "The Secret has a newer certificate",
+            "^Update-ConsulServerCertificate consul$"
+        ),
+        ["changed-configmaps"] = (
+            "Pods",
+            "Crash",
+            "log_levl.*changed the ConfigMap 'consul-server'.*Correct or revert",
+            "^Get-ConsulPetLog "
+        ),
+        ["changed-secrets"] = (
+            "Pods",
+            "Crash",
+            "'tls.key' of the Secret 'consul-server-secrets' is not the private key",
+            "^Get-ConsulPetLog "
+        ),
+        ["follower-never-catches-up"] = (
+            "CatchUp",
+            "FallsBehind",
+            @"trails the leader by \d+ entries. The leader has deleted",
+            "^Get-ConsulPetLog "
+        ),
+        ["gossip-key-not-encoded"] = (
+            "Pods",
+            "PodCannotStart",
+            "'key' of the Secret 'gossip' is not a gossip key.*stringData",
+            "^kubectl describe pod "
+        ),
+        ["helm-unknown-config-key"] = (
+            "Pods",
+            "Crash",
+            "ui_konfig.*Helm changed the release.*do not restart",
+            "^helm get values consul --revision 1 "
+        ),
         ["image-gone"] = (
             "Image",
             "ImageMissing",
             "cannot get the image.*connection refused.*changed the Pod template",
             "^Undo-ConsulPetSet consul -ToRevision 1$"
         ),
-        ["join-name-after-a-cold-start"] = ("Members", "JoinFails", "other.invalid' in 'retry_join' does not resolve", "^Repair-ConsulQuorum consul$"),
-        ["join-name-does-not-resolve"] = ("Members", "JoinFails", "other.invalid' in 'retry_join' does not resolve", "^Repair-ConsulQuorum consul$"),
-        ["joined-only-itself"] = ("Members", "JoinFails", "the Service 'consul' is not headless", "^Repair-ConsulQuorum consul$"),
+        ["join-name-after-a-cold-start"] = (
+            "Members",
+            "JoinFails",
+            "other.invalid' in 'retry_join' does not resolve",
+            "^Repair-ConsulQuorum consul$"
+        ),
+        ["join-name-does-not-resolve"] = (
+            "Members",
+            "JoinFails",
+            "other.invalid' in 'retry_join' does not resolve",
+            "^Repair-ConsulQuorum consul$"
+        ),
+        ["joined-only-itself"] = (
+            "Members",
+            "JoinFails",
+            "the Service 'consul' is not headless",
+            "^Repair-ConsulQuorum consul$"
+        ),
         ["liveness-corrected"] = ("Pods", "Crash", "older revision", "^Update-ConsulPetSet consul -UnhealthyFirst$"),
-        ["liveness-needs-leader"] = ("Pods", "Crash", "The liveness probe needs a leader", "^(Get-ConsulPetLog|Undo-ConsulPetSet) "),
+        ["liveness-needs-leader"] = (
+            "Pods",
+            "Crash",
+            "The liveness probe needs a leader",
+            "^(Get-ConsulPetLog|Undo-ConsulPetSet) "
+        ),
         ["ordered-ready-deadlock"] = ("Pods", "OrderedStart", "podManagementPolicy: Parallel.*--cascade=orphan", "^$"),
-        ["service-hides-unready-pods"] = ("Members", "JoinFails", "publishNotReadyAddresses", "^Repair-ConsulQuorum consul$"),
+        ["service-hides-unready-pods"] = (
+            "Members",
+            "JoinFails",
+            "publishNotReadyAddresses",
+            "^Repair-ConsulQuorum consul$"
+        ),
         ["stopped-for-ten-days"] = ("Pods", "DataTooOld", "Do not delete the data", "^Restart-ConsulPet consul-"),
         ["damaged-files"] = ("Pods", "DataDamaged", "invalid database", @"^Reset-ConsulPet consul-\d -PetSet consul$"),
         ["duplicate-node-id"] = (
@@ -41,7 +99,12 @@ public sealed class RecordedCauseTests
             @"^consul-\d and consul-\d have the same node ID",
             @"^Reset-ConsulPet consul-\d -PetSet consul$"
         ),
-        ["merged-clusters"] = ("Members", "MergedClusters", "/staging' and '.*/consul'", "^Save-ConsulSnapshot staging -Stale$"),
+        ["merged-clusters"] = (
+            "Members",
+            "MergedClusters",
+            "/staging' and '.*/consul'",
+            "^Save-ConsulSnapshot staging -Stale$"
+        ),
         ["node-stopped"] = ("Pods", "NodeNotReady", "out-of-service.*machine is off", "^kubectl describe node "),
         ["out-of-memory"] = (
             "Memory",
@@ -49,13 +112,34 @@ public sealed class RecordedCauseTests
             "killed at the memory limit of 100Mi",
             @"^Update-ConsulPetSet consul -Resources .*memory = '\d+Mi'.* -UnhealthyFirst$"
         ),
-        ["raft-port-blocked"] = ("Leader", "RaftPortBlocked", "^Gossip works, but connections to port 8300", "^kubectl describe networkpolicies$"),
-        ["volume-not-writable"] = ("Pods", "VolumeNotWritable", "node-id: permission denied", "^Get-ConsulPetLog consul -Pet consul-0 "),
-        ["volume-on-deleted-node"] = ("Pods", "VolumeOnOtherNode", "^The volume of consul-2 is bound to a node", "^Reset-ConsulPet consul-2 -PetSet consul$"),
-        ["volumes-full"] = ("Disk", "VolumeFull", "no space left on device.*Waiting does not help", "^kubectl exec .* du -ah /consul/data$"),
+        ["raft-port-blocked"] = (
+            "Leader",
+            "RaftPortBlocked",
+            "^Gossip works, but connections to port 8300",
+            "^kubectl describe networkpolicies$"
+        ),
+        ["volume-not-writable"] = (
+            "Pods",
+            "VolumeNotWritable",
+            "node-id: permission denied",
+            "^Get-ConsulPetLog consul -Pet consul-0 "
+        ),
+        ["volume-on-deleted-node"] = (
+            "Pods",
+            "VolumeOnOtherNode",
+            "^The volume of consul-2 is bound to a node",
+            "^Reset-ConsulPet consul-2 -PetSet consul$"
+        ),
+        ["volumes-full"] = (
+            "Disk",
+            "VolumeFull",
+            "no space left on device.*Waiting does not help",
+            "^kubectl exec .* du -ah /consul/data$"
+        ),
     };
 
-    public static TheoryData<string> Recordings => [.. Directory.GetFiles(Folder).Select(static file => Path.GetFileNameWithoutExtension(file))];
+    public static TheoryData<string> Recordings =>
+        [.. Directory.GetFiles(Folder).Select(static file => Path.GetFileNameWithoutExtension(file))];
 
     [Theory]
     [MemberData(nameof(Recordings))]
@@ -73,7 +157,8 @@ public sealed class RecordedCauseTests
         Assert.StartsWith(input.Look.ToPetSet().Message, checks[0].Detail, StringComparison.Ordinal);
         Assert.NotEqual(PetSetStatus.Healthy, input.Look.ToPetSet().Status);
         Assert.DoesNotContain(checks.Skip(1), static other =>
-            other.Fix is not null && (other.Result == CheckResult.Failed || other.Fix.StartsWith("Wait-", StringComparison.Ordinal))
+            other.Fix is not null
+            && (other.Result == CheckResult.Failed || other.Fix.StartsWith("Wait-", StringComparison.Ordinal))
         );
     }
 
@@ -108,17 +193,23 @@ public sealed class RecordedCauseTests
         PetSetObservation set = Read("duplicate-node-id-2.1.0").Set;
 
         Assert.Equal(["Voter", "Leader", "None"], set.ToPets().Select(static pet => pet.RaftRole));
-        Assert.DoesNotContain(OperationPreview.Of(new() { Kind = OperationKind.Reset, Pets = ["consul-2"] }, Given.Observation(set)).Steps, static step =>
-            step.Action.Contains("leadership", StringComparison.Ordinal)
+        Assert.DoesNotContain(
+            OperationPreview
+                .Of(new() { Kind = OperationKind.Reset, Pets = ["consul-2"] }, Given.Observation(set))
+                .Steps,
+            static step => step.Action.Contains("leadership", StringComparison.Ordinal)
         );
     }
 
     [Fact]
-    public void Each_situation_is_recorded() => Assert.All(Expected.Keys, static name => Assert.NotEmpty(Directory.GetFiles(Folder, $"{name}-*.json")));
+    public void Each_situation_is_recorded() =>
+        Assert.All(Expected.Keys, static name => Assert.NotEmpty(Directory.GetFiles(Folder, $"{name}-*.json")));
 
-    internal static Recording Read(string name) => JsonSerializer.Deserialize<Recording>(File.ReadAllText(Path.Combine(Folder, $"{name}.json")), Options)!;
+    internal static Recording Read(string name) =>
+        JsonSerializer.Deserialize<Recording>(File.ReadAllText(Path.Combine(Folder, $"{name}.json")), Options)!;
 
-    internal static CheckInput Diagnose(Recording recording) => CheckInput.Of(recording.Set).NoNodes().Diagnosed(recording.Evidence);
+    internal static CheckInput Diagnose(Recording recording) =>
+        CheckInput.Of(recording.Set).NoNodes().Diagnosed(recording.Evidence);
 
     internal sealed record Recording(PetSetObservation Set, Evidence Evidence);
 }

@@ -6,7 +6,9 @@ namespace ConsulPets.Model.Tests.Diagnostics;
 public class RepeatedLineTests
 {
     private const string Unknown = "[ERROR] agent.server.future: failed to frob: id=# error=\"widget # is stuck\"";
-    private const string Denied = "error=\"Permission denied: token with AccessorID '7af55061-83a2-90e6-1d1a-513d3e6a26a3' lacks permission 'x'\"";
+    private const string Denied =
+        "error=\"Permission denied: token with AccessorID '7af55061-83a2-90e6-1d1a-513d3e6a26a3' "
+        + "lacks permission 'x'\"";
 
     private static readonly int[] Steady = [45, 35, 25, 15, 5];
 
@@ -16,25 +18,60 @@ public class RepeatedLineTests
         ConsulPetSetCheck check = Check(GivenLog.Of("consul-1", Unknown, Steady));
 
         Assert.Equal((CheckResult.Warning, "consul-1"), (check.Result, check.Target.Single()));
-        Assert.StartsWith("consul-1 logs 6 times a minute: \"agent.server.future: failed to frob", check.Detail, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "consul-1 logs 6 times a minute: \"agent.server.future: failed to frob",
+            check.Detail,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
-    [InlineData("[ERROR] agent.http: Request error: method=GET url=/v1/kv/a# from=10.0.0.1:4# error=\"Permission denied\"", CheckResult.Passed)]
-    [InlineData("[ERROR] agent.server.memberlist.lan: memberlist: Received invalid msgType (71) from=10.0.0.1:4#", CheckResult.Passed)]
-    [InlineData("[ERROR] agent.server.rpc: failed to read byte: conn=from=10.0.0.1:4# error=\"connection reset by peer\"", CheckResult.Passed)]
+    [InlineData(
+        "[ERROR] agent.http: Request error: method=GET url=/v1/kv/a# from=10.0.0.1:4# error=\"Permission denied\"",
+        CheckResult.Passed
+    )]
+    [InlineData(
+        "[ERROR] agent.server.memberlist.lan: memberlist: Received invalid msgType (71) from=10.0.0.1:4#",
+        CheckResult.Passed
+    )]
+    [InlineData(
+        "[ERROR] agent.server.rpc: failed to read byte: conn=from=10.0.0.1:4# error=\"connection reset by peer\"",
+        CheckResult.Passed
+    )]
     [InlineData("[WARN]  agent: Check is now critical: check=service:web-#", CheckResult.Passed)]
-    [InlineData("[ERROR] agent.server.rpc: failed to read byte: conn=from=10.0.0.1:4# error=\"remote error: tls: bad certificate\"", CheckResult.Warning)]
-    [InlineData("[ERROR] agent.dns: recurse failed: error=\"read udp 10.0.0.1:4#->10.9.9.9:53: i/o timeout\"", CheckResult.Warning)]
-    [InlineData("[ERROR] agent.http: Request error: method=PUT url=/v1/kv/a error=\"Request body(53400# bytes) too large\"", CheckResult.Warning)]
-    [InlineData("[ERROR] agent.http: Request error: method=PUT url=/v1/agent/check/pass/a error=\"Unknown check ID\"", CheckResult.Warning)]
+    [InlineData(
+        "[ERROR] agent.server.rpc: failed to read byte: conn=from=10.0.0.1:4# error=\"remote error: "
+            + "tls: bad certificate\"",
+        CheckResult.Warning
+    )]
+    [InlineData(
+        "[ERROR] agent.dns: recurse failed: error=\"read udp 10.0.0.1:4#->10.9.9.9:53: i/o timeout\"",
+        CheckResult.Warning
+    )]
+    [InlineData(
+        "[ERROR] agent.http: Request error: method=PUT url=/v1/kv/a error=\"Request body(53400# bytes) too large\"",
+        CheckResult.Warning
+    )]
+    [InlineData(
+        "[ERROR] agent.http: Request error: method=PUT url=/v1/agent/check/pass/a error=\"Unknown check ID\"",
+        CheckResult.Warning
+    )]
     [InlineData($"[ERROR] agent.http: Request error: method=PUT url=/v1/session/create {Denied}", CheckResult.Warning)]
     [InlineData($"[ERROR] agent.http: Request error: method=GET url=/v1/kv/a {Denied}", CheckResult.Passed)]
-    [InlineData("[WARN]  agent.server.rpc: Non-TLS connection attempted with VerifyIncoming set: conn=from=10.0.0.1:4#", CheckResult.Warning)]
-    [InlineData("[ERROR] agent.http: Request error: method=POST url=/v1/acl/login from=10.0.0.1:4# error=Unauthorized", CheckResult.Warning)]
+    [InlineData(
+        "[WARN]  agent.server.rpc: Non-TLS connection attempted with VerifyIncoming set: conn=from=10.0.0.1:4#",
+        CheckResult.Warning
+    )]
+    [InlineData(
+        "[ERROR] agent.http: Request error: method=POST url=/v1/acl/login from=10.0.0.1:4# error=Unauthorized",
+        CheckResult.Warning
+    )]
     public void Line_that_a_client_causes_is_a_warning_only_if_it_shows_harm(string line, string result)
     {
-        IReadOnlyList<ConsulPetSetCheck> checks = CheckInput.Healthy().Where(s => s with { Serving = GivenLog.Of("consul-1", line, Steady) }).Run();
+        IReadOnlyList<ConsulPetSetCheck> checks = CheckInput
+            .Healthy()
+            .Where(s => s with { Serving = GivenLog.Of("consul-1", line, Steady) })
+            .Run();
 
         Assert.Equal(("Serving", result), (checks[0].Name, checks[0].Result));
         Assert.Contains("logs 6 times a minute", checks[0].Detail, StringComparison.Ordinal);
@@ -46,19 +83,35 @@ public class RepeatedLineTests
     [InlineData(40, 5)]
     [InlineData(100, 99, 98, 30, 29)]
     public void Series_that_has_ended_or_is_only_a_burst_is_not_shown(params int[] secondsAgo) =>
-        Assert.DoesNotContain("frob", Check(GivenLog.Of("consul-1", Unknown, secondsAgo)).Detail, StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "frob",
+            Check(GivenLog.Of("consul-1", Unknown, secondsAgo)).Detail,
+            StringComparison.Ordinal
+        );
 
     [Theory]
-    [InlineData("[ERROR] agent.http: Request error: method=GET url=/v1/config/proxy-defaults/global?dc=dc1 error=\"Config entry not found for x\"")]
+    [InlineData(
+        "[ERROR] agent.http: Request error: method=GET url=/v1/config/proxy-defaults/global?dc=dc1 "
+            + "error=\"Config entry not found for x\""
+    )]
     [InlineData("[WARN]  agent.auto_config: bootstrap_expect > 0: expecting 3 servers")]
     public void Line_of_normal_work_is_not_shown(string line) =>
-        Assert.DoesNotContain("times a minute", Check(GivenLog.Of("consul-1", line, Steady)).Detail, StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "times a minute",
+            Check(GivenLog.Of("consul-1", line, Steady)).Detail,
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public void Agents_that_try_to_join_twice_a_minute_are_named()
     {
-        const string Line = "[ERROR] agent.server.memberlist.lan: memberlist: failed to receive: No installed keys could decrypt the message from=10.0.0.9:4#";
-        ObservedServing log = GivenLog.Of("consul-1", Line, 51, 50, 21, 20) with { Pods = new Dictionary<string, string> { ["10.0.0.9"] = "shop/app" } };
+        const string Line =
+            "[ERROR] agent.server.memberlist.lan: memberlist: failed to receive: "
+            + "No installed keys could decrypt the message from=10.0.0.9:4#";
+        ObservedServing log = GivenLog.Of("consul-1", Line, 51, 50, 21, 20) with
+        {
+            Pods = new Dictionary<string, string> { ["10.0.0.9"] = "shop/app" },
+        };
         Assert.Matches("The sender is the Pod 'shop/app'.*gossip key", Check(log).Detail);
     }
 
@@ -68,7 +121,16 @@ public class RepeatedLineTests
         CheckInput input = CheckInput
             .Healthy()
             .See(static set => set.Pod("consul-2", static pod => pod with { ReadyChanged = Given.Now.AddSeconds(-4) }))
-            .Where(static s => s with { Serving = GivenLog.Of("consul-1", "[ERROR] agent.server.raft: failed to heartbeat to: peer=10.0.0.1:8300", Steady) });
+            .Where(static s =>
+                s with
+                {
+                    Serving = GivenLog.Of(
+                        "consul-1",
+                        "[ERROR] agent.server.raft: failed to heartbeat to: peer=10.0.0.1:8300",
+                        Steady
+                    ),
+                }
+            );
         Assert.Equal(CheckResult.Passed, input["Serving"].Result);
     }
 
@@ -85,9 +147,12 @@ public class RepeatedLineTests
     public void Lines_with_different_errors_are_not_one_series()
     {
         string[] errors = ["disk", "network", "clock", "quota", "lock"];
-        IEnumerable<(int, string)> lines = Steady.Zip(errors, static (seconds, error) => (seconds, $"[ERROR] agent.leader: failed: error=\"{error}\""));
+        IEnumerable<(int, string)> lines = Steady.Zip(errors, static (seconds, error) =>
+            (seconds, $"[ERROR] agent.leader: failed: error=\"{error}\"")
+        );
         Assert.Equal(CheckResult.Passed, Check(GivenLog.Of("consul-1", lines)).Result);
     }
 
-    private static ConsulPetSetCheck Check(ObservedServing serving) => CheckInput.Healthy().Where(s => s with { Serving = serving })["Serving"];
+    private static ConsulPetSetCheck Check(ObservedServing serving) =>
+        CheckInput.Healthy().Where(s => s with { Serving = serving })["Serving"];
 }

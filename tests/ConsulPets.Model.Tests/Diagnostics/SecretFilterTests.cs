@@ -13,7 +13,10 @@ public sealed class SecretFilterTests
     [InlineData("export CONSUL_HTTP_TOKEN='open sesame'")]
     [InlineData("T=${TOKEN:-sesame}")]
     [InlineData("retry_join = [\"provider=aws secret_access_key=sesame\"]")]
-    [InlineData("curl -H 'X-Consul-Token: sesame' -H 'Authorization: Bearer sesame' -u me:sesame https://me:sesame@host/?token=sesame")]
+    [InlineData(
+        "curl -H 'X-Consul-Token: sesame' -H 'Authorization: "
+            + "Bearer sesame' -u me:sesame https://me:sesame@host/?token=sesame"
+    )]
     [InlineData("db:\n  password: sesame")]
     [InlineData("SecretID:     sesame")]
     [InlineData("-----BEGIN EC PRIVATE KEY-----\nsesame\n-----END EC PRIVATE KEY-----")]
@@ -30,11 +33,14 @@ public sealed class SecretFilterTests
     [InlineData("jdbc:sqlserver://db:1433;pwd=sesame")]
     [InlineData("Post \"https://hooks.example/services/T0/B0/sesame\": timeout")]
     [InlineData("https://chat.example/v1/spaces/a/messages?sig=sesame")]
-    [InlineData("""{"ui_config":{"metrics_proxy":{"add_headers":[{"name":"X-A","value":"a]"},{"name":"X-B","value":"sesame"}]}}}""")]
+    [InlineData(
+        """{"ui_config":{"metrics_proxy":{"add_headers":[{"name":"X-A","value":"a]"},{"name":"X-B","value":"sesame"}]}}}"""
+    )]
     [InlineData("add_headers = [\n { name = \"X-Scope\"\n value = \"sesame\" }\n]")]
     [InlineData("add_headers {\n name = \"X-Scope\"\n value = \"sesame\"\n}")]
     [InlineData("""{\"http_handler_config\":{\"header\":{\"X-Scope\":[\"sesame\"]}}}""")]
-    public void Secret_is_hidden_in_text(string text) => Assert.DoesNotContain("sesame", new SecretFilter().Clean(text), StringComparison.Ordinal);
+    public void Secret_is_hidden_in_text(string text) =>
+        Assert.DoesNotContain("sesame", new SecretFilter().Clean(text), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("failed to resolve token: ACL not found")]
@@ -70,7 +76,10 @@ public sealed class SecretFilterTests
         filter.AddSecret("sesame-three\n");
         filter.Learn(item);
         Assert.DoesNotContain("sesame", filter.Clean(item)!.ToJsonString(), StringComparison.Ordinal);
-        Assert.Equal($"[hidden] [hidden] [hidden] {uid} [uuid-1] [uuid-1]", filter.Clean($"sesame-one sesame-two sesame-three {uid} {token} {token}"));
+        Assert.Equal(
+            $"[hidden] [hidden] [hidden] {uid} [uuid-1] [uuid-1]",
+            filter.Clean($"sesame-one sesame-two sesame-three {uid} {token} {token}")
+        );
     }
 
     [Theory]
@@ -85,7 +94,10 @@ public sealed class SecretFilterTests
     {
         var filter = new SecretFilter();
         filter.Learn(JsonNode.Parse(json));
-        Assert.Equal(JsonNode.Parse(json.Replace("open-sesame", "[hidden]", StringComparison.Ordinal))!.ToString(), $"{filter.Clean(JsonNode.Parse(json))}");
+        Assert.Equal(
+            JsonNode.Parse(json.Replace("open-sesame", "[hidden]", StringComparison.Ordinal))!.ToString(),
+            $"{filter.Clean(JsonNode.Parse(json))}"
+        );
         Assert.Equal("using [hidden]", filter.Clean("using open-sesame"));
     }
 
@@ -105,7 +117,11 @@ public sealed class SecretFilterTests
     public void Unknown_value_hides_neither_the_name_of_an_object_nor_that_of_a_secret()
     {
         var filter = new SecretFilter();
-        filter.Learn(JsonNode.Parse("""{ "env": [{ "name": "STAGE", "value": "production" }, { "name": "LOGIN", "value": "password" }] }"""));
+        filter.Learn(
+            JsonNode.Parse(
+                """{ "env": [{ "name": "STAGE", "value": "production" }, { "name": "LOGIN", "value": "password" }] }"""
+            )
+        );
         filter.Learn(JsonNode.Parse("""{ "metadata": { "namespace": "production" } }"""));
         Assert.Equal("production [hidden]=[hidden]", filter.Clean("production password=sesame"));
     }

@@ -7,7 +7,12 @@ namespace ConsulPets.Model.Tests.Diagnostics;
 public class ServingCheckTests
 {
     private static readonly ListedService Headless = new("consul", IsHeadless: true, ["consul-0"], []);
-    private static readonly ListedService Client = new("consul-client", IsHeadless: false, ["consul-0"], [new("http", 8500, IsUdp: false, 8500)]);
+    private static readonly ListedService Client = new(
+        "consul-client",
+        IsHeadless: false,
+        ["consul-0"],
+        [new("http", 8500, IsUdp: false, 8500)]
+    );
 
     private static readonly ObservedServing Fine = new()
     {
@@ -20,10 +25,18 @@ public class ServingCheckTests
     [InlineData(true, false, CheckResult.Passed)]
     [InlineData(false, false, CheckResult.Warning)]
     [InlineData(true, true, CheckResult.Warning)]
-    public void Blocked_endpoints_are_a_warning_if_servers_differ_or_answer_nothing(bool isEverywhere, bool blocksAll, string result)
+    public void Blocked_endpoints_are_a_warning_if_servers_differ_or_answer_nothing(
+        bool isEverywhere,
+        bool blocksAll,
+        string result
+    )
     {
         var blocked = new ObservedReads(ReadResult.Answered) { Blocked = ["/v1/kv"], BlocksAll = blocksAll };
-        var reads = new Dictionary<string, ObservedReads> { ["consul-0"] = blocked, ["consul-1"] = isEverywhere ? blocked : new(ReadResult.Answered) };
+        var reads = new Dictionary<string, ObservedReads>
+        {
+            ["consul-0"] = blocked,
+            ["consul-1"] = isEverywhere ? blocked : new(ReadResult.Answered),
+        };
         ConsulPetSetCheck check = Check(Fine with { Reads = reads });
         Assert.Equal(result, check.Result);
         Assert.Contains("blocks /v1/kv on consul-0", check.Detail, StringComparison.Ordinal);
@@ -37,7 +50,15 @@ public class ServingCheckTests
     public void Error_from_Consul_fails_the_check(string reads, string result) =>
         Assert.Equal(
             result,
-            Check(Fine with { Reads = new Dictionary<string, ObservedReads> { ["consul-1"] = new(Enum.Parse<ReadResult>(reads), "x") } }).Result
+            Check(
+                Fine with
+                {
+                    Reads = new Dictionary<string, ObservedReads>
+                    {
+                        ["consul-1"] = new(Enum.Parse<ReadResult>(reads), "x"),
+                    },
+                }
+            ).Result
         );
 
     [Fact]
@@ -54,7 +75,10 @@ public class ServingCheckTests
     [Fact]
     public void Client_Service_can_be_replaced_with_another()
     {
-        Assert.Equal(CheckResult.Passed, Check(Fine with { Services = [Headless, Client with { Name = "api" }] }).Result);
+        Assert.Equal(
+            CheckResult.Passed,
+            Check(Fine with { Services = [Headless, Client with { Name = "api" }] }).Result
+        );
         Assert.Equal(CheckResult.Warning, Check(Fine with { Services = [Headless] }).Result);
     }
 
@@ -62,7 +86,10 @@ public class ServingCheckTests
     [InlineData(true, CheckResult.Failed)]
     [InlineData(false, CheckResult.Passed)]
     public void Service_with_a_selector_must_select_a_server(bool hasSelector, string result) =>
-        Assert.Equal(result, Check(Fine with { Services = [Headless, Client with { Servers = [], HasSelector = hasSelector }] }).Result);
+        Assert.Equal(
+            result,
+            Check(Fine with { Services = [Headless, Client with { Servers = [], HasSelector = hasSelector }] }).Result
+        );
 
     [Fact]
     public void One_port_of_a_kind_must_lead_to_Consul()
@@ -73,7 +100,8 @@ public class ServingCheckTests
         Assert.EndsWith("Set 'targetPort' to 8500.", With(off).Detail, StringComparison.Ordinal);
         Assert.Equal(CheckResult.Failed, With(new ListedPort("ui", 80, IsUdp: false, null)).Result);
 
-        static ConsulPetSetCheck With(params ListedPort[] ports) => Check(Fine with { Services = [Headless, Client with { Ports = ports }] });
+        static ConsulPetSetCheck With(params ListedPort[] ports) =>
+            Check(Fine with { Services = [Headless, Client with { Ports = ports }] });
     }
 
     [Fact]
@@ -86,20 +114,31 @@ public class ServingCheckTests
                 Pods = new Dictionary<string, string> { ["10.0.0.9"] = "shop/app" },
             }
         );
-        Assert.Matches("^The Pod 'shop/app' holds 200 connections to consul-0.*limits.http_max_conns_per_client", check.Detail);
+        Assert.Matches(
+            "^The Pod 'shop/app' holds 200 connections to consul-0.*limits.http_max_conns_per_client",
+            check.Detail
+        );
     }
 
     [Theory]
     [InlineData(18, CheckResult.Warning)]
     [InlineData(6, CheckResult.Passed)]
     public void Server_that_is_throttled_most_of_the_time_is_a_warning(int throttled, string result) =>
-        Assert.Equal(result, Input(Fine with { Throttling = [new("consul-1", 20, throttled)] }).Where(static s => s with { Limits = Small })["Serving"].Result);
+        Assert.Equal(
+            result,
+            Input(Fine with { Throttling = [new("consul-1", 20, throttled)] })
+                .Where(static s => s with { Limits = Small })["Serving"]
+                .Result
+        );
 
     [Fact]
     public void Throttling_is_the_cause_of_unhealthy_servers()
     {
         var evidence = new Evidence { Throttling = [new("consul-1", 20, 20)], Limits = Small };
-        ConsulPetSetCheck first = Input(Fine).See(static set => set.NotReadyFor(90, "consul-1").Unhealthy("consul-1")).Diagnosed(evidence).Run()[0];
+        ConsulPetSetCheck first = Input(Fine)
+            .See(static set => set.NotReadyFor(90, "consul-1").Unhealthy("consul-1"))
+            .Diagnosed(evidence)
+            .Run()[0];
 
         Assert.Equal(("Serving", "CpuThrottled"), (first.Name, first.Cause));
         Assert.Contains("requests = @{ cpu = '1' }; limits = @{ cpu = '1' }", first.Fix, StringComparison.Ordinal);
@@ -112,14 +151,28 @@ public class ServingCheckTests
     public void Rate_limit_that_refuses_many_requests_is_a_warning(int reads, int writes, string result) =>
         Assert.Equal(
             result,
-            Input(Fine).Where(s => s with { Loads = new([new("consul-0", 1, 1) { RefusedReads = reads, RefusedWrites = writes }]) })["Serving"].Result
+            Input(Fine)
+                .Where(s =>
+                    s with
+                    {
+                        Loads = new([new("consul-0", 1, 1) { RefusedReads = reads, RefusedWrites = writes }]),
+                    }
+                )["Serving"]
+                .Result
         );
 
     [Fact]
     public void Mesh_without_a_root_fails_with_the_error_of_the_leader()
     {
-        ObservedServing log = GivenLog.Of("consul-0", "[ERROR] connect.ca: Failed to initialize Connect CA: error=\"unknown CA provider\"", 100);
-        ConsulPetSetCheck first = CheckInput.Healthy().Where(s => s with { MeshCA = new(new ObservedMeshCA(null, [])), Serving = log }).Run()[0];
+        ObservedServing log = GivenLog.Of(
+            "consul-0",
+            "[ERROR] connect.ca: Failed to initialize Connect CA: error=\"unknown CA provider\"",
+            100
+        );
+        ConsulPetSetCheck first = CheckInput
+            .Healthy()
+            .Where(s => s with { MeshCA = new(new ObservedMeshCA(null, [])), Serving = log })
+            .Run()[0];
         Assert.Matches("^MeshCA: Failed: No service can get a mesh certificate.*unknown CA provider", $"{first}");
     }
 
@@ -132,7 +185,9 @@ public class ServingCheckTests
             .Run();
 
         Assert.Matches("^Wan: Failed: .*primary datacenter dc1", $"{checks[0]}");
-        Assert.DoesNotContain(checks, static check => $"{check.Detail} {check.Fix}".Contains("-Token", StringComparison.Ordinal));
+        Assert.DoesNotContain(checks, static check =>
+            $"{check.Detail} {check.Fix}".Contains("-Token", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -141,13 +196,22 @@ public class ServingCheckTests
         CheckInput input = Input(Fine)
             .MinQuorum(0)
             .Budgets()
-            .See(static set => set with { Claims = [], Pods = [.. set.Pods.Select(static pod => pod with { DataClaim = null, KeepsData = false })] })
+            .See(static set =>
+                set with
+                {
+                    Claims = [],
+                    Pods = [.. set.Pods.Select(static pod => pod with { DataClaim = null, KeepsData = false })],
+                }
+            )
             .See(static set => set.Workload(static workload => workload with { ClaimTemplates = [] }));
         Assert.Equal(["Volumes", "MinQuorum", "Budget"], input.Run().Take(3).Select(static check => check.Name));
     }
 
     private static ObservedLimits Small =>
-        new(Resources: JsonNode.Parse("""{"requests":{"cpu":"100m"},"limits":{"cpu":"100m"}}""")!.AsObject()) { CpuLimit = 0.1m };
+        new(Resources: JsonNode.Parse("""{"requests":{"cpu":"100m"},"limits":{"cpu":"100m"}}""")!.AsObject())
+        {
+            CpuLimit = 0.1m,
+        };
 
     [Fact]
     public void Servers_that_block_all_reads_pass_if_applications_have_client_agents()

@@ -9,9 +9,17 @@ public class SourceCheckTests
     [InlineData("server.replicas=5", false, false, "Warning", null)]
     [InlineData("server.replicas=5", true, true, "Warning", null)]
     [InlineData(null, true, true, "Warning", "Update-ConsulPetSet consul")]
-    public void Source_never_fails_a_healthy_set(string? value, bool isRead, bool holdsFields, string result, string? fix)
+    public void Source_never_fails_a_healthy_set(
+        string? value,
+        bool isRead,
+        bool holdsFields,
+        string result,
+        string? fix
+    )
     {
-        ConsulPetSetCheck check = CheckInput.Healthy().Where(around => around with { Source = new("Helm", value is null ? [] : [value], isRead, holdsFields) })[
+        ConsulPetSetCheck check = CheckInput
+            .Healthy()
+            .Where(around => around with { Source = new("Helm", value is null ? [] : [value], isRead, holdsFields) })[
             Check
         ];
         Assert.Equal((result, fix), (check.Result, check.Fix));

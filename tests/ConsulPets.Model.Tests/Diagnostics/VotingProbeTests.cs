@@ -27,12 +27,18 @@ public class VotingProbeTests
     [Theory]
     [InlineData(true, "Passed")]
     [InlineData(false, "Warning")]
-    public void Preference_for_zones_causes_no_warning_for_new_sets_in_a_cluster_without_zones(bool isOurs, string result)
+    public void Preference_for_zones_causes_no_warning_for_new_sets_in_a_cluster_without_zones(
+        bool isOurs,
+        string result
+    )
     {
         CheckInput input = CheckInput
             .Healthy()
             .See(set => set.Workload(workload => workload with { IsOurs = isOurs }))
-            .Apart(new(SpreadingForm.Preferred, PlacementRules.Hostname), new(SpreadingForm.Preferred, PlacementRules.Zone));
+            .Apart(
+                new(SpreadingForm.Preferred, PlacementRules.Hostname),
+                new(SpreadingForm.Preferred, PlacementRules.Zone)
+            );
 
         Assert.Equal(result, input["Nodes"].Result);
     }
@@ -42,9 +48,20 @@ public class VotingProbeTests
     [InlineData(4, null)]
     public void Resize_waits_for_the_probe_only_of_its_last_server(int target, OperationStepKind? step)
     {
-        OperationObservation observation = Given.Observation(Given.Healthy(4).Pod("consul-3", static pod => pod with { Ready = false }));
-        observation = observation with { State = Given.State(OperationKind.Resize, observation.Shape, 3, target), Bootstrap = new([target], null) };
+        OperationObservation observation = Given.Observation(
+            Given.Healthy(4).Pod("consul-3", static pod => pod with { Ready = false })
+        );
+        observation = observation with
+        {
+            State = Given.State(OperationKind.Resize, observation.Shape, 3, target),
+            Bootstrap = new([target], null),
+        };
 
-        Assert.Equal(step, OperationPlanner.Decide(Given.Request(OperationKind.Resize) with { Replicas = target }, observation).Step?.Kind);
+        Assert.Equal(
+            step,
+            OperationPlanner
+                .Decide(Given.Request(OperationKind.Resize) with { Replicas = target }, observation)
+                .Step?.Kind
+        );
     }
 }

@@ -35,7 +35,8 @@ public sealed class WatchFrameTests
     };
 
     [Fact]
-    public void Lines_fit_every_window_and_cannot_control_the_terminal() => Assert.All(Enumerable.Range(1, 220), static width =>
+    public void Lines_fit_every_window_and_cannot_control_the_terminal() =>
+        Assert.All(Enumerable.Range(1, 220), static width =>
         {
             IReadOnlyList<FrameLine> lines = new WatchFrame([State], Sequences).Lines(width, width % 30);
             Assert.InRange(lines.Count, 0, width % 30);
@@ -45,8 +46,13 @@ public sealed class WatchFrameTests
     [Fact]
     public void Small_window_keeps_ordinal_node_and_reason_and_marks_a_change()
     {
-        ConsulPetSetState before = State with { Servers = [Server with { Reason = null }, State.Servers[1] with { LogLag = 5 }] };
-        FrameLine changed = Assert.Single(new WatchFrame([before, State], null).Lines(79, 6), static line => line.IsChanged);
+        ConsulPetSetState before = State with
+        {
+            Servers = [Server with { Reason = null }, State.Servers[1] with { LogLag = 5 }],
+        };
+        FrameLine changed = Assert.Single(new WatchFrame([before, State], null).Lines(79, 6), static line =>
+            line.IsChanged
+        );
         Assert.Matches(@"^\* .*server-0 .*10-0-1-23 +CrashLoopBackOff$", changed.Text);
     }
 
@@ -60,7 +66,11 @@ public sealed class WatchFrameTests
 
     [Fact]
     public void Voters_are_not_called_healthy_without_a_leader() =>
-        Assert.DoesNotContain(new WatchFrame([State with { Status = PetSetStatus.NoLeader, Voters = 2, HealthyVoters = 2 }], null).Lines(79, 24), static line =>
-            line.Text.Contains("are healthy", StringComparison.Ordinal)
+        Assert.DoesNotContain(
+            new WatchFrame([State with { Status = PetSetStatus.NoLeader, Voters = 2, HealthyVoters = 2 }], null).Lines(
+                79,
+                24
+            ),
+            static line => line.Text.Contains("are healthy", StringComparison.Ordinal)
         );
 }

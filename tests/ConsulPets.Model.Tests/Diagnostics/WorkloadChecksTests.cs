@@ -8,17 +8,26 @@ public class WorkloadChecksTests
     private const string Hostname = "kubernetes.io/hostname";
     private const string Wait = "Wait-ConsulPetSet consul -For Stable";
 
-    internal static readonly Dictionary<string, (Func<CheckInput, CheckInput> Make, string Check, string Result, string Detail, string? Fix)> Problems = new()
+    internal static readonly Dictionary<
+        string,
+        (Func<CheckInput, CheckInput> Make, string Check, string Result, string Detail, string? Fix)
+    > Problems = new()
     {
         ["unschedulable Pod"] = (
-            static a => a.See(static l => l.Pod("consul-1", static p => Waiting(p, "Unschedulable", "0/3 nodes are available"))),
+            static a =>
+                a.See(static l =>
+                    l.Pod("consul-1", static p => Waiting(p, "Unschedulable", "0/3 nodes are available"))
+                ),
             "Pods",
             CheckResult.Failed,
             "consul-1 is not ready: Unschedulable: 0/3 nodes",
             "Get-ConsulPet consul-1 -PetSet consul | Format-List Name, Status, Message"
         ),
         ["crash loop on the only revision"] = (
-            static a => a.See(static l => l.Pod("consul-1", static p => Waiting(p, "CrashLoopBackOff", "code 1") with { Restarts = 7 })),
+            static a =>
+                a.See(static l =>
+                    l.Pod("consul-1", static p => Waiting(p, "CrashLoopBackOff", "code 1") with { Restarts = 7 })
+                ),
             "Pods",
             CheckResult.Failed,
             "CrashLoopBackOff",
@@ -32,7 +41,13 @@ public class WorkloadChecksTests
             "Restart-ConsulPet consul-1 -PetSet consul -Wait"
         ),
         ["servers that refuse old data, without a leader"] = (
-            static a => a.See(static l => l.NoConsul() with { Pods = [.. l.Pods.Select(static p => Waiting(RefusesData(p), "CrashLoopBackOff", "code 1"))] }),
+            static a =>
+                a.See(static l =>
+                    l.NoConsul() with
+                    {
+                        Pods = [.. l.Pods.Select(static p => Waiting(RefusesData(p), "CrashLoopBackOff", "code 1"))],
+                    }
+                ),
             "Pods",
             CheckResult.Failed,
             "consul-0, consul-1, consul-2 cannot start, because the data is older than 'server_rejoin_age_max'",
@@ -40,7 +55,10 @@ public class WorkloadChecksTests
         ),
         ["crash loop after an update"] = (
             static a =>
-                Old(a, "consul-0", "consul-1").See(static l => l.Pod("consul-2", static p => Waiting(p, "CrashLoopBackOff", "code 1") with { Restarts = 7 })),
+                Old(a, "consul-0", "consul-1")
+                    .See(static l =>
+                        l.Pod("consul-2", static p => Waiting(p, "CrashLoopBackOff", "code 1") with { Restarts = 7 })
+                    ),
             "Pods",
             CheckResult.Failed,
             "CrashLoopBackOff",
@@ -56,7 +74,15 @@ public class WorkloadChecksTests
         ["starting Pod"] = (
             static a =>
                 a.See(static l =>
-                    l.Pod("consul-1", static p => p with { Ready = false, Running = false, Phase = "ContainerCreating", Created = Given.Now.AddSeconds(-5) })
+                    l.Pod("consul-1", static p =>
+                        p with
+                        {
+                            Ready = false,
+                            Running = false,
+                            Phase = "ContainerCreating",
+                            Created = Given.Now.AddSeconds(-5),
+                        }
+                    )
                 ),
             "Pods",
             CheckResult.Warning,
@@ -64,7 +90,10 @@ public class WorkloadChecksTests
             Wait
         ),
         ["stopping Pod"] = (
-            static a => a.See(static l => l.Pod("consul-1", static p => p with { Ready = false, Deleting = true, Phase = "Terminating" })),
+            static a =>
+                a.See(static l =>
+                    l.Pod("consul-1", static p => p with { Ready = false, Deleting = true, Phase = "Terminating" })
+                ),
             "Pods",
             CheckResult.Warning,
             "consul-1 (Terminating)",
@@ -80,7 +109,15 @@ public class WorkloadChecksTests
         ["rejected Pod"] = (
             static a =>
                 a.See(static l => l.WithoutPod("consul-1"))
-                    .Where(static s => s with { Evidence = new() { Warnings = [new("consul", "FailedCreate", "failed quota: must specify limits.cpu")] } }),
+                    .Where(static s =>
+                        s with
+                        {
+                            Evidence = new()
+                            {
+                                Warnings = [new("consul", "FailedCreate", "failed quota: must specify limits.cpu")],
+                            },
+                        }
+                    ),
             "Pods",
             CheckResult.Failed,
             "Missing: consul-1. Kubernetes rejects the Pod: failed quota: must specify limits.cpu.",
@@ -110,7 +147,10 @@ public class WorkloadChecksTests
         ["update to a missing image"] = (
             static a =>
                 Old(
-                    a.See(static l => l.Workload(static w => w with { Image = "consul:none" }).Pod("consul-2", static p => Pulling(p, "consul:none"))),
+                    a.See(static l =>
+                        l.Workload(static w => w with { Image = "consul:none" })
+                            .Pod("consul-2", static p => Pulling(p, "consul:none"))
+                    ),
                     "consul-0",
                     "consul-1"
                 ),
@@ -143,7 +183,12 @@ public class WorkloadChecksTests
         ["missing image of an init container"] = (
             static a =>
                 a.See(static l =>
-                    l.Pod("consul-2", static p => Waiting(p, "PodInitializing", null) with { Waiting = [new("setup", "tool:1", "ErrImageNeverPull", "")] })
+                    l.Pod("consul-2", static p =>
+                        Waiting(p, "PodInitializing", null) with
+                        {
+                            Waiting = [new("setup", "tool:1", "ErrImageNeverPull", "")],
+                        }
+                    )
                 ),
             "Image",
             CheckResult.Failed,
@@ -151,14 +196,20 @@ public class WorkloadChecksTests
             "Get-ConsulPet consul-2 -PetSet consul | Format-List Name, Status, Message"
         ),
         ["rollout paused by a partition"] = (
-            static a => Old(a.See(static l => l.Workload(static w => w with { Partition = 2 })), "consul-0", "consul-1"),
+            static a =>
+                Old(a.See(static l => l.Workload(static w => w with { Partition = 2 })), "consul-0", "consul-1"),
             "Update",
             CheckResult.Warning,
             "paused by partition 2. Still on the previous revision: consul-0, consul-1",
             "Update-ConsulPetSet consul"
         ),
         ["rollout paused by a partition, first ordinal 1"] = (
-            static a => Old(a.See(static l => l.Workload(static w => w with { Partition = 2, FirstOrdinal = 1 })), "consul-1", "consul-2"),
+            static a =>
+                Old(
+                    a.See(static l => l.Workload(static w => w with { Partition = 2, FirstOrdinal = 1 })),
+                    "consul-1",
+                    "consul-2"
+                ),
             "Update",
             CheckResult.Warning,
             "paused by partition 2. Still on the previous revision: consul-1, consul-2",
@@ -195,7 +246,9 @@ public class WorkloadChecksTests
             "Wait-ConsulPetSet consul -For Updated"
         ),
         ["blocked rollout"] = (
-            static a => Old(a, "consul-0", "consul-1").See(static l => l.Pod("consul-2", static p => Pulling(p, "hashicorp/consul:1.21.4"))),
+            static a =>
+                Old(a, "consul-0", "consul-1")
+                    .See(static l => l.Pod("consul-2", static p => Pulling(p, "hashicorp/consul:1.21.4"))),
             "Update",
             CheckResult.Warning,
             "consul-2 blocks the rollout: ImagePullBackOff",
@@ -218,7 +271,10 @@ public class WorkloadChecksTests
         ["different versions in a paused rollout"] = (
             static a =>
                 Old(
-                    a.See(static l => l.Workload(static w => w with { Partition = 2 }).Member("consul-0", static m => m.Tagged("build", "1.20.0"))),
+                    a.See(static l =>
+                        l.Workload(static w => w with { Partition = 2 })
+                            .Member("consul-0", static m => m.Tagged("build", "1.20.0"))
+                    ),
                     "consul-0"
                 ),
             "Versions",
@@ -227,21 +283,27 @@ public class WorkloadChecksTests
             null
         ),
         ["too few nodes for a required rule"] = (
-            static a => a.Apart(new SpreadingRule(SpreadingForm.Required, Hostname)).Nodes(static n => n.Name == "worker-3" ? null : n),
+            static a =>
+                a.Apart(new SpreadingRule(SpreadingForm.Required, Hostname))
+                    .Nodes(static n => n.Name == "worker-3" ? null : n),
             "Nodes",
             CheckResult.Failed,
             "2 nodes for 3 servers. The anti-affinity rule requires a separate node for each server.",
             "kubectl get nodes --show-labels"
         ),
         ["too few nodes, one cordoned"] = (
-            static a => a.Apart(new SpreadingRule(SpreadingForm.Required, Hostname)).Nodes(static n => n.Name == "worker-3" ? n with { Cordoned = true } : n),
+            static a =>
+                a.Apart(new SpreadingRule(SpreadingForm.Required, Hostname))
+                    .Nodes(static n => n.Name == "worker-3" ? n with { Cordoned = true } : n),
             "Nodes",
             CheckResult.Failed,
             "Not ready or cordoned: worker-3",
             "kubectl describe node worker-3"
         ),
         ["too few nodes, one not ready"] = (
-            static a => a.Apart(new SpreadingRule(SpreadingForm.Required, Hostname)).Nodes(static n => n.Name == "worker-3" ? n with { Ready = false } : n),
+            static a =>
+                a.Apart(new SpreadingRule(SpreadingForm.Required, Hostname))
+                    .Nodes(static n => n.Name == "worker-3" ? n with { Ready = false } : n),
             "Nodes",
             CheckResult.Failed,
             "Not ready or cordoned: worker-3",
@@ -250,7 +312,9 @@ public class WorkloadChecksTests
         ["tainted node"] = (
             static a =>
                 a.Apart(new SpreadingRule(SpreadingForm.Required, Hostname))
-                    .Nodes(static n => n.Name == "worker-3" ? n with { Taints = [new("dedicated", "db", "NoSchedule")] } : n),
+                    .Nodes(static n =>
+                        n.Name == "worker-3" ? n with { Taints = [new("dedicated", "db", "NoSchedule")] } : n
+                    ),
             "Nodes",
             CheckResult.Failed,
             "2 nodes for 3 servers",
@@ -264,7 +328,9 @@ public class WorkloadChecksTests
             "kubectl get nodes --show-labels"
         ),
         ["too few nodes for an even spread"] = (
-            static a => a.Apart(new SpreadingRule(SpreadingForm.Even, Hostname)).Nodes(static n => n.Name == "worker-3" ? null : n),
+            static a =>
+                a.Apart(new SpreadingRule(SpreadingForm.Even, Hostname))
+                    .Nodes(static n => n.Name == "worker-3" ? null : n),
             "Nodes",
             CheckResult.Warning,
             "Some servers share a node",
@@ -278,7 +344,11 @@ public class WorkloadChecksTests
             "kubectl get nodes --show-labels"
         ),
         ["unreadable nodes and an unscheduled Pod"] = (
-            static a => a.NoNodes().See(static l => l.Pod("consul-2", static p => Waiting(p, "Unschedulable", "") with { Node = null })),
+            static a =>
+                a.NoNodes()
+                    .See(static l =>
+                        l.Pod("consul-2", static p => Waiting(p, "Unschedulable", "") with { Node = null })
+                    ),
             "Nodes",
             CheckResult.Skipped,
             "verb 'list' on 'nodes' in the cluster",
@@ -293,7 +363,14 @@ public class WorkloadChecksTests
         ),
         ["protection that is not enforced"] = (
             static a =>
-                a.See(static l => l.Workload(static w => w with { Protection = new(ProtectionStage.Off, ProtectionStage.Accepted, ProtectionStage.Off) })),
+                a.See(static l =>
+                    l.Workload(static w =>
+                        w with
+                        {
+                            Protection = new(ProtectionStage.Off, ProtectionStage.Accepted, ProtectionStage.Off),
+                        }
+                    )
+                ),
             "Protection",
             CheckResult.Warning,
             "do not enforce TLS",
@@ -307,7 +384,9 @@ public class WorkloadChecksTests
             "Restart-ConsulPet consul-2 -PetSet consul -Wait"
         ),
         ["all servers on one node"] = (
-            static a => a.NoNodes().See(static l => l with { Pods = [.. l.Pods.Select(static p => p with { Node = "worker-1" })] }),
+            static a =>
+                a.NoNodes()
+                    .See(static l => l with { Pods = [.. l.Pods.Select(static p => p with { Node = "worker-1" })] }),
             "Spread",
             CheckResult.Warning,
             "run on the same node worker-1",
@@ -349,7 +428,11 @@ public class WorkloadChecksTests
             "kubectl delete poddisruptionbudget consul"
         ),
         ["two budgets"] = (
-            static a => a.Budgets(CheckInput.Budget("all", maxUnavailable: "1"), CheckInput.Budget("consul", maxUnavailable: "1")),
+            static a =>
+                a.Budgets(
+                    CheckInput.Budget("all", maxUnavailable: "1"),
+                    CheckInput.Budget("consul", maxUnavailable: "1")
+                ),
             "Budget",
             CheckResult.Failed,
             "all, consul select the same Pods",
@@ -360,21 +443,24 @@ public class WorkloadChecksTests
             "Budget",
             CheckResult.Warning,
             "allows 2 evictions at a time, but Consul tolerates the loss of only 1",
-            "kubectl patch poddisruptionbudget consul --type=merge --patch '{\"spec\":{\"maxUnavailable\":1,\"minAvailable\":null}}'"
+            "kubectl patch poddisruptionbudget consul --type=merge --patch "
+                + "'{\"spec\":{\"maxUnavailable\":1,\"minAvailable\":null}}'"
         ),
         ["budget with too small minAvailable"] = (
             static a => a.Budgets(CheckInput.Budget("consul", minAvailable: "1")),
             "Budget",
             CheckResult.Warning,
             "allows 2 evictions",
-            "kubectl patch poddisruptionbudget consul --type=merge --patch '{\"spec\":{\"maxUnavailable\":1,\"minAvailable\":null}}'"
+            "kubectl patch poddisruptionbudget consul --type=merge --patch "
+                + "'{\"spec\":{\"maxUnavailable\":1,\"minAvailable\":null}}'"
         ),
         ["budget without evictions"] = (
             static a => a.Budgets(CheckInput.Budget("consul", minAvailable: "100%")),
             "Budget",
             CheckResult.Warning,
             "a drain never ends",
-            "kubectl patch poddisruptionbudget consul --type=merge --patch '{\"spec\":{\"maxUnavailable\":1,\"minAvailable\":null}}'"
+            "kubectl patch poddisruptionbudget consul --type=merge --patch "
+                + "'{\"spec\":{\"maxUnavailable\":1,\"minAvailable\":null}}'"
         ),
         ["unreadable budgets"] = (
             static a => a.Where(static s => s with { Budgets = new(null, CannotList("poddisruptionbudgets.policy")) }),
@@ -391,7 +477,10 @@ public class WorkloadChecksTests
             "Resize-ConsulPetSet consul -Replicas 3"
         ),
         ["set that another tool has scaled down"] = (
-            static _ => CheckInput.Of(Given.Healthy(1).Plus(Given.Claim("data-consul-1", 1)).Plus(Given.Claim("data-consul-2", 2))).Bootstrap([3], null),
+            static _ =>
+                CheckInput
+                    .Of(Given.Healthy(1).Plus(Given.Claim("data-consul-1", 1)).Plus(Given.Claim("data-consul-2", 2)))
+                    .Bootstrap([3], null),
             "BootstrapExpect",
             CheckResult.Warning,
             "Another tool has scaled the set down from 3, and the volumes remain.",
@@ -426,14 +515,26 @@ public class WorkloadChecksTests
             "Find-StalePet consul | Where-Object Kind -eq Volume"
         ),
         ["unbound claim"] = (
-            static a => a.See(static l => l with { Claims = [.. l.Claims.Select(static c => c.Ordinal == 1 ? c with { Phase = "Pending" } : c)] }),
+            static a =>
+                a.See(static l =>
+                    l with
+                    {
+                        Claims = [.. l.Claims.Select(static c => c.Ordinal == 1 ? c with { Phase = "Pending" } : c)],
+                    }
+                ),
             "Volumes",
             CheckResult.Failed,
             "data-consul-1 is Pending",
             "kubectl describe pvc data-consul-1"
         ),
         ["claim marked for deletion"] = (
-            static a => a.See(static l => l with { Claims = [.. l.Claims.Select(static c => c.Ordinal == 1 ? c with { Deleting = true } : c)] }),
+            static a =>
+                a.See(static l =>
+                    l with
+                    {
+                        Claims = [.. l.Claims.Select(static c => c.Ordinal == 1 ? c with { Deleting = true } : c)],
+                    }
+                ),
             "Volumes",
             CheckResult.Warning,
             "Marked for deletion: data-consul-1",
@@ -473,7 +574,13 @@ public class WorkloadChecksTests
             "The certificate of consul-0, consul-1, consul-2 expires on 2026-12-21.",
             "Update-ConsulServerCertificate consul"
         ),
-        ["CA that has expired"] = (static a => a.Tls(31, -1), "CA", CheckResult.Failed, "The CA certificate expired on 2026-11-21.", "Update-ConsulCA consul"),
+        ["CA that has expired"] = (
+            static a => a.Tls(31, -1),
+            "CA",
+            CheckResult.Failed,
+            "The CA certificate expired on 2026-11-21.",
+            "Update-ConsulCA consul"
+        ),
         ["CA certificate that a reader cannot read"] = (
             static a => a.Tls(31, 31).Where(static s => s with { CACertificates = new(null, CheckInput.Forbidden) }),
             "CA",
@@ -504,7 +611,8 @@ public class WorkloadChecksTests
     }
 
     [Fact]
-    public void Unreadable_nodes_pass_if_each_server_has_its_own() => Assert.Equal(CheckResult.Passed, CheckInput.Healthy().NoNodes()["Nodes"].Result);
+    public void Unreadable_nodes_pass_if_each_server_has_its_own() =>
+        Assert.Equal(CheckResult.Passed, CheckInput.Healthy().NoNodes()["Nodes"].Result);
 
     [Theory]
     [InlineData("1", null)]
@@ -512,7 +620,10 @@ public class WorkloadChecksTests
     [InlineData(null, "2")]
     [InlineData(null, "60%")]
     public void Budget_that_allows_one_eviction_of_three_passes(string? maxUnavailable, string? minAvailable) =>
-        Assert.Equal(CheckResult.Passed, CheckInput.Healthy().Budgets(CheckInput.Budget("any", maxUnavailable, minAvailable))["Budget"].Result);
+        Assert.Equal(
+            CheckResult.Passed,
+            CheckInput.Healthy().Budgets(CheckInput.Budget("any", maxUnavailable, minAvailable))["Budget"].Result
+        );
 
     [Theory]
     [InlineData("", "Exists", "", "", true)]
@@ -522,13 +633,27 @@ public class WorkloadChecksTests
     [InlineData("dedicated", "Equal", "web", "", false)]
     [InlineData("other", "Exists", "", "", false)]
     [InlineData("dedicated", "Exists", "", "NoExecute", false)]
-    public void Taint_excludes_a_node_unless_the_Pod_tolerates_it(string key, string @operator, string value, string effect, bool isOpen)
+    public void Taint_excludes_a_node_unless_the_Pod_tolerates_it(
+        string key,
+        string @operator,
+        string value,
+        string effect,
+        bool isOpen
+    )
     {
         CheckInput around = CheckInput
             .Healthy()
             .Apart(new SpreadingRule(SpreadingForm.Required, Hostname))
             .Nodes(static node => node with { Taints = [new("dedicated", "db", "NoSchedule")] })
-            .Where(s => s with { Placement = s.Placement with { Tolerations = [new ObservedToleration(key, @operator, value, effect)] } });
+            .Where(s =>
+                s with
+                {
+                    Placement = s.Placement with
+                    {
+                        Tolerations = [new ObservedToleration(key, @operator, value, effect)],
+                    },
+                }
+            );
         Assert.Equal(isOpen ? CheckResult.Passed : CheckResult.Failed, around["Nodes"].Result);
     }
 
@@ -550,7 +675,13 @@ public class WorkloadChecksTests
                 {
                     Placement = s.Placement with
                     {
-                        NodeAffinity = [new LabelSelector(new Dictionary<string, string>(), [new LabelRequirement("zone", @operator, values.Split(','))])],
+                        NodeAffinity =
+                        [
+                            new LabelSelector(
+                                new Dictionary<string, string>(),
+                                [new LabelRequirement("zone", @operator, values.Split(','))]
+                            ),
+                        ],
                     },
                 }
             );
@@ -562,7 +693,10 @@ public class WorkloadChecksTests
     [InlineData("3", "3", false)]
     [InlineData("x", "3", false)]
     public void Gt_compares_numbers(string value, string bound, bool fits) =>
-        Assert.Equal(fits, new LabelRequirement("n", "Gt", [bound]).Fits(new Dictionary<string, string> { ["n"] = value }));
+        Assert.Equal(
+            fits,
+            new LabelRequirement("n", "Gt", [bound]).Fits(new Dictionary<string, string> { ["n"] = value })
+        );
 
     [Fact]
     public void Suggested_commands_include_namespace_context_and_kubeconfig()
@@ -572,12 +706,15 @@ public class WorkloadChecksTests
             .See(static observation =>
                 observation with
                 {
-                    Workload = observation.Workload with { Scope = new CommandScope("consul", "prod", "/home/me/my config") },
+                    Workload = observation.Workload with
+                    {
+                        Scope = new CommandScope("consul", "prod", "/home/me/my config"),
+                    },
                 }
             );
         Assert.Equal(
-            "kubectl create poddisruptionbudget consul --max-unavailable=1 --selector=app=consul --namespace consul --context prod --kubeconfig "
-                + "'/home/me/my config'",
+            "kubectl create poddisruptionbudget consul --max-unavailable=1 --selector=app=consul --namespace "
+                + "consul --context prod --kubeconfig '/home/me/my config'",
             around.Budgets()["Budget"].Fix
         );
         Assert.Equal(
@@ -585,13 +722,19 @@ public class WorkloadChecksTests
             around.MinQuorum(0)["MinQuorum"].Fix
         );
         Assert.Equal(
-            "Find-StalePet consul -Namespace consul -Context prod -KubeConfig '/home/me/my config' | Where-Object Kind -eq Volume",
+            "Find-StalePet consul -Namespace consul -Context prod -KubeConfig '/home/me/my config' | "
+                + "Where-Object Kind -eq Volume",
             around.See(static observation => observation.Plus(Given.Claim("data-consul-4", 4)))["Volumes"].Fix
         );
 
         Assert.Equal(
-            "Get-ConsulMember vm-1 -PetSet consul -Namespace consul -Context prod -KubeConfig '/home/me/my config' | Format-List",
-            around.See(static observation => observation.Plus(Given.Member("vm-1", ConsulMemberStatus.Failed, address: "10.1.1.7")))["Members"].Fix
+            "Get-ConsulMember vm-1 -PetSet consul -Namespace consul -Context prod -KubeConfig '/home/me/my "
+                + "config' | Format-List",
+            around
+                .See(static observation =>
+                    observation.Plus(Given.Member("vm-1", ConsulMemberStatus.Failed, address: "10.1.1.7"))
+                )["Members"]
+                .Fix
         );
         Assert.Equal(
             "kubectl describe node worker-3 --context prod --kubeconfig '/home/me/my config'",
@@ -602,16 +745,31 @@ public class WorkloadChecksTests
     [Fact]
     public void Check_names_its_pet_set_and_cluster()
     {
-        ConsulPetSetCheck check = CheckInput.Healthy().See(static observation => observation with { KubeConfig = "/k" })["Leader"];
-        Assert.Equal(("consul", "default", "kind", "/k"), (check.PetSet, check.Namespace, check.Context, check.KubeConfig));
+        ConsulPetSetCheck check = CheckInput
+            .Healthy()
+            .See(static observation => observation with { KubeConfig = "/k" })["Leader"];
+        Assert.Equal(
+            ("consul", "default", "kind", "/k"),
+            (check.PetSet, check.Namespace, check.Context, check.KubeConfig)
+        );
         Assert.Equal(("consul", "default"), (new PetSetReference(check).Name, new PetSetReference(check).Namespace));
-        Assert.Equal(["consul-2"], CheckInput.Healthy().See(static observation => observation.Is("consul-2", ConsulMemberStatus.Failed))["Members"].Target);
+        Assert.Equal(
+            ["consul-2"],
+            CheckInput
+                .Healthy()
+                .See(static observation => observation.Is("consul-2", ConsulMemberStatus.Failed))["Members"]
+                .Target
+        );
     }
 
     [Fact]
     public void Failed_update_has_one_suggested_command()
     {
-        IEnumerable<ConsulPetSetCheck> checks = Old(CheckInput.Healthy().Strategy("RollingUpdate", "old"), "consul-0", "consul-1")
+        IEnumerable<ConsulPetSetCheck> checks = Old(
+                CheckInput.Healthy().Strategy("RollingUpdate", "old"),
+                "consul-0",
+                "consul-1"
+            )
             .See(static observation =>
                 observation
                     .Workload(static set => set with { Image = "consul:none", Partition = 2 })
@@ -650,10 +808,15 @@ public class WorkloadChecksTests
             Waiting = [new("consul", image, "ImagePullBackOff", "Back-off pulling image")],
         };
 
-    private static CheckInput Old(CheckInput around, params string[] names) => around.See(observation => observation.Outdated(names));
+    private static CheckInput Old(CheckInput around, params string[] names) =>
+        around.See(observation => observation.Outdated(names));
 
     private static ObservedFailure CannotList(string resource) =>
-        new(ErrorId.KubernetesForbidden, "may not", $"Ask for the right: verb 'list' on '{resource}' in namespace 'default'");
+        new(
+            ErrorId.KubernetesForbidden,
+            "may not",
+            $"Ask for the right: verb 'list' on '{resource}' in namespace 'default'"
+        );
 
     private static PetSetObservation WithoutClaims(PetSetObservation set, bool keepsData) =>
         set.Workload(static workload => workload with { ClaimTemplates = [] }) with

@@ -23,9 +23,23 @@ public sealed class ShellCommandTests
         {
             (string one, string other, string context) = (Text(random), Text(random), "c" + Text(random));
 
-            string command = new CommandScope(Context: context).Locate($"Reset-ConsulPet {new[] { one, other }} -PetSet {one}{other:-Image} -Path {one}.snap");
+            string command = new CommandScope(Context: context).Locate(
+                $"Reset-ConsulPet {new[] { one, other }} -PetSet {one}{other:-Image} -Path {one}.snap"
+            );
 
-            object?[] expected = ["Reset-ConsulPet", new[] { one, other }, "-PetSet", one, "-Image", other, "-Path", $"{one}.snap", "-Context", context];
+            object?[] expected =
+            [
+                "Reset-ConsulPet",
+                new[] { one, other },
+                "-PetSet",
+                one,
+                "-Image",
+                other,
+                "-Path",
+                $"{one}.snap",
+                "-Context",
+                context,
+            ];
             Assert.Equal(expected, Parse(command));
             Assert.Equal(command, PlainText.Of(command));
         }
@@ -39,10 +53,15 @@ public sealed class ShellCommandTests
         {
             string text = Text(random);
 
-            object?[] update = Parse($"{ShellCommand.Of($"Update-ConsulPetSet -ServerConfig {new JsonObject { [text] = text }}")}");
+            object?[] update = Parse(
+                $"{ShellCommand.Of($"Update-ConsulPetSet -ServerConfig {new JsonObject { [text] = text }}")}"
+            );
 
             Assert.Equal(text, Assert.IsType<Hashtable>(update[2])[text]);
-            Assert.Equal(["kubectl", $"--selector={text}"], Parse(new CommandScope().Locate($"kubectl --selector={text}")));
+            Assert.Equal(
+                ["kubectl", $"--selector={text}"],
+                Parse(new CommandScope().Locate($"kubectl --selector={text}"))
+            );
         }
     }
 
@@ -51,18 +70,34 @@ public sealed class ShellCommandTests
     {
         var scope = new CommandScope("east");
 
-        Assert.Equal("Find-StalePet '|' -Namespace east | Remove-StalePet", scope.Locate($"Find-StalePet {"|"} | Remove-StalePet"));
-        Assert.Equal("kubectl exec a --namespace east -- ls > a.txt", scope.Locate($"kubectl exec {"a"} -- ls > {"a"}.txt"));
-        Assert.Equal("Get-ConsulPet '-AllNamespaces' -Namespace east", scope.Locate($"Get-ConsulPet {"-AllNamespaces"}"));
+        Assert.Equal(
+            "Find-StalePet '|' -Namespace east | Remove-StalePet",
+            scope.Locate($"Find-StalePet {"|"} | Remove-StalePet")
+        );
+        Assert.Equal(
+            "kubectl exec a --namespace east -- ls > a.txt",
+            scope.Locate($"kubectl exec {"a"} -- ls > {"a"}.txt")
+        );
+        Assert.Equal(
+            "Get-ConsulPet '-AllNamespaces' -Namespace east",
+            scope.Locate($"Get-ConsulPet {"-AllNamespaces"}")
+        );
         Assert.Equal("Get-ConsulPet -AllNamespaces", scope.Locate($"Get-ConsulPet -AllNamespaces"));
     }
 
     [Fact]
     public void Text_that_looks_like_a_command_gets_no_location()
     {
-        Advice advice = "The node 'run: Get-ConsulPet' is down. " + Advice.Run("To list the servers", $"Get-ConsulPet") + ". Then retry.";
+        Advice advice =
+            "The node 'run: Get-ConsulPet' is down. "
+            + Advice.Run("To list the servers", $"Get-ConsulPet")
+            + ". Then retry.";
 
-        Assert.Equal("The node 'run: Get-ConsulPet' is down. To list the servers, run: Get-ConsulPet -Namespace east. Then retry.", advice.In(new("east")));
+        Assert.Equal(
+            "The node 'run: Get-ConsulPet' is down. To list the servers, run: Get-ConsulPet -Namespace east. "
+                + "Then retry.",
+            advice.In(new("east"))
+        );
     }
 
     private static string Text(Random random) => string.Concat(random.GetItems(Pieces, random.Next(5)));
@@ -74,6 +109,11 @@ public sealed class ShellCommandTests
         var pipeline = Assert.IsType<PipelineAst>(Assert.Single(script.EndBlock.Statements));
         var call = Assert.IsType<CommandAst>(Assert.Single(pipeline.PipelineElements));
         Assert.Empty(call.Redirections);
-        return [.. call.CommandElements.Select(static element => element is CommandParameterAst ? element.Extent.Text : element.SafeGetValue())];
+        return
+        [
+            .. call.CommandElements.Select(static element =>
+                element is CommandParameterAst ? element.Extent.Text : element.SafeGetValue()
+            ),
+        ];
     }
 }

@@ -5,17 +5,30 @@ namespace ConsulPets.Model.Tests.Keys;
 
 public class CAPlannerTests
 {
-    private static readonly CARotation Trusting = new("old", "new", IsPromoted: false, IsReissued: false, IsNextTrusted: true, IsPreviousTrusted: true);
+    private static readonly CARotation Trusting = new(
+        "old",
+        "new",
+        IsPromoted: false,
+        IsReissued: false,
+        IsNextTrusted: true,
+        IsPreviousTrusted: true
+    );
 
     private static CAObservation Observe(CARotation? rotation, params string[][] trusted) =>
         new(
             Given.Healthy(),
             rotation,
-            [.. trusted.Select(static (found, ordinal) => new ServerTrust($"consul-{ordinal}", found, IsLoaded: true, HasNextCertificate: false))],
+            [
+                .. trusted.Select(
+                    static (found, ordinal) =>
+                        new ServerTrust($"consul-{ordinal}", found, IsLoaded: true, HasNextCertificate: false)
+                ),
+            ],
             ["consul-0", "consul-1", "consul-2"]
         );
 
-    // A server can load its files at any moment, because it can restart. The kubelet updates the files of each server later.
+    // A server can load its files at any moment, because it can restart. The kubelet updates the files of each server
+    // later.
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Servers_can_always_connect_to_each_other(int seed)
@@ -35,7 +48,12 @@ public class CAPlannerTests
                 [
                     .. servers.Select(
                         (server, n) =>
-                            new ServerTrust($"consul-{n}", mounted[n].CAs, IsLoaded: server == mounted[n], HasNextCertificate: server.Issuer == "new")
+                            new ServerTrust(
+                                $"consul-{n}",
+                                mounted[n].CAs,
+                                IsLoaded: server == mounted[n],
+                                HasNextCertificate: server.Issuer == "new"
+                            )
                     ),
                 ],
                 []
@@ -107,7 +125,11 @@ public class CAPlannerTests
         CAObservation observation = Observe(Trusting, ["old", "new"], ["new", "other", "old"], ["old", "new"]);
         Assert.True(CAPlanner.Decide(observation, isStarted: true, trustOnly: true).IsDone);
         Assert.Equal(CAStep.Promote, CAPlanner.Decide(observation, isStarted: true, trustOnly: false).Step);
-        Assert.Contains("2 of 3", CAPlanner.Decide(Observe(Trusting, ["old", "new"], ["old", "new"]), true, false).Waiting, StringComparison.Ordinal);
+        Assert.Contains(
+            "2 of 3",
+            CAPlanner.Decide(Observe(Trusting, ["old", "new"], ["old", "new"]), true, false).Waiting,
+            StringComparison.Ordinal
+        );
     }
 
     // A company that renews its CA often keeps the subject.
@@ -115,20 +137,32 @@ public class CAPlannerTests
     public void CAs_with_the_same_subject_are_counted()
     {
         CARotation same = Trusting with { Next = "old" };
-        Assert.NotNull(CAPlanner.Decide(Observe(same, ["old"], ["old", "old"], ["old", "old"]), isStarted: true, trustOnly: false).Waiting);
-        Assert.Equal(CAStep.Promote, CAPlanner.Decide(Observe(same, ["old", "old"], ["old", "old"], ["old", "old"]), true, false).Step);
+        Assert.NotNull(
+            CAPlanner
+                .Decide(Observe(same, ["old"], ["old", "old"], ["old", "old"]), isStarted: true, trustOnly: false)
+                .Waiting
+        );
+        Assert.Equal(
+            CAStep.Promote,
+            CAPlanner.Decide(Observe(same, ["old", "old"], ["old", "old"], ["old", "old"]), true, false).Step
+        );
     }
 
     [Fact]
     public void A_rotation_that_would_disconnect_clients_is_refused_until_they_can_trust_the_new_CA()
     {
         CAObservation observation = Observe(null, ["old"], ["old"], ["old"]);
-        observation = observation with { CatalogNodes = [.. observation.CatalogNodes!, "CONSUL-0", "worker-1-virtual"] };
+        observation = observation with
+        {
+            CatalogNodes = [.. observation.CatalogNodes!, "CONSUL-0", "worker-1-virtual"],
+        };
         PlanRefusal refusal = CAPlanner.Decide(observation, isStarted: false, trustOnly: false).Refusal!;
         Assert.Equal(ErrorId.CAHasClients, refusal.ErrorId);
         Assert.EndsWith("clients of 'consul': worker-1-virtual.", refusal.Message, StringComparison.Ordinal);
         Assert.Equal(CAStep.Save, CAPlanner.Decide(observation, isStarted: false, trustOnly: true).Step);
-        Assert.Null(CAPlanner.Decide(observation with { Rotation = Trusting }, isStarted: false, trustOnly: false).Refusal);
+        Assert.Null(
+            CAPlanner.Decide(observation with { Rotation = Trusting }, isStarted: false, trustOnly: false).Refusal
+        );
     }
 
     [Fact]
@@ -141,7 +175,8 @@ public class CAPlannerTests
         Assert.Null(RefusalOf(shared with { IsExpired = true }));
         Assert.Null(RefusalOf(shared with { Rotation = Trusting with { IsPromoted = true } }));
 
-        static ErrorId? RefusalOf(CAObservation observation) => CAPlanner.Decide(observation, isStarted: true, trustOnly: false).Refusal?.ErrorId;
+        static ErrorId? RefusalOf(CAObservation observation) =>
+            CAPlanner.Decide(observation, isStarted: true, trustOnly: false).Refusal?.ErrorId;
     }
 
     // The chart's Deployments are not in the catalog.
@@ -154,8 +189,14 @@ public class CAPlannerTests
             CACertificate = new CredentialReference("Secret", "consul-ca-cert", "tls.crt"),
             CAKey = new CredentialReference("Secret", "consul-ca-key", "tls.key"),
         };
-        observation = observation with { Set = observation.Set with { Workload = observation.Set.Workload with { Credentials = credentials } } };
-        Assert.Equal(ErrorId.CAHasClients, CAPlanner.Decide(observation, isStarted: false, trustOnly: false).Refusal?.ErrorId);
+        observation = observation with
+        {
+            Set = observation.Set with { Workload = observation.Set.Workload with { Credentials = credentials } },
+        };
+        Assert.Equal(
+            ErrorId.CAHasClients,
+            CAPlanner.Decide(observation, isStarted: false, trustOnly: false).Refusal?.ErrorId
+        );
         Assert.Equal(CAStep.Save, CAPlanner.Decide(observation, isStarted: false, trustOnly: true).Step);
     }
 
@@ -163,12 +204,25 @@ public class CAPlannerTests
     public void Rotation_does_not_start_while_clients_are_unknown()
     {
         CAObservation observation = Observe(null, ["old"], ["old"], ["old"]);
-        CAObservation filtered = observation with { Set = observation.Set.Consul(static consul => consul with { FilteredByAcls = true, Members = [] }) };
-        Assert.Equal(ErrorId.ConsulResultsFiltered, CAPlanner.Decide(filtered, isStarted: false, trustOnly: false).Refusal?.ErrorId);
+        CAObservation filtered = observation with
+        {
+            Set = observation.Set.Consul(static consul => consul with { FilteredByAcls = true, Members = [] }),
+        };
+        Assert.Equal(
+            ErrorId.ConsulResultsFiltered,
+            CAPlanner.Decide(filtered, isStarted: false, trustOnly: false).Refusal?.ErrorId
+        );
 
         observation = observation with { CatalogNodes = null };
-        Assert.Contains("no leader", CAPlanner.Decide(observation, isStarted: false, trustOnly: false).Waiting, StringComparison.Ordinal);
-        Assert.Equal(CAStep.Save, CAPlanner.Decide(observation with { IsExpired = true }, isStarted: false, trustOnly: false).Step);
+        Assert.Contains(
+            "no leader",
+            CAPlanner.Decide(observation, isStarted: false, trustOnly: false).Waiting,
+            StringComparison.Ordinal
+        );
+        Assert.Equal(
+            CAStep.Save,
+            CAPlanner.Decide(observation with { IsExpired = true }, isStarted: false, trustOnly: false).Step
+        );
     }
 
     // Until then, 'helm upgrade' fails.
@@ -183,7 +237,10 @@ public class CAPlannerTests
     public void New_CA_is_added_again_before_the_previous_one_is_removed()
     {
         CARotation restored = Trusting with { IsPromoted = true, IsReissued = true, IsNextTrusted = false };
-        Assert.Equal(CAStep.Trust, CAPlanner.Decide(Observe(restored, ["new"], ["new"], ["new"]), isStarted: true, trustOnly: false).Step);
+        Assert.Equal(
+            CAStep.Trust,
+            CAPlanner.Decide(Observe(restored, ["new"], ["new"], ["new"]), isStarted: true, trustOnly: false).Step
+        );
     }
 
     [Fact]
@@ -197,7 +254,11 @@ public class CAPlannerTests
     public void Server_reloads_when_the_kubelet_has_updated_its_files()
     {
         CAObservation observation = Observe(Trusting, ["old", "new"], ["old"], ["old", "new"]);
-        Assert.Contains("consul-1", CAPlanner.Decide(observation, isStarted: false, trustOnly: false).Waiting, StringComparison.Ordinal);
+        Assert.Contains(
+            "consul-1",
+            CAPlanner.Decide(observation, isStarted: false, trustOnly: false).Waiting,
+            StringComparison.Ordinal
+        );
         ServerTrust updated = observation.Servers[0] with { Pet = "consul-1", IsLoaded = false };
         observation = observation with { Servers = [observation.Servers[0], updated, observation.Servers[2]] };
         Decision<CAStep> decision = CAPlanner.Decide(observation, isStarted: false, trustOnly: false);

@@ -15,7 +15,10 @@ public class CertificatePlannerTests
     public void A_rotation_starts_with_a_new_certificate_and_ends_when_all_servers_use_it()
     {
         Assert.Equal(CertificateStep.Issue, CertificatePlanner.Decide(Observe(false), isStarted: false).Step);
-        Assert.Equal(CertificateStep.Finish, CertificatePlanner.Decide(Observe(true, Pet(0, "new"), Pet(1, "new"), Pet(2, "new")), isStarted: true).Step);
+        Assert.Equal(
+            CertificateStep.Finish,
+            CertificatePlanner.Decide(Observe(true, Pet(0, "new"), Pet(1, "new"), Pet(2, "new")), isStarted: true).Step
+        );
         Assert.True(CertificatePlanner.Decide(Observe(false), isStarted: true).IsDone);
     }
 
@@ -24,7 +27,11 @@ public class CertificatePlannerTests
     [InlineData("old", 3.0, "consul-1")]
     [InlineData("old", 2.0, null)]
     [InlineData(null, null, null)]
-    public void A_server_reloads_repeatedly_until_it_uses_the_new_certificate(string? serial, double? secondsAgo, string? told)
+    public void A_server_reloads_repeatedly_until_it_uses_the_new_certificate(
+        string? serial,
+        double? secondsAgo,
+        string? told
+    )
     {
         Decision<CertificateStep> decision = CertificatePlanner.Decide(
             Observe(true, Pet(0, "new"), Pet(1, serial, secondsAgo), Pet(2, "new")),
@@ -36,7 +43,10 @@ public class CertificatePlannerTests
 
     [Fact]
     public void A_rotation_waits_for_missing_servers() =>
-        Assert.Equal("2 of 3 servers are running", CertificatePlanner.Decide(Observe(true, Pet(0, "new"), Pet(1, "new")), isStarted: true).Waiting);
+        Assert.Equal(
+            "2 of 3 servers are running",
+            CertificatePlanner.Decide(Observe(true, Pet(0, "new"), Pet(1, "new")), isStarted: true).Waiting
+        );
 
     [Theory]
     [InlineData(-1, true, "Reload")]
@@ -60,7 +70,9 @@ public class CertificatePlannerTests
     [InlineData(null, null)]
     public void Renewed_certificate_is_loaded_by_the_servers_that_respond(string? shown, CertificateStep? step)
     {
-        Decision<CertificateStep> decision = CertificatePlanner.Reload(new(Given.Healthy(), "new", IsInProgress: false, [new("consul-0", shown, null)]));
+        Decision<CertificateStep> decision = CertificatePlanner.Reload(
+            new(Given.Healthy(), "new", IsInProgress: false, [new("consul-0", shown, null)])
+        );
 
         Assert.Equal((step, step is null), (decision.Step, decision.IsDone));
     }

@@ -5,7 +5,12 @@ namespace ConsulPets.Model.Tests.Keys;
 
 public class GossipKeyPlannerTests
 {
-    private static GossipPool Pool(bool isWan, int nodes, (string Key, int Count)[] keys, params (string Key, int Count)[] primary) =>
+    private static GossipPool Pool(
+        bool isWan,
+        int nodes,
+        (string Key, int Count)[] keys,
+        params (string Key, int Count)[] primary
+    ) =>
         new(
             isWan,
             "dc1",
@@ -15,8 +20,11 @@ public class GossipKeyPlannerTests
             null
         );
 
-    private static GossipKeyObservation Observe(StoredGossipKeys kept, (string Key, int Count)[] keys, params (string Key, int Count)[] primary) =>
-        new(Given.Healthy(), [Pool(true, 3, keys, primary), Pool(false, 3, keys, primary)], kept);
+    private static GossipKeyObservation Observe(
+        StoredGossipKeys kept,
+        (string Key, int Count)[] keys,
+        params (string Key, int Count)[] primary
+    ) => new(Given.Healthy(), [Pool(true, 3, keys, primary), Pool(false, 3, keys, primary)], kept);
 
     private static readonly StoredGossipKeys Rest = new("a", null, null),
         Begun = new("a", "b", null),
@@ -40,7 +48,10 @@ public class GossipKeyPlannerTests
 
     [Theory]
     [MemberData(nameof(Looks))]
-    public void A_key_is_used_after_all_members_have_it_and_removed_after_none_uses_it(string state, GossipKeyStep? step)
+    public void A_key_is_used_after_all_members_have_it_and_removed_after_none_uses_it(
+        string state,
+        GossipKeyStep? step
+    )
     {
         (string, int)[] both = [("a", 3), ("b", 3)];
         GossipKeyObservation observation = state switch
@@ -90,14 +101,23 @@ public class GossipKeyPlannerTests
         GossipKeyObservation observation = Observe(Begun, [("a", 3), ("b", 3)], ("a", 3));
         observation = what switch
         {
-            "a pet is not ready" => observation with { Set = observation.Set.Pod("consul-1", static pod => pod with { Ready = false }) },
+            "a pet is not ready" => observation with
+            {
+                Set = observation.Set.Pod("consul-1", static pod => pod with { Ready = false }),
+            },
             "a pet is away" => observation with { Set = observation.Set.WithoutPod("consul-1") },
-            "a client has failed" => observation with { Set = observation.Set.Plus(Given.Member("client", ConsulMemberStatus.Failed, address: "10.9.9.9")) },
+            "a client has failed" => observation with
+            {
+                Set = observation.Set.Plus(Given.Member("client", ConsulMemberStatus.Failed, address: "10.9.9.9")),
+            },
             "a member does not answer" => observation with
             {
                 Pools = [observation.Pools[0], observation.Pools[1] with { Problem = "consul-1 does not answer" }],
             },
-            "fewer answer than are alive" => observation with { Pools = [observation.Pools[0], observation.Pools[1] with { Nodes = 2 }] },
+            "fewer answer than are alive" => observation with
+            {
+                Pools = [observation.Pools[0], observation.Pools[1] with { Nodes = 2 }],
+            },
             _ => observation with { Set = observation.Set.NoLeader() },
         };
         Decision<GossipKeyStep> decision = GossipKeyPlanner.Decide(observation, isStarted: true);
@@ -105,7 +125,9 @@ public class GossipKeyPlannerTests
         Assert.NotNull(decision.Waiting);
     }
 
-    /// <summary>A server that has lost its volume reads its key from the Secret. With the previous key, it could not join.</summary>
+    /// <summary>
+    /// A server that has lost its volume reads its key from the Secret. With the previous key, it could not join.
+    /// </summary>
     [Fact]
     public void A_key_that_the_members_use_is_stored_even_if_a_server_is_unavailable()
     {
@@ -114,15 +136,23 @@ public class GossipKeyPlannerTests
         Assert.Equal(GossipKeyStep.Promote, GossipKeyPlanner.Decide(without, isStarted: true).Step);
     }
 
-    /// <summary>Servers prefer the keyring on their volume to the Secret, for example if a release is installed again on its old volumes.</summary>
+    /// <summary>
+    /// Servers prefer the keyring on their volume to the Secret, for example if a release is installed again on its old
+    /// volumes.
+    /// </summary>
     [Fact]
     public void The_key_in_use_is_stored_if_the_Secret_contains_another_one()
     {
         GossipKeyObservation observation = Observe(Rest, [("x", 3)], ("x", 3));
         observation = observation with { Set = observation.Set.WithoutPod("consul-1") };
-        Assert.Equal((GossipKeyStep.Correct, "x"), (GossipKeyPlanner.Decide(observation, isStarted: false).Step, observation.InUse));
+        Assert.Equal(
+            (GossipKeyStep.Correct, "x"),
+            (GossipKeyPlanner.Decide(observation, isStarted: false).Step, observation.InUse)
+        );
         Assert.Single(GossipKeyOutline.Of(observation));
-        Assert.True(GossipKeyPlanner.Decide(observation with { Stored = new("x", null, null) }, isStarted: true).IsDone);
+        Assert.True(
+            GossipKeyPlanner.Decide(observation with { Stored = new("x", null, null) }, isStarted: true).IsDone
+        );
     }
 
     [Theory]
@@ -132,9 +162,16 @@ public class GossipKeyPlannerTests
     [InlineData(null, "a", false)]
     [InlineData("a", "", false)]
     [InlineData(null, "", true)]
-    public void An_empty_server_can_join_only_if_it_starts_with_the_key_of_all_others(string? stored, string used, bool fits)
+    public void An_empty_server_can_join_only_if_it_starts_with_the_key_of_all_others(
+        string? stored,
+        string used,
+        bool fits
+    )
     {
-        (string, int)[] keys = [.. used.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(static key => (key, 3))];
+        (string, int)[] keys =
+        [
+            .. used.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(static key => (key, 3)),
+        ];
         GossipPool[] pools = keys.Length == 0 ? [] : [Pool(true, 3, keys, keys), Pool(false, 3, keys, keys)];
         var found = new GossipKeyUse(stored, pools);
         Assert.Equal(fits, found.Fits);
@@ -150,18 +187,29 @@ public class GossipKeyPlannerTests
         GossipKeyObservation observation = Observe(Rest, [("a", 3)], ("a", 3));
         GossipPool small = Pool(false, 1, [("a", 1)], ("a", 1)) with { Members = [Given.Member("web-1")] };
         Assert.Equal(GossipKeyStep.Save, With(small with { Partition = "web" }).Step);
-        Assert.Equal("0 of 1 members in the segment 'alpha' reported their keys", With(small with { Segment = "alpha", Nodes = 0 }).Waiting);
-        GossipPool failed = small with { Partition = "web", Members = [Given.Member("web-2", ConsulMemberStatus.Failed)] };
+        Assert.Equal(
+            "0 of 1 members in the segment 'alpha' reported their keys",
+            With(small with { Segment = "alpha", Nodes = 0 }).Waiting
+        );
+        GossipPool failed = small with
+        {
+            Partition = "web",
+            Members = [Given.Member("web-2", ConsulMemberStatus.Failed)],
+        };
         Assert.Contains("-partition web web-2", With(failed).Waiting, StringComparison.Ordinal);
 
-        Decision<GossipKeyStep> With(GossipPool pool) => GossipKeyPlanner.Decide(observation with { Pools = [.. observation.Pools, pool] }, false);
+        Decision<GossipKeyStep> With(GossipPool pool) =>
+            GossipKeyPlanner.Decide(observation with { Pools = [.. observation.Pools, pool] }, false);
     }
 
     [Fact]
     public void Outdated_keyring_is_only_corrected_if_the_key_cannot_be_rotated()
     {
         GossipKeyObservation alone = Observe(Rest with { IsKeyringOutdated = true }, [("a", 3)], ("a", 3));
-        GossipKeyObservation federated = alone with { Pools = [.. alone.Pools, alone.Pools[0] with { Datacenter = "dc2" }] };
+        GossipKeyObservation federated = alone with
+        {
+            Pools = [.. alone.Pools, alone.Pools[0] with { Datacenter = "dc2" }],
+        };
         Assert.Equal(GossipKeyStep.Save, GossipKeyPlanner.Decide(alone, isStarted: false).Step);
         Assert.Equal(GossipKeyStep.Correct, GossipKeyPlanner.Decide(federated, isStarted: false).Step);
     }
@@ -173,17 +221,34 @@ public class GossipKeyPlannerTests
         Assert.Equal(
             ErrorId.GossipKeyIsShared,
             GossipKeyPlanner
-                .Decide(observation with { Pools = [.. observation.Pools, observation.Pools[0] with { Datacenter = "dc2" }] }, false)
+                .Decide(
+                    observation with
+                    {
+                        Pools = [.. observation.Pools, observation.Pools[0] with { Datacenter = "dc2" }],
+                    },
+                    false
+                )
                 .Refusal?.ErrorId
         );
-        PlanRefusal old = GossipKeyPlanner.Decide(observation with { Pools = [observation.Pools[0] with { PrimaryKeys = null }] }, false).Refusal!;
+        PlanRefusal old = GossipKeyPlanner
+            .Decide(observation with { Pools = [observation.Pools[0] with { PrimaryKeys = null }] }, false)
+            .Refusal!;
         Assert.Equal(ErrorId.KeyringUnavailable, old.ErrorId);
         Assert.EndsWith("-Image consul:1.8", old.RecommendedAction, StringComparison.Ordinal);
-        Assert.Equal(ErrorId.GossipKeyDiffers, GossipKeyPlanner.Decide(Observe(Rest, [("a", 3), ("x", 3)], ("a", 1), ("x", 2)), false).Refusal?.ErrorId);
+        Assert.Equal(
+            ErrorId.GossipKeyDiffers,
+            GossipKeyPlanner.Decide(Observe(Rest, [("a", 3), ("x", 3)], ("a", 1), ("x", 2)), false).Refusal?.ErrorId
+        );
         Assert.Equal(
             ErrorId.ConsulResultsFiltered,
             GossipKeyPlanner
-                .Decide(observation with { Set = observation.Set.Consul(static consul => consul with { FilteredByAcls = true }) }, false)
+                .Decide(
+                    observation with
+                    {
+                        Set = observation.Set.Consul(static consul => consul with { FilteredByAcls = true }),
+                    },
+                    false
+                )
                 .Refusal?.ErrorId
         );
     }

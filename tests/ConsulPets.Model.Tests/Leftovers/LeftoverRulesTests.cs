@@ -6,7 +6,10 @@ namespace ConsulPets.Model.Tests.Leftovers;
 
 public class LeftoverRulesTests
 {
-    private static readonly Inventory Cluster = new(new Dictionary<string, string> { ["shop/web-0"] = "now" }, new HashSet<string> { "node-1" })
+    private static readonly Inventory Cluster = new(
+        new Dictionary<string, string> { ["shop/web-0"] = "now" },
+        new HashSet<string> { "node-1" }
+    )
     {
         PodNetworks = [IPNetwork.Parse("10.244.1.0/24")],
         NodeAddresses = ["192.168.0.1"],
@@ -19,10 +22,16 @@ public class LeftoverRulesTests
     [InlineData("shop/web-0", "old", "the Pod shop/web-0 was replaced")]
     [InlineData("shop/web-1", "now", "the Pod shop/web-1 does not exist")]
     [InlineData("bank/web-0", null, "the Pod bank/web-0 does not exist")]
-    public void Instances_and_tokens_are_stale_if_their_Pod_is_missing_or_has_another_UID(string pod, string? uid, string? reason)
+    public void Instances_and_tokens_are_stale_if_their_Pod_is_missing_or_has_another_UID(
+        string pod,
+        string? uid,
+        string? reason
+    )
     {
         NamedPod named = NamedPod.Parse(pod, uid)!;
-        Leftover[] found = Find(new ConsulEntries([Node("node-1", Instance("web", named))], [new("accessor", TimeSpan.FromHours(1), named)]));
+        Leftover[] found = Find(
+            new ConsulEntries([Node("node-1", Instance("web", named))], [new("accessor", TimeSpan.FromHours(1), named)])
+        );
         Assert.Equal(reason is null ? [] : [reason, reason], found.Select(static one => one.Item.Reason));
         Assert.All(found, one => Assert.Equal((true, pod), (one.IsOurs, one.Item.Pod)));
     }
@@ -41,13 +50,17 @@ public class LeftoverRulesTests
     [InlineData(179, false)]
     [InlineData(180, true)]
     public void Young_tokens_stay(int seconds, bool isStale) =>
-        Assert.Equal(isStale, Find(new ConsulEntries([], [new("accessor", TimeSpan.FromSeconds(seconds), Dead())])).Length == 1);
+        Assert.Equal(
+            isStale,
+            Find(new ConsulEntries([], [new("accessor", TimeSpan.FromSeconds(seconds), Dead())])).Length == 1
+        );
 
     [Fact]
     public void Instances_on_an_unknown_node_and_the_node_are_not_known_to_be_ours() =>
         Assert.Equal(
             [("Service", "web", false), ("Node", "east-1-virtual", false)],
-            Find(Node("east-1", Instance("web", Dead()))).Select(static one => (one.Item.Kind, one.Item.Name, one.IsOurs))
+            Find(Node("east-1", Instance("web", Dead())))
+                .Select(static one => (one.Item.Kind, one.Item.Name, one.IsOurs))
         );
 
     [Fact]
@@ -59,7 +72,8 @@ public class LeftoverRulesTests
     }
 
     [Fact]
-    public void A_sidecar_without_its_instance_is_an_item() => Assert.Equal(["web-proxy"], Names(Node("node-1", Sidecar("web", Dead()))));
+    public void A_sidecar_without_its_instance_is_an_item() =>
+        Assert.Equal(["web-proxy"], Names(Node("node-1", Sidecar("web", Dead()))));
 
     [Fact]
     public void A_sidecar_of_another_Pod_or_namespace_does_not_go_with_an_instance()
@@ -78,22 +92,38 @@ public class LeftoverRulesTests
     }
 
     [Fact]
-    public void An_empty_node_is_stale_only_without_its_Kubernetes_node() => Assert.Equal(["lost-virtual"], Names(Node("lost"), Node("node-1")));
+    public void An_empty_node_is_stale_only_without_its_Kubernetes_node() =>
+        Assert.Equal(["lost-virtual"], Names(Node("lost"), Node("node-1")));
 
     [Fact]
-    public void A_node_stays_if_ACLs_can_hide_instances() => Assert.Equal(["web"], Names(Node("lost", Instance("web", Dead())) with { IsComplete = false }));
+    public void A_node_stays_if_ACLs_can_hide_instances() =>
+        Assert.Equal(["web"], Names(Node("lost", Instance("web", Dead())) with { IsComplete = false }));
 
     [Fact]
     public void A_node_stays_with_a_live_instance_or_one_of_no_Pod() =>
-        Assert.Empty(Names(Node("a", Instance("web", new("shop", "web-0", "now"))), Node("b", Instance("database", null))));
+        Assert.Empty(
+            Names(Node("a", Instance("web", new("shop", "web-0", "now"))), Node("b", Instance("database", null)))
+        );
 
     [Fact]
     public void A_node_stays_if_its_dead_instances_were_not_asked_for() =>
-        Assert.Empty(LeftoverRules.Find(Given.Healthy(), new([Node("lost", Instance("web", Dead()))], []), Cluster, [StalePetKind.Node]));
+        Assert.Empty(
+            LeftoverRules.Find(
+                Given.Healthy(),
+                new([Node("lost", Instance("web", Dead()))], []),
+                Cluster,
+                [StalePetKind.Node]
+            )
+        );
 
     [Fact]
     public void The_node_of_a_live_agent_stays_with_its_instances() =>
-        Assert.Empty(Find(new ConsulEntries([Node("lost", Instance("web", Dead()))], []), Given.Healthy().Plus(Given.Member("lost-virtual"))));
+        Assert.Empty(
+            Find(
+                new ConsulEntries([Node("lost", Instance("web", Dead()))], []),
+                Given.Healthy().Plus(Given.Member("lost-virtual"))
+            )
+        );
 
     [Theory]
     [InlineData("client-a", "10.244.1.7", true)]
@@ -104,7 +134,10 @@ public class LeftoverRulesTests
     [InlineData("web-0", "10.244.1.7", null)]
     public void A_failed_client_is_ours_by_its_node_or_its_address(string name, string address, bool? isOurs)
     {
-        PetSetObservation set = Given.Healthy().Pod("consul-0", static pod => pod with { PodIP = "10.244.0.5" }).Plus(Client(name, address));
+        PetSetObservation set = Given
+            .Healthy()
+            .Pod("consul-0", static pod => pod with { PodIP = "10.244.0.5" })
+            .Plus(Client(name, address));
         Assert.Equal(isOurs, Find(new ConsulEntries([], []), set).SingleOrDefault()?.IsOurs);
     }
 
@@ -113,17 +146,35 @@ public class LeftoverRulesTests
     [InlineData(ConsulMemberStatus.Leaving)]
     [InlineData(ConsulMemberStatus.Left)]
     public void Only_failed_clients_are_stale(ConsulMemberStatus status) =>
-        Assert.Empty(LeftoverRules.Clients(Given.Healthy().Is("consul-1", ConsulMemberStatus.Failed).Plus(Client("node-1", "10.244.1.7", status)), Cluster));
+        Assert.Empty(
+            LeftoverRules.Clients(
+                Given.Healthy().Is("consul-1", ConsulMemberStatus.Failed).Plus(Client("node-1", "10.244.1.7", status)),
+                Cluster
+            )
+        );
 
     [Theory]
     [InlineData("client-x7k2p", "node-1", null, false)]
     [InlineData("client-x7k2p", "node-2", "10.244.1.7", false)]
     [InlineData("client-x7k2p", "node-2", "10.244.2.7", true)]
     [InlineData("consul-0", "node-1", "10.244.1.8", true)]
-    public void A_failed_client_stays_if_a_Pod_can_run_it_again(string pod, string node, string? address, bool isStale) =>
+    public void A_failed_client_stays_if_a_Pod_can_run_it_again(
+        string pod,
+        string node,
+        string? address,
+        bool isStale
+    ) =>
         Assert.Equal(
             isStale,
-            LeftoverRules.Clients(Given.Healthy().Plus(Client("node-1", "10.244.1.7")), Cluster with { Agents = [new(pod, node, address)] }).Any()
+            LeftoverRules
+                .Clients(
+                    Given.Healthy().Plus(Client("node-1", "10.244.1.7")),
+                    Cluster with
+                    {
+                        Agents = [new(pod, node, address)],
+                    }
+                )
+                .Any()
         );
 
     [Fact]
@@ -140,21 +191,33 @@ public class LeftoverRulesTests
     public void Confirmed_items_are_sorted_by_name()
     {
         Leftover[] found = Find(Node("node-1", Instance("web", Dead()), Instance("api", Dead())));
-        Assert.Equal(["api", "web"], LeftoverRules.Confirm(found, found, TimeSpan.FromSeconds(5)).Select(static one => one.Item.Name));
+        Assert.Equal(
+            ["api", "web"],
+            LeftoverRules.Confirm(found, found, TimeSpan.FromSeconds(5)).Select(static one => one.Item.Name)
+        );
     }
 
     private static NamedPod Dead() => new("shop", "gone", "old");
 
     private static ServiceInstance Instance(string id, NamedPod? pod) => new(id, id, "10.244.1.9", 7, pod);
 
-    private static ServiceInstance Sidecar(string of, NamedPod pod) => Instance($"{of}-proxy", pod) with { SidecarOf = of };
+    private static ServiceInstance Sidecar(string of, NamedPod pod) =>
+        Instance($"{of}-proxy", pod) with
+        {
+            SidecarOf = of,
+        };
 
-    private static VirtualNode Node(string name, params ServiceInstance[] instances) => new($"{name}-virtual", "192.168.0.1", 3, instances, IsComplete: true);
+    private static VirtualNode Node(string name, params ServiceInstance[] instances) =>
+        new($"{name}-virtual", "192.168.0.1", 3, instances, IsComplete: true);
 
-    private static ObservedMember Client(string name, string address, ConsulMemberStatus status = ConsulMemberStatus.Failed) =>
-        Given.Member(name, status, address: address).Tagged("role", "node");
+    private static ObservedMember Client(
+        string name,
+        string address,
+        ConsulMemberStatus status = ConsulMemberStatus.Failed
+    ) => Given.Member(name, status, address: address).Tagged("role", "node");
 
-    private static IEnumerable<string> Names(params VirtualNode[] nodes) => Find(nodes).Select(static one => one.Item.Name);
+    private static IEnumerable<string> Names(params VirtualNode[] nodes) =>
+        Find(nodes).Select(static one => one.Item.Name);
 
     private static Leftover[] Find(params VirtualNode[] nodes) => Find(new ConsulEntries(nodes, []));
 

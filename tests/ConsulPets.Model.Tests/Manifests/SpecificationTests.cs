@@ -24,7 +24,13 @@ public class SpecificationTests
     {
         PlanRefusal? refusal = PetSetSpecificationRules.NameRefusal(name);
         Assert.Equal(isAllowed, refusal is null);
-        Assert.True(refusal is null || (refusal.ErrorId == ErrorId.NameInvalid && refusal.Message.Contains($"'{name}'", StringComparison.Ordinal)));
+        Assert.True(
+            refusal is null
+                || (
+                    refusal.ErrorId == ErrorId.NameInvalid
+                    && refusal.Message.Contains($"'{name}'", StringComparison.Ordinal)
+                )
+        );
     }
 
     [Fact]
@@ -34,7 +40,9 @@ public class SpecificationTests
         {
             var random = new Random(seed);
             string name = string.Concat(
-                Enumerable.Range(0, random.Next(60)).Select(_ => random.Next(12) == 0 ? "-_.A"[random.Next(4)] : "ab09"[random.Next(4)])
+                Enumerable
+                    .Range(0, random.Next(60))
+                    .Select(_ => random.Next(12) == 0 ? "-_.A"[random.Next(4)] : "ab09"[random.Next(4)])
             );
             bool isLabel = Regex.IsMatch(name, "^[a-z]([-a-z0-9]*[a-z0-9])?$") && name.Length <= 52;
             Assert.True(isLabel == (PetSetSpecificationRules.NameRefusal(name) is null), $"seed {seed}: '{name}'");
@@ -56,7 +64,10 @@ public class SpecificationTests
 
     [Fact]
     public void The_refusal_of_an_even_size_contains_the_numbers() =>
-        Assert.Equal("4 servers tolerate the same number of failures as 3 servers.", SizeRules.ReplicasRefusal(4, false)?.Message);
+        Assert.Equal(
+            "4 servers tolerate the same number of failures as 3 servers.",
+            SizeRules.ReplicasRefusal(4, false)?.Message
+        );
 
     [Theory]
     [InlineData("consul", null, "consul")]
@@ -73,7 +84,8 @@ public class SpecificationTests
     [InlineData(" ")]
     [InlineData("infra/")]
     [InlineData("/")]
-    public void A_reference_without_a_name_is_refused(string text) => Assert.ThrowsAny<ArgumentException>(() => new PetSetReference(text));
+    public void A_reference_without_a_name_is_refused(string text) =>
+        Assert.ThrowsAny<ArgumentException>(() => new PetSetReference(text));
 
     [Fact]
     public void A_set_refers_to_itself()

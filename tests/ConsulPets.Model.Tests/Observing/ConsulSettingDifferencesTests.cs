@@ -13,17 +13,26 @@ public class ConsulSettingDifferencesTests
     [InlineData("hashicorp/consul:latest", 0)]
     [InlineData("consul", 0)]
     public void Servers_with_another_version_than_the_image_are_reported(string image, int others) =>
-        Assert.Equal(others, ConsulSettingDifferences.Versions(Given.Healthy().Workload(workload => workload with { Image = image })).Count());
+        Assert.Equal(
+            others,
+            ConsulSettingDifferences
+                .Versions(Given.Healthy().Workload(workload => workload with { Image = image }))
+                .Count()
+        );
 
     [Fact]
-    public void Default_settings_are_not_a_difference() => Assert.Empty(ConsulSettingDifferences.Autopilot(Given.Healthy(), Given.Autopilot, Silent));
+    public void Default_settings_are_not_a_difference() =>
+        Assert.Empty(ConsulSettingDifferences.Autopilot(Given.Healthy(), Given.Autopilot, Silent));
 
     [Theory]
     [InlineData(3, 2, null)]
     [InlineData(5, 2, "MinQuorum: 2 -> 3")]
     [InlineData(1, 2, "MinQuorum: 2 -> 1")]
     public void MinQuorum_must_match_the_current_size(int replicas, int live, string? difference) =>
-        Assert.Equal(difference is null ? [] : [difference], Told(replicas, Given.Autopilot with { MinQuorum = live }, Silent with { MinQuorum = 2 }));
+        Assert.Equal(
+            difference is null ? [] : [difference],
+            Told(replicas, Given.Autopilot with { MinQuorum = live }, Silent with { MinQuorum = 2 })
+        );
 
     [Fact]
     public void Changed_settings_are_reported_with_the_configured_value_or_the_default() =>

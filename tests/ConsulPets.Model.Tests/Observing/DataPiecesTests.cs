@@ -6,7 +6,8 @@ public class DataPiecesTests
     private const long LargestValue = 512 << 10;
 
     [Fact]
-    public void Few_keys_need_one_request() => Assert.Equal([new(string.Empty, IsPrefix: true, 2)], new KeyPieces(["a", "b/c"], LargestValue).Next(100 * Mi));
+    public void Few_keys_need_one_request() =>
+        Assert.Equal([new(string.Empty, IsPrefix: true, 2)], new KeyPieces(["a", "b/c"], LargestValue).Next(100 * Mi));
 
     [Theory]
     [InlineData("app/.lock")]
@@ -26,7 +27,9 @@ public class DataPiecesTests
     public void Large_values_after_small_ones_fit_into_the_spare_memory()
     {
         string[] names = [.. Enumerable.Range(0, 2000).Select(static key => $"{(key < 1800 ? "a" : "large")}/{key}")];
-        Assert.All(Pieces(names, 100 * Mi, Size), static piece => Assert.InRange(new ReadSize(piece.Sum(Size)).Memory, 1, 100 * Mi));
+        Assert.All(Pieces(names, 100 * Mi, Size), static piece =>
+            Assert.InRange(new ReadSize(piece.Sum(Size)).Memory, 1, 100 * Mi)
+        );
 
         static long Size(string name) => name[0] == 'a' ? 100 : LargestValue;
     }
@@ -40,7 +43,13 @@ public class DataPiecesTests
         for (int seed = 0; seed < 20; seed++)
         {
             var random = new Random(seed);
-            string[] names = [.. Enumerable.Range(0, 400).Select(_ => new string(random.GetItems<char>(letters, 1 + random.Next(7)))).Distinct()];
+            string[] names =
+            [
+                .. Enumerable
+                    .Range(0, 400)
+                    .Select(_ => new string(random.GetItems<char>(letters, 1 + random.Next(7))))
+                    .Distinct(),
+            ];
             string[] read = [.. Pieces(names, 50 * Mi, static _ => 1).SelectMany(static piece => piece)];
             Assert.Distinct(read);
             Assert.All(names.Except(read), static name => Assert.Matches(@"^[/ ]| $|//|(^|/)\.\.?(/|$)|\n", name));
@@ -63,7 +72,10 @@ public class DataPiecesTests
     [Fact]
     public void Filter_for_many_nodes_fits_into_a_URL()
     {
-        var pieces = new NodePieces([.. Enumerable.Range(0, 5000).Select(static node => $"ip-{node}.eu.compute.internal")], Mi);
+        var pieces = new NodePieces(
+            [.. Enumerable.Range(0, 5000).Select(static node => $"ip-{node}.eu.compute.internal")],
+            Mi
+        );
         Assert.InRange(Uri.EscapeDataString(NodePieces.Filter(pieces.Next())).Length, 1000, 7000);
     }
 

@@ -55,7 +55,12 @@ internal static class Given
             Created = Now.AddHours(-1),
         };
 
-    public static ObservedMember Member(string name, ConsulMemberStatus status = ConsulMemberStatus.Alive, string? id = null, string? address = null) =>
+    public static ObservedMember Member(
+        string name,
+        ConsulMemberStatus status = ConsulMemberStatus.Alive,
+        string? id = null,
+        string? address = null
+    ) =>
         new(
             name,
             address ?? $"10.244.0.{name[^1] % 200}",
@@ -74,11 +79,18 @@ internal static class Given
     public static ObservedPeer Peer(string name, bool leader = false, bool voter = true, string? id = null) =>
         new(id ?? Id(name), name, "10.244.0.9:8300", leader, voter, "3", 100);
 
-    public static ObservedServerHealth Health(string name, bool healthy = true, bool voter = true) => new(Id(name), healthy, voter, Now.AddMinutes(-30));
+    public static ObservedServerHealth Health(string name, bool healthy = true, bool voter = true) =>
+        new(Id(name), healthy, voter, Now.AddMinutes(-30));
 
     public static OperationRequest Request(OperationKind kind) => new() { Kind = kind, Run = "run" };
 
-    public static OperationState State(OperationKind kind, WorkloadShape written, int from = 0, int to = 0, string run = "run") =>
+    public static OperationState State(
+        OperationKind kind,
+        WorkloadShape written,
+        int from = 0,
+        int to = 0,
+        string run = "run"
+    ) =>
         new()
         {
             Kind = kind,
@@ -112,7 +124,14 @@ internal static class Given
         };
 
     public static PetSetObservation Healthy(int replicas = 3) =>
-        Healthy(StatefulSet(replicas), [.. Enumerable.Range(0, replicas).Select(static n => string.Create(CultureInfo.InvariantCulture, $"consul-{n}"))]);
+        Healthy(
+            StatefulSet(replicas),
+            [
+                .. Enumerable
+                    .Range(0, replicas)
+                    .Select(static n => string.Create(CultureInfo.InvariantCulture, $"consul-{n}")),
+            ]
+        );
 
     public static PetSetObservation HealthyDaemonSet(params string[] names) => Healthy(DaemonSet(names.Length), names);
 
@@ -123,7 +142,10 @@ internal static class Given
             Context = "kind",
             Workload = workload,
             Pods = [.. names.Select(static name => Pod(name))],
-            Claims = workload.Kind == PetSetKind.DaemonSet ? [] : [.. names.Select(static (name, n) => Claim($"data-{name}", n))],
+            Claims =
+                workload.Kind == PetSetKind.DaemonSet
+                    ? []
+                    : [.. names.Select(static (name, n) => Claim($"data-{name}", n))],
             Consul = new ObservedConsul
             {
                 AnsweredBy = names.FirstOrDefault() ?? "none",
@@ -135,17 +157,15 @@ internal static class Given
 
     public static ObservedClaim Claim(string name, int? ordinal) => new(name, ordinal, "Bound", false, $"claim-{name}");
 
-    public static PetSetObservation Workload(this PetSetObservation observation, Func<ObservedWorkload, ObservedWorkload> change) =>
-        observation with
-        {
-            Workload = change(observation.Workload),
-        };
+    public static PetSetObservation Workload(
+        this PetSetObservation observation,
+        Func<ObservedWorkload, ObservedWorkload> change
+    ) => observation with { Workload = change(observation.Workload) };
 
-    public static PetSetObservation Consul(this PetSetObservation observation, Func<ObservedConsul, ObservedConsul> change) =>
-        observation with
-        {
-            Consul = change(observation.Consul!),
-        };
+    public static PetSetObservation Consul(
+        this PetSetObservation observation,
+        Func<ObservedConsul, ObservedConsul> change
+    ) => observation with { Consul = change(observation.Consul!) };
 
     public static PetSetObservation NoConsul(this PetSetObservation observation, string? problem = null) =>
         observation with
@@ -154,11 +174,11 @@ internal static class Given
             ConsulProblem = problem,
         };
 
-    public static PetSetObservation Pod(this PetSetObservation observation, string name, Func<ObservedPod, ObservedPod> change) =>
-        observation with
-        {
-            Pods = [.. observation.Pods.Select(pod => pod.Name == name ? change(pod) : pod)],
-        };
+    public static PetSetObservation Pod(
+        this PetSetObservation observation,
+        string name,
+        Func<ObservedPod, ObservedPod> change
+    ) => observation with { Pods = [.. observation.Pods.Select(pod => pod.Name == name ? change(pod) : pod)] };
 
     public static PetSetObservation WithoutPod(this PetSetObservation observation, string name) =>
         observation with
@@ -166,7 +186,11 @@ internal static class Given
             Pods = [.. observation.Pods.Where(pod => pod.Name != name)],
         };
 
-    public static PetSetObservation Plus(this PetSetObservation observation, ObservedPod pod) => observation with { Pods = [.. observation.Pods, pod] };
+    public static PetSetObservation Plus(this PetSetObservation observation, ObservedPod pod) =>
+        observation with
+        {
+            Pods = [.. observation.Pods, pod],
+        };
 
     public static PetSetObservation Plus(this PetSetObservation observation, ObservedClaim claim) =>
         observation with
@@ -183,26 +207,61 @@ internal static class Given
     public static PetSetObservation PlusWan(this PetSetObservation observation, ObservedMember member) =>
         observation.Consul(consul => consul with { WanMembers = [.. consul.WanMembers ?? [], member] });
 
-    public static PetSetObservation Member(this PetSetObservation observation, string name, Func<ObservedMember, ObservedMember?> change) =>
+    public static PetSetObservation Member(
+        this PetSetObservation observation,
+        string name,
+        Func<ObservedMember, ObservedMember?> change
+    ) =>
         observation.Consul(consul =>
             consul with
             {
-                Members = [.. consul.Members.Select(member => member.Name == name ? change(member) : member).OfType<ObservedMember>()],
+                Members =
+                [
+                    .. consul
+                        .Members.Select(member => member.Name == name ? change(member) : member)
+                        .OfType<ObservedMember>(),
+                ],
             }
         );
 
     public static PetSetObservation Is(this PetSetObservation observation, string name, ConsulMemberStatus status) =>
         observation.Member(name, member => member with { Status = status });
 
-    public static PetSetObservation Peer(this PetSetObservation observation, string name, Func<ObservedPeer, ObservedPeer?> change) =>
-        observation.Consul(consul => consul with { Peers = [.. consul.Peers!.Select(peer => peer.Name == name ? change(peer) : peer).OfType<ObservedPeer>()] });
+    public static PetSetObservation Peer(
+        this PetSetObservation observation,
+        string name,
+        Func<ObservedPeer, ObservedPeer?> change
+    ) =>
+        observation.Consul(consul =>
+            consul with
+            {
+                Peers =
+                [
+                    .. consul.Peers!.Select(peer => peer.Name == name ? change(peer) : peer).OfType<ObservedPeer>(),
+                ],
+            }
+        );
 
     public static PetSetObservation LedBy(this PetSetObservation observation, string name) =>
-        observation.Consul(consul => consul with { Peers = [.. consul.Peers!.Select(peer => peer with { IsLeader = peer.Name == name })] });
+        observation.Consul(consul =>
+            consul with
+            {
+                Peers = [.. consul.Peers!.Select(peer => peer with { IsLeader = peer.Name == name })],
+            }
+        );
 
     /// <summary>Returns what a token without operator:read observes.</summary>
     public static PetSetObservation Denied(this PetSetObservation observation, string problem = "Permission denied") =>
-        observation.Consul(consul => consul with { Peers = null, Health = null, LeaderAddress = "10.244.0.9:8300", IsDenied = true, Problem = problem });
+        observation.Consul(consul =>
+            consul with
+            {
+                Peers = null,
+                Health = null,
+                LeaderAddress = "10.244.0.9:8300",
+                IsDenied = true,
+                Problem = problem,
+            }
+        );
 
     /// <summary>Puts Pods on the previous revision.</summary>
     public static PetSetObservation Outdated(this PetSetObservation observation, params string[] names) =>
@@ -229,7 +288,12 @@ internal static class Given
         observation.Consul(consul =>
             consul with
             {
-                Health = [.. consul.Health!.Select(health => names.Any(name => health.Id == Id(name)) ? health with { Healthy = false } : health)],
+                Health =
+                [
+                    .. consul.Health!.Select(health =>
+                        names.Any(name => health.Id == Id(name)) ? health with { Healthy = false } : health
+                    ),
+                ],
             }
         );
 }

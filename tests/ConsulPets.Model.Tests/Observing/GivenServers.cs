@@ -27,7 +27,11 @@ internal static class GivenServers
             Alive = [$"new-id-of-{name}"],
         };
 
-    public static PetSetObservation Leaderless(int replicas, params ObservedServer[] servers) => Given.Healthy(replicas).NoLeader() with { Servers = servers };
+    public static PetSetObservation Leaderless(int replicas, params ObservedServer[] servers) =>
+        Given.Healthy(replicas).NoLeader() with
+        {
+            Servers = servers,
+        };
 
     private static ObservedMember Member(string name, string id) => Given.Member(name, id: id).Tagged("port", "8300");
 }

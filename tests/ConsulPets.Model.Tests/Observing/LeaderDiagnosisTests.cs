@@ -8,7 +8,10 @@ public class LeaderDiagnosisTests
     private static readonly string[] Three = ["consul-0", "consul-1", "consul-2"];
     private static readonly string[] Five = [.. Three, "consul-3", "consul-4"];
 
-    private static readonly Dictionary<string, (PetSetObservation Set, LeaderLoss? Loss, string Detail, string Fix)> Cases = new()
+    private static readonly Dictionary<
+        string,
+        (PetSetObservation Set, LeaderLoss? Loss, string Detail, string Fix)
+    > Cases = new()
     {
         ["all servers run"] = (
             Leaderless(3, [.. Three.Select(static name => Survivor(name, voters: Three))]),
@@ -17,7 +20,12 @@ public class LeaderDiagnosisTests
             "Wait-ConsulPetSet consul -For Leader"
         ),
         ["a repaired server runs for election"] = (
-            Leaderless(3, Survivor("consul-0", voters: Three), Survivor("consul-1", voters: ["consul-1"]), Empty("consul-2")),
+            Leaderless(
+                3,
+                Survivor("consul-0", voters: Three),
+                Survivor("consul-1", voters: ["consul-1"]),
+                Empty("consul-2")
+            ),
             LeaderLoss.Election,
             "electing",
             "Wait-ConsulPetSet consul -For Leader"
@@ -25,7 +33,8 @@ public class LeaderDiagnosisTests
         ["two of three are silent"] = (
             Leaderless(3, Survivor("consul-0", voters: Three)),
             LeaderLoss.ServersCanReturn,
-            "1 of 3 voters is running with its data. 2 are required. These servers can return with their data: consul-1, consul-2.",
+            "1 of 3 voters is running with its data. 2 are required. "
+                + "These servers can return with their data: consul-1, consul-2.",
             "Get-ConsulPet -PetSet consul"
         ),
         ["one is silent and one is empty"] = (
@@ -46,7 +55,8 @@ public class LeaderDiagnosisTests
                 Claims = [.. Five.Select(static (name, n) => Given.Claim($"data-{name}", n))],
             },
             LeaderLoss.ServersCanReturn,
-            "2 of 5 voters are running with their data. 3 are required. These servers can return with their data: consul-2, consul-3, consul-4.",
+            "2 of 5 voters are running with their data. 3 are required. "
+                + "These servers can return with their data: consul-2, consul-3, consul-4.",
             "Resize-ConsulPetSet consul -Replicas 5"
         ),
         ["the IDs of voters that were scaled away are unknown"] = (
@@ -65,7 +75,10 @@ public class LeaderDiagnosisTests
             "Get-ConsulPet -PetSet consul"
         ),
         ["servers do not find each other"] = (
-            Leaderless(3, [.. Three.Select(static name => Survivor(name, voters: Three) with { Alive = [Given.Id(name)] })]),
+            Leaderless(
+                3,
+                [.. Three.Select(static name => Survivor(name, voters: Three) with { Alive = [Given.Id(name)] })]
+            ),
             LeaderLoss.NotJoined,
             "are not connected: consul-0, consul-1, consul-2",
             "Repair-ConsulQuorum consul"
@@ -92,7 +105,12 @@ public class LeaderDiagnosisTests
             "Repair-ConsulQuorum consul"
         ),
         ["voters outside the set are unreachable"] = (
-            Leaderless(3, Survivor("consul-0", voters: ["consul-0", "vm-1", "vm-2"]), Empty("consul-1"), Empty("consul-2")),
+            Leaderless(
+                3,
+                Survivor("consul-0", voters: ["consul-0", "vm-1", "vm-2"]),
+                Empty("consul-1"),
+                Empty("consul-2")
+            ),
             LeaderLoss.ServersCanReturn,
             "data: vm-1, vm-2.",
             "Get-ConsulPet -PetSet consul"
@@ -113,13 +131,18 @@ public class LeaderDiagnosisTests
             "Get-ConsulPet -PetSet consul"
         ),
         ["a smaller set has kept volumes"] = (
-            Leaderless(3, Survivor("consul-0", voters: Three), Empty("consul-1"), Empty("consul-2")).Plus(Given.Claim("data-consul-3", 3)),
+            Leaderless(3, Survivor("consul-0", voters: Three), Empty("consul-1"), Empty("consul-2"))
+                .Plus(Given.Claim("data-consul-3", 3)),
             LeaderLoss.MajorityLost,
             "lost their data: consul-1, consul-2.",
             "Repair-ConsulQuorum consul"
         ),
         ["two clusters"] = (
-            Leaderless(3, Survivor("consul-0", voters: ["consul-0"]), Survivor("consul-1", 60, voters: ["consul-1", "consul-2"])),
+            Leaderless(
+                3,
+                Survivor("consul-0", voters: ["consul-0"]),
+                Survivor("consul-1", 60, voters: ["consul-1", "consul-2"])
+            ),
             LeaderLoss.TwoClusters,
             "two clusters: consul-0 and consul-1",
             "Repair-ConsulQuorum consul -WhatIf"
@@ -131,7 +154,15 @@ public class LeaderDiagnosisTests
             "Wait-ConsulPetSet consul -For Leader"
         ),
         ["a new set"] = (Leaderless(3, [.. Three.Select(Empty)]), null, string.Empty, string.Empty),
-        ["a leader"] = (Given.Healthy() with { Servers = [Survivor("consul-0", voters: Three)] }, null, string.Empty, string.Empty),
+        ["a leader"] = (
+            Given.Healthy() with
+            {
+                Servers = [Survivor("consul-0", voters: Three)],
+            },
+            null,
+            string.Empty,
+            string.Empty
+        ),
     };
 
     public static TheoryData<string> Names => [.. Cases.Keys];
@@ -147,7 +178,11 @@ public class LeaderDiagnosisTests
         Assert.Equal(fix, diagnosis?.Fix.Text(set.Workload) ?? string.Empty);
         if (diagnosis is not null)
         {
-            ConsulPetSetCheck check = CheckInput.Healthy(3).See(_ => set).Run().Single(static check => check.Name == "Leader");
+            ConsulPetSetCheck check = CheckInput
+                .Healthy(3)
+                .See(_ => set)
+                .Run()
+                .Single(static check => check.Name == "Leader");
             Assert.Equal((CheckResult.Failed, fix), (check.Result, check.Fix));
             Assert.Contains(fix, ConsulPreconditions.Refusal(set)!.RecommendedAction, StringComparison.Ordinal);
         }
@@ -157,16 +192,29 @@ public class LeaderDiagnosisTests
     [Fact]
     public void A_lost_majority_is_found_without_a_token()
     {
-        ObservedServer[] servers = [new() { Pod = "consul-0", Peers = 3 }, new() { Pod = "consul-1", Peers = 0 }, new() { Pod = "consul-2", Peers = 0 }];
+        ObservedServer[] servers =
+        [
+            new() { Pod = "consul-0", Peers = 3 },
+            new() { Pod = "consul-1", Peers = 0 },
+            new() { Pod = "consul-2", Peers = 0 },
+        ];
         Assert.Equal(LeaderLoss.MajorityLost, LeaderDiagnosis.Of(Leaderless(3, servers).NoConsul())?.Loss);
     }
 
-    /// <summary>Somebody has scaled a set that returns, and gossip has forgotten the last server. The others are not voters yet.</summary>
+    /// <summary>
+    /// Somebody has scaled a set that returns, and gossip has forgotten the last server. The others are not voters yet.
+    /// </summary>
     [Fact]
     public void Size_of_an_unfinished_operation_shows_which_volumes_voters_need()
     {
         OperationState resume = Given.State(OperationKind.Resume, new WorkloadShape(4, 0, false, "template"), to: 5);
-        PetSetObservation set = Leaderless(4, [.. Five[..4].Select(static name => Survivor(name, voters: ["consul-1", "consul-4"]) with { Members = [] })])
+        PetSetObservation set = Leaderless(
+                4,
+                [
+                    .. Five[..4]
+                        .Select(static name => Survivor(name, voters: ["consul-1", "consul-4"]) with { Members = [] }),
+                ]
+            )
             .Plus(Given.Claim("data-consul-4", 4))
             .Workload(workload => workload with { Operation = resume });
         Assert.Equal(new Suggestion.Resize(5), LeaderDiagnosis.Of(set)?.Fix);

@@ -20,15 +20,26 @@ public class PetNameTests
     [InlineData("consul-east-1", "consul", null)]
     [InlineData("Consul-1", "consul", null)]
     [InlineData("consul-٣", "consul", null)]
-    public void Ordinal_is_read_only_from_names_of_the_set(string pod, string set, int? ordinal) => Assert.Equal(ordinal, PetName.Ordinal(pod, set));
+    public void Ordinal_is_read_only_from_names_of_the_set(string pod, string set, int? ordinal) =>
+        Assert.Equal(ordinal, PetName.Ordinal(pod, set));
 
     [Fact]
     public void Every_ordinal_of_a_set_is_read()
     {
         foreach (int ordinal in Enumerable.Range(0, 1200))
         {
-            Assert.Equal(ordinal, PetName.Ordinal(string.Create(CultureInfo.InvariantCulture, $"consul-{ordinal}"), "consul"));
-            Assert.Equal(ordinal, PetName.ClaimOrdinal(string.Create(CultureInfo.InvariantCulture, $"data-consul-{ordinal}"), "data", "consul"));
+            Assert.Equal(
+                ordinal,
+                PetName.Ordinal(string.Create(CultureInfo.InvariantCulture, $"consul-{ordinal}"), "consul")
+            );
+            Assert.Equal(
+                ordinal,
+                PetName.ClaimOrdinal(
+                    string.Create(CultureInfo.InvariantCulture, $"data-consul-{ordinal}"),
+                    "data",
+                    "consul"
+                )
+            );
         }
     }
 
@@ -87,16 +98,21 @@ public class PetNameTests
             foreach (string b in names)
             {
                 int ab = Math.Sign(PetNameOrder.Instance.Compare(a, b));
-                Assert.True(ab == -Math.Sign(PetNameOrder.Instance.Compare(b, a)), $"seed {Seed}: '{a}', '{b}': not antisymmetric");
+                Assert.True(
+                    ab == -Math.Sign(PetNameOrder.Instance.Compare(b, a)),
+                    $"seed {Seed}: '{a}', '{b}': not antisymmetric"
+                );
                 Assert.True((ab == 0) == (a == b), $"seed {Seed}: '{a}', '{b}': equal only if the same");
                 foreach (string c in names)
                 {
-                    bool isTransitive = ab > 0 || PetNameOrder.Instance.Compare(b, c) > 0 || PetNameOrder.Instance.Compare(a, c) <= 0;
+                    bool isTransitive =
+                        ab > 0 || PetNameOrder.Instance.Compare(b, c) > 0 || PetNameOrder.Instance.Compare(a, c) <= 0;
                     Assert.True(isTransitive, $"seed {Seed}: '{a}' <= '{b}' <= '{c}', and not '{a}' <= '{c}'");
                 }
             }
         }
     }
 
-    private static string Name(Random random) => string.Concat(Enumerable.Range(0, random.Next(1, 6)).Select(_ => "ab-019"[random.Next(6)]));
+    private static string Name(Random random) =>
+        string.Concat(Enumerable.Range(0, random.Next(1, 6)).Select(_ => "ab-019"[random.Next(6)]));
 }

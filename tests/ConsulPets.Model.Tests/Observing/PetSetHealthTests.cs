@@ -13,15 +13,27 @@ public class PetSetHealthTests
             { "a missing image", PetSetStatus.Bootstrapping, "consul-1: ImagePullBackOff: no such image." },
             { "servers that join", PetSetStatus.Bootstrapping, "2 of 3 servers have joined." },
             { "an election", PetSetStatus.NoLeader, "The servers have not elected a leader." },
-            { "quorum lost", PetSetStatus.NoLeader, "Quorum is lost: 1 of 3 voters are healthy. 1 of 3 Pods are ready." },
+            {
+                "quorum lost",
+                PetSetStatus.NoLeader,
+                "Quorum is lost: 1 of 3 voters are healthy. 1 of 3 Pods are ready."
+            },
             { "an unhealthy voter", PetSetStatus.Degraded, "2 of 3 voters are healthy." },
             { "a returning server", PetSetStatus.Degraded, "consul-1 is not a voter yet." },
             { "two returning servers", PetSetStatus.Degraded, "2 servers are not voters yet." },
             { "a Pod that is not ready", PetSetStatus.Degraded, "2 of 3 Pods are ready." },
             { "a stopping Pod", PetSetStatus.Degraded, "2 of 3 Pods are ready." },
             { "an older revision", PetSetStatus.Updating, "2 of 3 servers run the newest revision." },
-            { "a change that Kubernetes has not processed", PetSetStatus.Updating, "0 of 3 servers run the newest revision." },
-            { "an unreadable Raft configuration", PetSetStatus.Unknown, "Cannot read the Raft configuration: permission denied." },
+            {
+                "a change that Kubernetes has not processed",
+                PetSetStatus.Updating,
+                "0 of 3 servers run the newest revision."
+            },
+            {
+                "an unreadable Raft configuration",
+                PetSetStatus.Unknown,
+                "Cannot read the Raft configuration: permission denied."
+            },
             {
                 "an unreadable Raft configuration and a Pod that is not ready",
                 PetSetStatus.Degraded,
@@ -37,8 +49,20 @@ public class PetSetHealthTests
             "scaled to zero" => Given.Healthy(0).NoConsul(),
             "a DaemonSet without a node" => Given.HealthyDaemonSet().NoConsul(),
             "no server responds" => Given.Healthy().NoConsul("connection refused"),
-            "nothing runs yet" => Pods(Given.Healthy().NoConsul(), static pod => pod with { Running = false, Ready = false }),
-            "a missing image" => Pods(Given.Healthy().NoConsul(), static pod => pod with { Running = false, Ready = false })
+            "nothing runs yet" => Pods(Given.Healthy().NoConsul(), static pod =>
+                pod with
+                {
+                    Running = false,
+                    Ready = false,
+                }
+            ),
+            "a missing image" => Pods(Given.Healthy().NoConsul(), static pod =>
+                    pod with
+                    {
+                        Running = false,
+                        Ready = false,
+                    }
+                )
                 .Pod("consul-1", static pod => pod with { Phase = "ImagePullBackOff", PhaseDetail = "no such image" }),
             "servers that join" => Given
                 .Healthy()
@@ -56,11 +80,16 @@ public class PetSetHealthTests
                 .Pod("consul-2", static pod => pod with { Ready = false }),
             "an unhealthy voter" => Given.Healthy().Unhealthy("consul-2"),
             "a returning server" => Given.Healthy().Peer("consul-1", static peer => peer with { IsVoter = false }),
-            "two returning servers" => Given.Healthy().Peer("consul-1", static peer => peer with { IsVoter = false }).Peer("consul-2", static _ => null),
+            "two returning servers" => Given
+                .Healthy()
+                .Peer("consul-1", static peer => peer with { IsVoter = false })
+                .Peer("consul-2", static _ => null),
             "a Pod that is not ready" => Given.Healthy().Pod("consul-1", static pod => pod with { Ready = false }),
             "a stopping Pod" => Given.Healthy().Pod("consul-1", static pod => pod with { Deleting = true }),
             "an older revision" => Given.Healthy().Outdated("consul-1"),
-            "a change that Kubernetes has not processed" => Given.Healthy().Workload(static workload => workload with { ControllerIsCurrent = false }),
+            "a change that Kubernetes has not processed" => Given
+                .Healthy()
+                .Workload(static workload => workload with { ControllerIsCurrent = false }),
             "an unreadable Raft configuration" => Given.Healthy().Denied("permission denied"),
             "an unreadable Raft configuration and a Pod that is not ready" => Given
                 .Healthy()
@@ -74,7 +103,12 @@ public class PetSetHealthTests
         };
 
     private static PetSetObservation Pods(PetSetObservation observation, Func<ObservedPod, ObservedPod> change) =>
-        (observation with { Pods = [.. observation.Pods.Select(change)] }).Workload(static workload => workload with { Created = Given.Now.AddHours(-1) });
+        (observation with { Pods = [.. observation.Pods.Select(change)] }).Workload(static workload =>
+            workload with
+            {
+                Created = Given.Now.AddHours(-1),
+            }
+        );
 
     [Theory]
     [MemberData(nameof(Statuses))]
@@ -103,7 +137,14 @@ public class PetSetHealthTests
     {
         ConsulPetSet set = Given
             .Healthy()
-            .Consul(static consul => consul with { Peers = null, Health = null, Problem = "lacks permission 'operator:read'" })
+            .Consul(static consul =>
+                consul with
+                {
+                    Peers = null,
+                    Health = null,
+                    Problem = "lacks permission 'operator:read'",
+                }
+            )
             .ToPetSet();
         Assert.NotEqual(PetSetStatus.Bootstrapping, set.Status);
     }
@@ -115,7 +156,10 @@ public class PetSetHealthTests
     {
         PetSetObservation observation = hasReport
             ? Given.Healthy().Unhealthy("consul-1")
-            : Given.Healthy().Is("consul-1", ConsulMemberStatus.Failed).Consul(static consul => consul with { Health = null });
+            : Given
+                .Healthy()
+                .Is("consul-1", ConsulMemberStatus.Failed)
+                .Consul(static consul => consul with { Health = null });
         Assert.Equal(new RaftQuorum(3, 2), observation.Consul!.Quorum);
     }
 
@@ -129,8 +173,12 @@ public class PetSetHealthTests
 
     [Fact]
     public void Non_voters_do_not_count() =>
-        Assert.Equal(new RaftQuorum(2, 2), Given.Healthy().Peer("consul-2", static peer => peer with { IsVoter = false }).Consul!.Quorum);
+        Assert.Equal(
+            new RaftQuorum(2, 2),
+            Given.Healthy().Peer("consul-2", static peer => peer with { IsVoter = false }).Consul!.Quorum
+        );
 
     [Fact]
-    public void Quorum_is_unknown_without_a_Raft_configuration() => Assert.Null((Given.Healthy().Consul! with { Peers = null }).Quorum);
+    public void Quorum_is_unknown_without_a_Raft_configuration() =>
+        Assert.Null((Given.Healthy().Consul! with { Peers = null }).Quorum);
 }

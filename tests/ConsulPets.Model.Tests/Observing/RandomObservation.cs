@@ -5,8 +5,25 @@ namespace ConsulPets.Model.Tests.Observing;
 /// <summary>Random observations. They can contradict themselves.</summary>
 internal static class RandomObservation
 {
-    private static readonly string[] Cattle = ["cattle-bcdfg", "cattle-hjklm", "cattle-npqrs", "cattle-wkhkr", "cattle-24567"];
-    private static readonly string[] Strangers = ["vm-1", "other-3", "consul-01", "consul-x", "cattle-aeiou", "cattle-bcdf", "consul-east-4", "web-7"];
+    private static readonly string[] Cattle =
+    [
+        "cattle-bcdfg",
+        "cattle-hjklm",
+        "cattle-npqrs",
+        "cattle-wkhkr",
+        "cattle-24567",
+    ];
+    private static readonly string[] Strangers =
+    [
+        "vm-1",
+        "other-3",
+        "consul-01",
+        "consul-x",
+        "cattle-aeiou",
+        "cattle-bcdf",
+        "consul-east-4",
+        "web-7",
+    ];
 
     public static void ForEach(int count, Action<PetSetObservation> check)
     {
@@ -19,7 +36,10 @@ internal static class RandomObservation
             }
             catch (Exception exception)
             {
-                throw new InvalidOperationException(string.Create(CultureInfo.InvariantCulture, $"seed {seed}: {exception.Message}"), exception);
+                throw new InvalidOperationException(
+                    string.Create(CultureInfo.InvariantCulture, $"seed {seed}: {exception.Message}"),
+                    exception
+                );
             }
         }
     }
@@ -34,7 +54,14 @@ internal static class RandomObservation
             HostNetwork = random.Next(5) == 0,
             ControllerIsCurrent = random.Next(6) != 0,
         };
-        string[] own = isDaemonSet ? Cattle : [.. Enumerable.Range(0, 8).Select(static n => string.Create(CultureInfo.InvariantCulture, $"consul-{n}"))];
+        string[] own = isDaemonSet
+            ? Cattle
+            :
+            [
+                .. Enumerable
+                    .Range(0, 8)
+                    .Select(static n => string.Create(CultureInfo.InvariantCulture, $"consul-{n}")),
+            ];
         string[] names = [.. own, .. Strangers];
         ObservedPod[] pods =
         [
@@ -64,7 +91,12 @@ internal static class RandomObservation
                     .. Enumerable
                         .Range(0, 8)
                         .Where(_ => random.Next(2) == 0)
-                        .Select(n => Given.Claim(string.Create(CultureInfo.InvariantCulture, $"data-consul-{n}"), n) with { Deleting = random.Next(6) == 0 }),
+                        .Select(n =>
+                            Given.Claim(string.Create(CultureInfo.InvariantCulture, $"data-consul-{n}"), n) with
+                            {
+                                Deleting = random.Next(6) == 0,
+                            }
+                        ),
                 ],
             Consul = random.Next(8) == 0 ? null : Consul(random, names),
         };
@@ -76,7 +108,14 @@ internal static class RandomObservation
         [
             .. names
                 .Where(_ => random.Next(2) == 0)
-                .Select(name => Given.Member(name, (ConsulMemberStatus)random.Next(5), random.Next(5) == 0 ? Id(random, names) : null, Address(random))),
+                .Select(name =>
+                    Given.Member(
+                        name,
+                        (ConsulMemberStatus)random.Next(5),
+                        random.Next(5) == 0 ? Id(random, names) : null,
+                        Address(random)
+                    )
+                ),
         ];
         string[] peers = [.. names.Where(_ => random.Next(3) == 0)];
         int leader = random.Next(-1, peers.Length);
@@ -91,7 +130,9 @@ internal static class RandomObservation
                     [
                         .. names
                             .Where(_ => random.Next(3) == 0)
-                            .Select(name => Given.Member($"{name}.dc1", (ConsulMemberStatus)random.Next(5), Given.Id(name))),
+                            .Select(name =>
+                                Given.Member($"{name}.dc1", (ConsulMemberStatus)random.Next(5), Given.Id(name))
+                            ),
                     ],
             Peers =
                 random.Next(8) == 0
@@ -107,12 +148,21 @@ internal static class RandomObservation
                         ),
                     ],
             PeersAreStale = random.Next(6) == 0,
-            Health = random.Next(4) == 0 ? null : [.. peers.Where(_ => random.Next(6) != 0).Select(name => Given.Health(name, random.Next(3) != 0))],
+            Health =
+                random.Next(4) == 0
+                    ? null
+                    :
+                    [
+                        .. peers
+                            .Where(_ => random.Next(6) != 0)
+                            .Select(name => Given.Health(name, random.Next(3) != 0)),
+                    ],
             FilteredByAcls = random.Next(6) == 0,
         };
     }
 
     private static string Id(Random random, string[] names) => Given.Id(names[random.Next(names.Length)]);
 
-    private static string Address(Random random) => string.Create(CultureInfo.InvariantCulture, $"10.244.0.{random.Next(6)}");
+    private static string Address(Random random) =>
+        string.Create(CultureInfo.InvariantCulture, $"10.244.0.{random.Next(6)}");
 }

@@ -5,7 +5,9 @@ public class ServerMatcherTests
     [Fact]
     public void Peer_and_health_match_by_node_ID_if_the_addresses_differ()
     {
-        PetSetObservation observation = Given.Healthy().Member("consul-1", static member => member with { Address = "192.168.1.7" });
+        PetSetObservation observation = Given
+            .Healthy()
+            .Member("consul-1", static member => member with { Address = "192.168.1.7" });
         var matcher = new ServerMatcher(observation);
         ObservedMember? member = matcher.Member(observation.Pods[1]);
         Assert.Equal("consul-1", member?.Name);
@@ -37,7 +39,8 @@ public class ServerMatcherTests
         Assert.Equal("blue", new ServerMatcher(observation).Member(observation.Pods[1])?.Name);
     }
 
-    // Seen without a readiness probe: the Pod was replaced within a second, and gossip still reported the old agent as alive.
+    // Seen without a readiness probe: the Pod was replaced within a second, and gossip still reported the old agent as
+    // alive.
     [Theory]
     [InlineData(ConsulMemberStatus.Alive, "10.244.7.7", "new-id", "10.244.7.7", false)]
     [InlineData(ConsulMemberStatus.Alive, "10.244.7.7", "consul-1-id", "10.244.7.7", false)]
@@ -45,12 +48,25 @@ public class ServerMatcherTests
     [InlineData(ConsulMemberStatus.Alive, "10.244.7.7", null, null, true)]
     [InlineData(ConsulMemberStatus.Failed, "10.244.7.7", "new-id", "10.244.7.7", true)]
     [InlineData(ConsulMemberStatus.Alive, null, "new-id", "10.244.1.1", true)]
-    public void Member_of_the_previous_Pod_does_not_match(ConsulMemberStatus status, string? podIP, string? agentNodeId, string? agentAddress, bool isJoined)
+    public void Member_of_the_previous_Pod_does_not_match(
+        ConsulMemberStatus status,
+        string? podIP,
+        string? agentNodeId,
+        string? agentAddress,
+        bool isJoined
+    )
     {
         PetSetObservation observation = Given
             .Healthy()
             .Member("consul-1", member => Given.Member("consul-1", status, id: "consul-1-id", address: member.Address));
-        observation = observation.Pod("consul-1", pod => pod with { PodIP = podIP ?? pod.PodIP, AgentNodeId = agentNodeId, AgentAddress = agentAddress });
+        observation = observation.Pod("consul-1", pod =>
+            pod with
+            {
+                PodIP = podIP ?? pod.PodIP,
+                AgentNodeId = agentNodeId,
+                AgentAddress = agentAddress,
+            }
+        );
         Assert.Equal(isJoined ? "consul-1" : null, new ServerMatcher(observation).Member(observation.Pods[1])?.Name);
     }
 
@@ -93,7 +109,10 @@ public class ServerMatcherTests
     [Fact]
     public void Roles_come_from_the_Raft_configuration()
     {
-        PetSetObservation observation = Given.Healthy(4).Peer("consul-2", static peer => peer with { IsVoter = false }).Peer("consul-3", static _ => null);
+        PetSetObservation observation = Given
+            .Healthy(4)
+            .Peer("consul-2", static peer => peer with { IsVoter = false })
+            .Peer("consul-3", static _ => null);
         var matcher = new ServerMatcher(observation);
         Assert.Equal(
             [RaftRole.Leader, RaftRole.Voter, RaftRole.NonVoter, RaftRole.None],
@@ -125,13 +144,18 @@ public class ServerMatcherTests
                             [
                                 .. new[] { "a-0", "a-1", "a-2", "b-0" }
                                     .Where(_ => random.Next(2) == 0)
-                                    .Select(name => Given.Member(name, (ConsulMemberStatus)random.Next(5), id: $"{name}-{view}")),
+                                    .Select(name =>
+                                        Given.Member(name, (ConsulMemberStatus)random.Next(5), id: $"{name}-{view}")
+                                    ),
                             ]
                     ),
             ];
             IReadOnlyList<ObservedMember> merged = GossipViews.Merge(views);
             ObservedMember[] all = [.. views.SelectMany(static view => view)];
-            Assert.Equal(all.Select(static member => member.Name).Distinct(), merged.Select(static member => member.Name));
+            Assert.Equal(
+                all.Select(static member => member.Name).Distinct(),
+                merged.Select(static member => member.Name)
+            );
             Assert.All(merged, member =>
             {
                 ObservedMember[] same = [.. all.Where(other => other.Name == member.Name)];

@@ -19,8 +19,19 @@ public class ServerRoomTests
     [InlineData(440, 523, 560, "450MiB", "", false)]
     [InlineData(269, 488, 560, "", "25", true)]
     [InlineData(100, 900, 1024, "", "off", false)]
-    public void Read_needs_room_above_what_the_garbage_collector_allows(long heap, long reserved, long limit, string soft, string percent, bool fits) =>
-        Assert.Equal(fits, Room(heap, reserved).Spare(MemoryLimit.Of(limit * Mi, name => name == "GOGC" ? percent : soft)) >= Catalog.Memory);
+    public void Read_needs_room_above_what_the_garbage_collector_allows(
+        long heap,
+        long reserved,
+        long limit,
+        string soft,
+        string percent,
+        bool fits
+    ) =>
+        Assert.Equal(
+            fits,
+            Room(heap, reserved).Spare(MemoryLimit.Of(limit * Mi, name => name == "GOGC" ? percent : soft))
+                >= Catalog.Memory
+        );
 
     [Fact]
     public void Small_reads_add_up_before_the_metrics_show_them()
@@ -46,7 +57,8 @@ public class ServerRoomTests
     }
 
     [Fact]
-    public void Full_server_still_returns_a_short_list() => Assert.True(Room(450, 550).Spare(new(560 * Mi)) >= new ReadSize(100_000).Memory);
+    public void Full_server_still_returns_a_short_list() =>
+        Assert.True(Room(450, 550).Spare(new(560 * Mi)) >= new ReadSize(100_000).Memory);
 
     [Fact]
     public void Suggested_limit_has_room_for_any_number_of_reads()

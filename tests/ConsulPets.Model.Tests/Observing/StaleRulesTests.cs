@@ -17,10 +17,21 @@ public class StaleRulesTests
     [InlineData("consul-03", ConsulMemberStatus.Failed, false)]
     [InlineData("consul-east-3", ConsulMemberStatus.Failed, false)]
     [InlineData("vm-3", ConsulMemberStatus.Failed, false)]
-    public void A_dead_member_is_stale_if_the_set_does_not_use_its_ordinal(string name, ConsulMemberStatus status, bool isStale)
+    public void A_dead_member_is_stale_if_the_set_does_not_use_its_ordinal(
+        string name,
+        ConsulMemberStatus status,
+        bool isStale
+    )
     {
-        PetSetObservation observation = Given.Healthy().WithoutPod("consul-2").Member("consul-2", static _ => null).Plus(Given.Member(name, status));
-        Assert.Equal(isStale ? [(StalePetKind.Member, name)] : [], StaleRules.Find(observation).Select(static stale => (stale.Kind, stale.Name)));
+        PetSetObservation observation = Given
+            .Healthy()
+            .WithoutPod("consul-2")
+            .Member("consul-2", static _ => null)
+            .Plus(Given.Member(name, status));
+        Assert.Equal(
+            isStale ? [(StalePetKind.Member, name)] : [],
+            StaleRules.Find(observation).Select(static stale => (stale.Kind, stale.Name))
+        );
     }
 
     [Theory]
@@ -28,7 +39,11 @@ public class StaleRulesTests
     [InlineData("cattle-wkhkr", true, false)]
     [InlineData("cattle-aeiou", false, false)]
     [InlineData("worker-1", true, false)]
-    public void A_dead_member_of_a_DaemonSet_is_stale_unless_it_uses_the_host_network(string name, bool hostNetwork, bool isStale)
+    public void A_dead_member_of_a_DaemonSet_is_stale_unless_it_uses_the_host_network(
+        string name,
+        bool hostNetwork,
+        bool isStale
+    )
     {
         PetSetObservation observation = Given
             .HealthyDaemonSet("cattle-bcdfg")
@@ -41,14 +56,24 @@ public class StaleRulesTests
     public void A_client_is_never_stale() =>
         Assert.Empty(
             StaleRules.Find(
-                Given.Healthy().Plus(Given.Member("consul-7", ConsulMemberStatus.Failed) with { Tags = new Dictionary<string, string> { ["role"] = "node" } })
+                Given
+                    .Healthy()
+                    .Plus(
+                        Given.Member("consul-7", ConsulMemberStatus.Failed) with
+                        {
+                            Tags = new Dictionary<string, string> { ["role"] = "node" },
+                        }
+                    )
             )
         );
 
     [Fact]
     public void Servers_of_another_set_with_the_same_name_are_not_stale()
     {
-        PetSetObservation observation = Given.Healthy().Plus(Given.Member("consul-3")).Plus(Given.Member("consul-4", ConsulMemberStatus.Failed));
+        PetSetObservation observation = Given
+            .Healthy()
+            .Plus(Given.Member("consul-3"))
+            .Plus(Given.Member("consul-4", ConsulMemberStatus.Failed));
         Assert.Empty(StaleRules.Find(observation));
         Assert.NotEmpty(StaleRules.Find(observation, own: [Given.Id("consul-4")]));
         Assert.NotEmpty(StaleRules.Find(observation.Is("consul-3", ConsulMemberStatus.Failed)));
@@ -66,7 +91,9 @@ public class StaleRulesTests
             .Peer("consul-1", static peer => peer with { IsLeader = true });
         Assert.Equal(
             ["consul-0", "data-consul-0"],
-            StaleRules.Find(observation with { Pods = [.. observation.Pods, Given.Pod("consul-3")] }).Select(static stale => stale.Name)
+            StaleRules
+                .Find(observation with { Pods = [.. observation.Pods, Given.Pod("consul-3")] })
+                .Select(static stale => stale.Name)
         );
     }
 
@@ -91,7 +118,12 @@ public class StaleRulesTests
                 .NoLeader()
                 .Consul(static consul => consul with { PeersAreStale = false })
                 .Plus(Given.Peer("(unknown)", leader: true, id: "gone")),
-            "healthy" => stale.Consul(static consul => consul with { Health = [.. consul.Health!, new ObservedServerHealth("gone", true, true, null)] }),
+            "healthy" => stale.Consul(static consul =>
+                consul with
+                {
+                    Health = [.. consul.Health!, new ObservedServerHealth("gone", true, true, null)],
+                }
+            ),
             "known to gossip" => stale.Plus(Given.Member("vm-1", ConsulMemberStatus.Failed, id: "gone")),
             "read without a leader" => stale.Consul(static consul => consul with { PeersAreStale = true }),
             "no leader" => stale.NoLeader().Consul(static consul => consul with { PeersAreStale = false }),
@@ -100,7 +132,12 @@ public class StaleRulesTests
             "filtered" => stale.Consul(static consul => consul with { FilteredByAcls = true }),
             _ => throw new ArgumentException(state, nameof(state)),
         };
-        Assert.Equal(isStale, StaleRules.Find(observation).Any(static found => found.Kind == StalePetKind.RaftPeer && found.NodeId == "gone"));
+        Assert.Equal(
+            isStale,
+            StaleRules
+                .Find(observation)
+                .Any(static found => found.Kind == StalePetKind.RaftPeer && found.NodeId == "gone")
+        );
     }
 
     [Theory]
@@ -109,10 +146,20 @@ public class StaleRulesTests
     [InlineData("consul-4.dc2", ConsulMemberStatus.Failed, false)]
     [InlineData("consul-1.dc1", ConsulMemberStatus.Failed, false)]
     [InlineData("consul-3.dc1", ConsulMemberStatus.Failed, false)] // its LAN member is listed instead
-    public void A_WAN_member_is_stale_if_the_LAN_pool_does_not_contain_it(string name, ConsulMemberStatus status, bool isStale)
+    public void A_WAN_member_is_stale_if_the_LAN_pool_does_not_contain_it(
+        string name,
+        ConsulMemberStatus status,
+        bool isStale
+    )
     {
-        PetSetObservation observation = Given.Healthy().Plus(Given.Member("consul-3", ConsulMemberStatus.Left)).PlusWan(Given.Member(name, status));
-        Assert.Equal(isStale, StaleRules.Find(observation).Any(stale => stale.Kind == StalePetKind.WanMember && stale.Name == name));
+        PetSetObservation observation = Given
+            .Healthy()
+            .Plus(Given.Member("consul-3", ConsulMemberStatus.Left))
+            .PlusWan(Given.Member(name, status));
+        Assert.Equal(
+            isStale,
+            StaleRules.Find(observation).Any(stale => stale.Kind == StalePetKind.WanMember && stale.Name == name)
+        );
     }
 
     [Fact]
@@ -131,16 +178,30 @@ public class StaleRulesTests
 
         // A voter that somebody has scaled away, a voter that gossip does not know, and a resize that needs the volume.
         Assert.DoesNotContain(
-            StaleRules.Find(observation.Plus(Given.Peer("consul-3")).Plus(Given.Member("consul-3", ConsulMemberStatus.Failed))),
+            StaleRules.Find(
+                observation.Plus(Given.Peer("consul-3")).Plus(Given.Member("consul-3", ConsulMemberStatus.Failed))
+            ),
             static stale => stale.Kind == StalePetKind.Volume
         );
-        Assert.DoesNotContain(StaleRules.Find(observation.Plus(Given.Peer("(unknown)"))), static stale => stale.Kind == StalePetKind.Volume);
-        Assert.Empty(CheckInput.Of(observation).Unfinished(OperationKind.Resize, 3, 5).Look is var resized ? StaleRules.Find(resized) : []);
+        Assert.DoesNotContain(StaleRules.Find(observation.Plus(Given.Peer("(unknown)"))), static stale =>
+            stale.Kind == StalePetKind.Volume
+        );
+        Assert.Empty(
+            CheckInput.Of(observation).Unfinished(OperationKind.Resize, 3, 5).Look is var resized
+                ? StaleRules.Find(resized)
+                : []
+        );
     }
 
     [Fact]
     public void The_volumes_of_a_suspended_set_are_not_stale() =>
-        Assert.Empty(StaleRules.Find((Given.Healthy() with { Pods = [] }).Workload(static workload => workload with { Replicas = 0 }).NoConsul()));
+        Assert.Empty(
+            StaleRules.Find(
+                (Given.Healthy() with { Pods = [] })
+                    .Workload(static workload => workload with { Replicas = 0 })
+                    .NoConsul()
+            )
+        );
 
     [Fact]
     public void Nothing_that_can_return_is_stale() => RandomObservation.ForEach(20000, static observation =>
@@ -175,12 +236,16 @@ public class StaleRulesTests
             return;
         }
 
-        ObservedMember found = (stale.Kind == StalePetKind.Member ? consul.Members : consul.WanMembers!).Single(candidate => candidate.Name == stale.Name);
+        ObservedMember found = (stale.Kind == StalePetKind.Member ? consul.Members : consul.WanMembers!).Single(
+            candidate => candidate.Name == stale.Name
+        );
         string name = stale.Kind == StalePetKind.Member ? stale.Name : stale.Name[..^".dc1".Length];
         Assert.Contains(found.Status, Gone);
         Assert.False(IsWanted(name, workload), $"{name} is wanted");
         Assert.True(IsOwnNaming(name, workload), $"{name} is not this set's naming");
-        Assert.DoesNotContain(observation.Pods, pod => pod.Name == name || (stale.Kind == StalePetKind.Member && pod.AgentNodeId == found.NodeId));
+        Assert.DoesNotContain(observation.Pods, pod =>
+            pod.Name == name || (stale.Kind == StalePetKind.Member && pod.AgentNodeId == found.NodeId)
+        );
     }
 
     private static bool IsOwnNaming(string name, ObservedWorkload workload) =>
@@ -190,7 +255,9 @@ public class StaleRulesTests
 
     private static bool IsWanted(string name, ObservedWorkload workload) =>
         workload.Kind == PetSetKind.StatefulSet
-        && Enumerable.Range(workload.FirstOrdinal, workload.Replicas).Any(ordinal => name == FormattableString.Invariant($"consul-{ordinal}"));
+        && Enumerable
+            .Range(workload.FirstOrdinal, workload.Replicas)
+            .Any(ordinal => name == FormattableString.Invariant($"consul-{ordinal}"));
 
     [Fact]
     public void A_stale_peer_with_the_name_of_a_server_is_listed_by_its_ID()
@@ -205,31 +272,49 @@ public class StaleRulesTests
         {
             PetSetObservation first = RandomObservation.Make(new Random(second.Pods.Count + second.Claims.Count));
             first = first with { Taken = Given.Now.AddSeconds(-7), Workload = second.Workload };
-            string[] both = [.. Keys(StaleRules.Find(first)).Intersect(Keys(StaleRules.Find(second))).Order(StringComparer.Ordinal)];
+            string[] both =
+            [
+                .. Keys(StaleRules.Find(first)).Intersect(Keys(StaleRules.Find(second))).Order(StringComparer.Ordinal),
+            ];
             IReadOnlyList<StalePet> confirmed = StaleRules.Confirm(first, second);
             Assert.Equal(both, Keys(confirmed).Order(StringComparer.Ordinal));
             Assert.All(confirmed, static stale => Assert.Equal("2 observations, 7 s apart", stale.Evidence));
-            Assert.Empty(StaleRules.Confirm(first.Workload(static workload => workload with { Uid = "another" }), second));
+            Assert.Empty(
+                StaleRules.Confirm(first.Workload(static workload => workload with { Uid = "another" }), second)
+            );
         });
 
-    private static IEnumerable<string> Keys(IEnumerable<StalePet> found) => found.Select(static stale => $"{stale.Kind} {stale.Name} {stale.NodeId}");
+    private static IEnumerable<string> Keys(IEnumerable<StalePet> found) =>
+        found.Select(static stale => $"{stale.Kind} {stale.Name} {stale.NodeId}");
 
     [Fact]
     public void A_member_with_another_ID_in_the_second_observation_is_not_confirmed()
     {
         PetSetObservation first = Given.Healthy().Plus(Given.Member("consul-3", ConsulMemberStatus.Failed, id: "one"));
         Assert.Single(StaleRules.Confirm(first, first));
-        Assert.Empty(StaleRules.Confirm(first, Given.Healthy().Plus(Given.Member("consul-3", ConsulMemberStatus.Failed, id: "two"))));
+        Assert.Empty(
+            StaleRules.Confirm(
+                first,
+                Given.Healthy().Plus(Given.Member("consul-3", ConsulMemberStatus.Failed, id: "two"))
+            )
+        );
     }
 
     [Fact]
     public void A_finding_contains_its_location_and_reason()
     {
-        StalePet stale = Assert.Single(StaleRules.Find(Given.Healthy().Plus(Given.Member("consul-3", ConsulMemberStatus.Left, address: "10.0.0.3"))));
+        StalePet stale = Assert.Single(
+            StaleRules.Find(
+                Given.Healthy().Plus(Given.Member("consul-3", ConsulMemberStatus.Left, address: "10.0.0.3"))
+            )
+        );
         Assert.Equal(
             ("consul", "default", "kind", "10.0.0.3:8301", Given.Id("consul-3")),
             (stale.PetSet, stale.Namespace, stale.Context, stale.Address, stale.NodeId)
         );
-        Assert.Equal(("left, and no Pod has its name", "1 observation", "Left"), (stale.Reason, stale.Evidence, stale.MemberStatus));
+        Assert.Equal(
+            ("left, and no Pod has its name", "1 observation", "Left"),
+            (stale.Reason, stale.Evidence, stale.MemberStatus)
+        );
     }
 }

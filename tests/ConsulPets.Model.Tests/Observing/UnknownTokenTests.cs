@@ -2,7 +2,9 @@ namespace ConsulPets.Model.Tests.Observing;
 
 public class UnknownTokenTests
 {
-    /// <summary>An election can end between two requests, and a Helm release without ACLs has no Secret with a token.</summary>
+    /// <summary>
+    /// An election can end between two requests, and a Helm release without ACLs has no Secret with a token.
+    /// </summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -10,7 +12,12 @@ public class UnknownTokenTests
     {
         PetSetObservation set = Given.Healthy().NoLeader();
         ObservedServer[] servers = [GivenServers.Survivor("consul-0") with { Leader = "elected" }];
-        Assert.Equal(isRejected, UnknownToken.Explain(set.Consul! with { IsTokenUnknown = isRejected }, servers, set.Pods, "no Secret", Given.Now)!.IsDenied);
+        Assert.Equal(
+            isRejected,
+            UnknownToken
+                .Explain(set.Consul! with { IsTokenUnknown = isRejected }, servers, set.Pods, "no Secret", Given.Now)!
+                .IsDenied
+        );
     }
 
     [Fact]
@@ -22,10 +29,24 @@ public class UnknownTokenTests
             .Pod("consul-0", static pod =>
                 pod with
                 {
-                    Containers = [new(pod.Container, Ready: false, Given.Now.AddSeconds(-5), Restarts: 1, MemoryLimit: null, End: null)],
+                    Containers =
+                    [
+                        new(
+                            pod.Container,
+                            Ready: false,
+                            Given.Now.AddSeconds(-5),
+                            Restarts: 1,
+                            MemoryLimit: null,
+                            End: null
+                        ),
+                    ],
                 }
             );
         ObservedServer[] servers = [GivenServers.Survivor("consul-0") with { Leader = "elected" }];
-        Assert.False(UnknownToken.Explain(set.Consul! with { IsTokenUnknown = true }, servers, set.Pods, "unknown", Given.Now)!.IsDenied);
+        Assert.False(
+            UnknownToken
+                .Explain(set.Consul! with { IsTokenUnknown = true }, servers, set.Pods, "unknown", Given.Now)!
+                .IsDenied
+        );
     }
 }

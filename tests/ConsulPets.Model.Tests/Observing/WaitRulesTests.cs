@@ -8,11 +8,16 @@ public class WaitRulesTests
             "healthy" => Given.Healthy(),
             "no agent" => Given.Healthy().NoConsul("consul-0: refused"),
             "no agent and no reason" => Given.Healthy().NoConsul(),
-            "no agent, pods start" => Given.Healthy().NoConsul("no pod's Consul runs yet").Pod("consul-1", static pod => pod with { Ready = false }),
+            "no agent, pods start" => Given
+                .Healthy()
+                .NoConsul("no pod's Consul runs yet")
+                .Pod("consul-1", static pod => pod with { Ready = false }),
             "no leader" => Given.Healthy().NoLeader(),
             "scaled to zero" => Given.Healthy(0).NoConsul(),
             "leader only" => Given.Healthy().Unhealthy("consul-1", "consul-2"),
-            "quorum of a smaller configuration" => Given.Healthy().Consul(static consul => consul with { Peers = [consul.Peers![0]] }),
+            "quorum of a smaller configuration" => Given
+                .Healthy()
+                .Consul(static consul => consul with { Peers = [consul.Peers![0]] }),
             "one unhealthy" => Given.Healthy().Unhealthy("consul-2"),
             "not current" => Given.Healthy().Workload(static workload => workload with { ControllerIsCurrent = false }),
             "a pod too few" => Given.Healthy().WithoutPod("consul-2"),
@@ -20,7 +25,14 @@ public class WaitRulesTests
             "a pod too many" => Given.Healthy().Plus(Given.Pod("consul-3")),
             "stuck" => Given
                 .Healthy()
-                .Pod("consul-1", static pod => pod with { Ready = false, Phase = "CrashLoopBackOff", PhaseDetail = "the container ended with code 1" }),
+                .Pod("consul-1", static pod =>
+                    pod with
+                    {
+                        Ready = false,
+                        Phase = "CrashLoopBackOff",
+                        PhaseDetail = "the container ended with code 1",
+                    }
+                ),
             "not ready" => Given.Healthy().Pod("consul-1", static pod => pod with { Ready = false, Phase = "Pending" }),
             "no member" => Given.Healthy().Member("consul-1", static _ => null),
             "failed" => Given.Healthy().Is("consul-1", ConsulMemberStatus.Failed),
@@ -41,8 +53,16 @@ public class WaitRulesTests
     [InlineData(WaitCondition.Leader, "no agent and no reason", "Consul is starting")]
     [InlineData(WaitCondition.Leader, "no agent, pods start", "2 of 3 Pods are ready; no pod's Consul runs yet")]
     [InlineData(WaitCondition.Leader, "no leader", "Raft has no leader yet")]
-    [InlineData(WaitCondition.Leader, "scaled to zero", "the set is suspended (to start it, run Resume-ConsulPetSet consul)")]
-    [InlineData(WaitCondition.Stable, "scaled to zero", "the set is suspended (to start it, run Resume-ConsulPetSet consul)")]
+    [InlineData(
+        WaitCondition.Leader,
+        "scaled to zero",
+        "the set is suspended (to start it, run Resume-ConsulPetSet consul)"
+    )]
+    [InlineData(
+        WaitCondition.Stable,
+        "scaled to zero",
+        "the set is suspended (to start it, run Resume-ConsulPetSet consul)"
+    )]
     [InlineData(WaitCondition.Quorum, "healthy", "")]
     [InlineData(WaitCondition.Quorum, "one unhealthy", "")]
     [InlineData(WaitCondition.Quorum, "no leader", "Raft has no leader yet")]
@@ -55,7 +75,11 @@ public class WaitRulesTests
     [InlineData(WaitCondition.Stable, "a pod too few", "2 of 3 Pods exist")]
     [InlineData(WaitCondition.Stable, "a pod ends", "2 of 3 Pods exist")]
     [InlineData(WaitCondition.Stable, "a pod too many", "4 of 3 Pods exist")]
-    [InlineData(WaitCondition.Stable, "stuck", "consul-1 is not ready: CrashLoopBackOff: the container ended with code 1")]
+    [InlineData(
+        WaitCondition.Stable,
+        "stuck",
+        "consul-1 is not ready: CrashLoopBackOff: the container ended with code 1"
+    )]
     [InlineData(WaitCondition.Stable, "not ready", "consul-1 is not ready (Pending)")]
     [InlineData(WaitCondition.Stable, "no member", "consul-1 is not in gossip yet")]
     [InlineData(WaitCondition.Stable, "failed", "consul-1 is not alive in gossip (failed)")]
@@ -80,7 +104,11 @@ public class WaitRulesTests
     {
         PetSetObservation observation = Make("scaled to zero");
         observation = observation with { Workload = observation.Workload with { Scope = new("demo") } };
-        Assert.EndsWith("Resume-ConsulPetSet consul -Namespace demo)", WaitRules.Judge(WaitCondition.Leader, observation).Missing, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "Resume-ConsulPetSet consul -Namespace demo)",
+            WaitRules.Judge(WaitCondition.Leader, observation).Missing,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -93,7 +121,10 @@ public class WaitRulesTests
                     .Select(condition => WaitRules.Judge(condition, observation)),
             ];
             Assert.All(verdicts, static verdict => Assert.Equal(verdict.IsMet, verdict.Missing.Length == 0));
-            Assert.Equal(verdicts.Select(static verdict => verdict.IsMet), verdicts.Select(static verdict => verdict.IsMet).OrderDescending());
+            Assert.Equal(
+                verdicts.Select(static verdict => verdict.IsMet),
+                verdicts.Select(static verdict => verdict.IsMet).OrderDescending()
+            );
         });
 
     [Theory]
@@ -118,7 +149,9 @@ public class WaitRulesTests
             "failed" => Make(state).Unhealthy("consul-1"),
             "a pod too few" or "a pod ends" => Make(state).Unhealthy("consul-2"),
             "no health" => Given.Healthy().Consul(static consul => consul with { Health = null }),
-            "no leader and no quorum" => Make("no leader").Is("consul-1", ConsulMemberStatus.Failed).WithoutPod("consul-2"),
+            "no leader and no quorum" => Make("no leader")
+                .Is("consul-1", ConsulMemberStatus.Failed)
+                .WithoutPod("consul-2"),
             "never bootstrapped" => Make("no leader").Consul(static consul => consul with { Peers = [] }),
             "denied" => Given.Healthy().Consul(static consul => consul with { Health = null, IsDenied = true }),
             _ => Make(state),
@@ -131,7 +164,17 @@ public class WaitRulesTests
     {
         PetSetObservation set = Given
             .Healthy()
-            .Consul(static consul => consul with { Health = [Given.Health("consul-0"), Given.Health("consul-1"), Given.Health("consul-2", voter: false)] });
+            .Consul(static consul =>
+                consul with
+                {
+                    Health =
+                    [
+                        Given.Health("consul-0"),
+                        Given.Health("consul-1"),
+                        Given.Health("consul-2", voter: false),
+                    ],
+                }
+            );
         Assert.False(WaitRules.Judge(WaitCondition.Stable, set).IsMet);
         Assert.True(WaitRules.CanRecoverSoon(set));
     }
@@ -163,6 +206,9 @@ public class WaitRulesTests
     {
         PetSetObservation herd = Given.HealthyDaemonSet("cattle-bcdfg", "cattle-hjklm");
         Assert.True(WaitRules.JudgeRestart("cattle-wkhkr", "gone", herd).IsMet);
-        Assert.Equal("1 of 2 Pods exist", WaitRules.JudgeRestart("cattle-wkhkr", "gone", herd.WithoutPod("cattle-hjklm")).Missing);
+        Assert.Equal(
+            "1 of 2 Pods exist",
+            WaitRules.JudgeRestart("cattle-wkhkr", "gone", herd.WithoutPod("cattle-hjklm")).Missing
+        );
     }
 }

@@ -37,7 +37,13 @@ public class AdoptionTests
     [InlineData(Old, "1.22.7 2.1.0", New, null, 0)]
     [InlineData(null, "1.8.7", New, ErrorId.UpgradeNotSupported, 1)]
     [InlineData(null, "2.1.0", "hashicorp/consul-enterprise:2.1.0-ent", null, 0)]
-    public void Version_never_changes_silently(string? recorded, string volumes, string? specified, ErrorId? error, int risks)
+    public void Version_never_changes_silently(
+        string? recorded,
+        string volumes,
+        string? specified,
+        ErrorId? error,
+        int risks
+    )
     {
         RolloutFinding finding = Adopt(recorded, volumes, specified).Finding;
         Assert.Equal((error, risks), (finding.Refusal?.ErrorId, finding.Risks.Count));

@@ -32,10 +32,14 @@ public class CheapestWayTests
     [InlineData("annotation", "sidecar.istio.io/inject", null, "NewPod")]
     [InlineData("label", "team", null, "NewPod")]
     public void Each_difference_has_a_way(string group, string name, string? version, string way) =>
-        Assert.Equal(way, $"{CheapestWay.For(new(new(group, name), "a", "b"), version is null ? null : Version.Parse(version)).Way}");
+        Assert.Equal(
+            way,
+            $"{CheapestWay.For(new(new(group, name), "a", "b"), version is null ? null : Version.Parse(version)).Way}"
+        );
 
     [Fact]
-    public void Removed_limit_needs_a_new_Pod() => Assert.Equal(ChangeWay.NewPod, CheapestWay.For(new(new("resources", "limits.cpu"), "1", null), null).Way);
+    public void Removed_limit_needs_a_new_Pod() =>
+        Assert.Equal(ChangeWay.NewPod, CheapestWay.For(new(new("resources", "limits.cpu"), "1", null), null).Way);
 
     [Theory]
     [InlineData("autopilot.max_trailing_logs", "Set-ConsulAutopilot consul")]
@@ -45,7 +49,9 @@ public class CheapestWayTests
     public void Setting_without_an_effect_names_what_works(string setting, string command) =>
         Assert.Contains(
             command,
-            Assert.Single(CheapestWay.Limits(Given.Healthy().Workload, [new(new(SetupKey.Configuration, setting), "a", "b")])),
+            Assert.Single(
+                CheapestWay.Limits(Given.Healthy().Workload, [new(new(SetupKey.Configuration, setting), "a", "b")])
+            ),
             StringComparison.Ordinal
         );
 
@@ -53,7 +59,12 @@ public class CheapestWayTests
     public void Reload_needs_no_leader()
     {
         PetSetObservation set = Given.Healthy();
-        set = set with { Consul = null, ConsulProblem = "no leader", Pods = [.. set.Pods.Select(static pod => pod with { Ready = false })] };
+        set = set with
+        {
+            Consul = null,
+            ConsulProblem = "no leader",
+            Pods = [.. set.Pods.Select(static pod => pod with { Ready = false })],
+        };
 
         ConsulPetPlan plan = OperationPreview.Of(Update, Seen(set, ServerUpdate.Of(ChangeWay.Reload, "it can")));
 
@@ -62,8 +73,14 @@ public class CheapestWayTests
             ["consul-2", "consul-1", "consul-0"],
             plan.Steps.Where(static step => step.Action == "reload the settings of").Select(static step => step.Server)
         );
-        Assert.StartsWith("consul-2, consul-1, consul-0: without a restart, because it can", Assert.Single(plan.Ways), StringComparison.Ordinal);
-        Assert.DoesNotContain(plan.Steps, static step => $"{step}".Contains("because it can", StringComparison.Ordinal));
+        Assert.StartsWith(
+            "consul-2, consul-1, consul-0: without a restart, because it can",
+            Assert.Single(plan.Ways),
+            StringComparison.Ordinal
+        );
+        Assert.DoesNotContain(plan.Steps, static step =>
+            $"{step}".Contains("because it can", StringComparison.Ordinal)
+        );
     }
 
     [Theory]
@@ -73,7 +90,10 @@ public class CheapestWayTests
     {
         ServerUpdate resize = ServerUpdate.Of(ChangeWay.Resources, "it can") with { LimitsMemory = limitsMemory };
 
-        Assert.Equal(refusal, OperationPreview.Of(Update, Seen(Given.Healthy().Unhealthy("consul-0"), resize)).Refusal?.ErrorId);
+        Assert.Equal(
+            refusal,
+            OperationPreview.Of(Update, Seen(Given.Healthy().Unhealthy("consul-0"), resize)).Refusal?.ErrorId
+        );
     }
 
     [Theory]
@@ -81,9 +101,20 @@ public class CheapestWayTests
     [InlineData(false, "consul-1")]
     public void Change_does_not_spread_if_it_has_harmed_a_server(bool wasHealthy, string? next)
     {
-        var change = new InPlaceChange(Update.Run, Update.Run, [ChangeWay.Reload]) { IsComplete = true, WasHealthy = wasHealthy };
-        PetSetObservation set = Given.Healthy().Outdated("consul-0", "consul-1").Unhealthy("consul-2").Workload(static one => one with { Partition = 2 });
-        set = set with { Pods = [.. set.Pods.Select(pod => pod.Name == "consul-2" ? pod with { Changed = change } : pod)] };
+        var change = new InPlaceChange(Update.Run, Update.Run, [ChangeWay.Reload])
+        {
+            IsComplete = true,
+            WasHealthy = wasHealthy,
+        };
+        PetSetObservation set = Given
+            .Healthy()
+            .Outdated("consul-0", "consul-1")
+            .Unhealthy("consul-2")
+            .Workload(static one => one with { Partition = 2 });
+        set = set with
+        {
+            Pods = [.. set.Pods.Select(pod => pod.Name == "consul-2" ? pod with { Changed = change } : pod)],
+        };
 
         Assert.Equal(next, OperationPlanner.Decide(Update, Started(set)).Step?.Target);
     }
@@ -93,7 +124,10 @@ public class CheapestWayTests
     [InlineData(false)]
     public void Ready_server_is_recorded_as_healthy_only_if_there_is_a_leader(bool hasLeader)
     {
-        PetSetObservation set = Given.Healthy().Outdated("consul-0", "consul-1").Workload(static one => one with { Partition = 2 });
+        PetSetObservation set = Given
+            .Healthy()
+            .Outdated("consul-0", "consul-1")
+            .Workload(static one => one with { Partition = 2 });
 
         OperationStep? step = OperationPlanner.Decide(Update, Started(hasLeader ? set : set.NoLeader())).Step;
 
@@ -108,25 +142,45 @@ public class CheapestWayTests
     [InlineData("the others ran it before", "consul-1")]
     public void Change_does_not_spread_if_it_has_harmed_a_server_in_an_earlier_operation(string situation, string? next)
     {
-        PetSetObservation set = Given.Healthy().Outdated("consul-0", "consul-1").Unhealthy("consul-2").Workload(static one => one with { Partition = 2 });
+        PetSetObservation set = Given
+            .Healthy()
+            .Outdated("consul-0", "consul-1")
+            .Unhealthy("consul-2")
+            .Workload(static one => one with { Partition = 2 });
         var change = new InPlaceChange("earlier", "earlier", [ChangeWay.Reload])
         {
             IsComplete = true,
             WasHealthy = true,
             From = situation == "other change" ? "another" : set.Pods[0].Revision,
         };
-        InPlaceChange? reverted = situation == "the others ran it before" ? change with { From = set.Workload.UpdateRevision } : null;
-        set = set with { Pods = [.. set.Pods.Select(pod => pod with { Changed = pod.Name == "consul-2" ? change : reverted })] };
+        InPlaceChange? reverted =
+            situation == "the others ran it before" ? change with { From = set.Workload.UpdateRevision } : null;
+        set = set with
+        {
+            Pods = [.. set.Pods.Select(pod => pod with { Changed = pod.Name == "consul-2" ? change : reverted })],
+        };
 
-        Assert.Equal(next, OperationPlanner.Decide(Update with { UnhealthyFirst = situation == "-UnhealthyFirst" }, Started(set)).Step?.Target);
+        Assert.Equal(
+            next,
+            OperationPlanner
+                .Decide(Update with { UnhealthyFirst = situation == "-UnhealthyFirst" }, Started(set))
+                .Step?.Target
+        );
     }
 
     [Fact]
     public void Silent_server_is_not_harmed_by_a_reload_that_was_only_recorded()
     {
-        PetSetObservation set = Given.Healthy().Outdated("consul-0", "consul-1").Workload(static one => one with { Partition = 2 });
+        PetSetObservation set = Given
+            .Healthy()
+            .Outdated("consul-0", "consul-1")
+            .Workload(static one => one with { Partition = 2 });
         OperationObservation seen = Started(set);
-        seen = seen with { State = OperationPlanner.Decide(Update, seen).Step!.State, Set = set.Pod("consul-1", static pod => pod with { Running = false }) };
+        seen = seen with
+        {
+            State = OperationPlanner.Decide(Update, seen).Step!.State,
+            Set = set.Pod("consul-1", static pod => pod with { Running = false }),
+        };
 
         Assert.Equal("consul-0", OperationPlanner.Decide(Update, seen).Step?.Target);
     }
@@ -134,9 +188,20 @@ public class CheapestWayTests
     [Fact]
     public void Change_does_not_spread_if_the_leader_is_lost_after_it()
     {
-        var change = new InPlaceChange(Update.Run, Update.Run, [ChangeWay.Reload]) { IsComplete = true, WasHealthy = true };
-        PetSetObservation set = Given.Healthy().Outdated("consul-0", "consul-1").NoLeader().Workload(static one => one with { Partition = 2 });
-        set = set with { Pods = [.. set.Pods.Select(pod => pod.Name == "consul-2" ? pod with { Changed = change } : pod)] };
+        var change = new InPlaceChange(Update.Run, Update.Run, [ChangeWay.Reload])
+        {
+            IsComplete = true,
+            WasHealthy = true,
+        };
+        PetSetObservation set = Given
+            .Healthy()
+            .Outdated("consul-0", "consul-1")
+            .NoLeader()
+            .Workload(static one => one with { Partition = 2 });
+        set = set with
+        {
+            Pods = [.. set.Pods.Select(pod => pod.Name == "consul-2" ? pod with { Changed = change } : pod)],
+        };
 
         Assert.Null(OperationPlanner.Decide(Update, Started(set)).Step);
     }
@@ -144,7 +209,10 @@ public class CheapestWayTests
     [Theory]
     [InlineData(true, OperationStepKind.DeletePod)]
     [InlineData(false, null)]
-    public void Rollout_does_not_wait_for_minReadySeconds_after_it_has_seen_the_vote(bool waitsOnlyForVote, OperationStepKind? step)
+    public void Rollout_does_not_wait_for_minReadySeconds_after_it_has_seen_the_vote(
+        bool waitsOnlyForVote,
+        OperationStepKind? step
+    )
     {
         PetSetObservation set = Given
             .Healthy()
@@ -161,8 +229,14 @@ public class CheapestWayTests
     {
         OperationRequest request = Update with { Kind = kind, TemplateHash = template };
         PetSetObservation set = Hanging(request.Run);
-        OperationObservation seen = Seen(set, ServerUpdate.Of(ChangeWay.Restart, "it must")) with { TemplateHash = "template-2" };
-        OperationState state = OperationStart.NewState(new OperationView(request, seen), seen.Shape) with { InitialPods = [set.Pods[1].Uid] };
+        OperationObservation seen = Seen(set, ServerUpdate.Of(ChangeWay.Restart, "it must")) with
+        {
+            TemplateHash = "template-2",
+        };
+        OperationState state = OperationStart.NewState(new OperationView(request, seen), seen.Shape) with
+        {
+            InitialPods = [set.Pods[1].Uid],
+        };
 
         OperationStep? step = OperationPlanner.Decide(request, seen with { State = state }).Step;
 
@@ -182,16 +256,29 @@ public class CheapestWayTests
     public void Reload_does_not_wait_for_an_unready_server_to_restore_the_partition_of_Helm()
     {
         PetSetObservation set = Given.Healthy().Workload(static workload => workload with { IsRolledOut = false });
-        set = set with { Pods = [.. set.Pods.Select(pod => pod with { Ready = false, ReadyChanged = set.Taken.AddMinutes(-2) })] };
+        set = set with
+        {
+            Pods = [.. set.Pods.Select(pod => pod with { Ready = false, ReadyChanged = set.Taken.AddMinutes(-2) })],
+        };
         OperationObservation seen = Started(set);
 
-        Assert.True(OperationPlanner.Decide(Update, seen with { State = seen.State! with { Borrowed = new(Partition: 99) } }).LeavesWork);
+        Assert.True(
+            OperationPlanner
+                .Decide(Update, seen with { State = seen.State! with { Borrowed = new(Partition: 99) } })
+                .LeavesWork
+        );
     }
 
     [Fact]
     public void One_of_two_voters_gets_a_lower_memory_limit_in_a_new_Pod()
     {
-        OperationObservation seen = Seen(Given.Healthy(2), ServerUpdate.Of(ChangeWay.Resources, "it can") with { LimitsMemory = true });
+        OperationObservation seen = Seen(
+            Given.Healthy(2),
+            ServerUpdate.Of(ChangeWay.Resources, "it can") with
+            {
+                LimitsMemory = true,
+            }
+        );
 
         ConsulPetPlan plan = OperationPreview.Of(Update, seen with { LeavesOnTerminate = true });
 
@@ -205,7 +292,12 @@ public class CheapestWayTests
         var signal = new InPlaceRestart(run, set.Taken.AddMinutes(-2), "first", null, 0);
         return set with
         {
-            Pods = [.. set.Pods.Select(pod => pod.Name == "consul-1" ? pod with { Ready = false, ContainerId = "first", Restarted = signal } : pod)],
+            Pods =
+            [
+                .. set.Pods.Select(pod =>
+                    pod.Name == "consul-1" ? pod with { Ready = false, ContainerId = "first", Restarted = signal } : pod
+                ),
+            ],
         };
     }
 
@@ -217,7 +309,10 @@ public class CheapestWayTests
 
     private static OperationObservation Started(PetSetObservation set)
     {
-        OperationObservation seen = Seen(set, ServerUpdate.Of(ChangeWay.Reload, "it can")) with { TemplateHash = "template-2" };
+        OperationObservation seen = Seen(set, ServerUpdate.Of(ChangeWay.Reload, "it can")) with
+        {
+            TemplateHash = "template-2",
+        };
         return seen with { State = OperationStart.NewState(new OperationView(Update, seen), seen.Shape) };
     }
 }

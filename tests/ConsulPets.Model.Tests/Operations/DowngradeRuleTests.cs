@@ -18,20 +18,40 @@ public class DowngradeRuleTests
     [InlineData("hashicorp/consul:1.22.0", "registry:5000/consul", false)]
     [InlineData("hashicorp/consul@sha256:0a", "hashicorp/consul:1.8.7", false)]
     public void An_update_to_an_older_version_is_refused(string current, string requested, bool isRefused) =>
-        Assert.Equal(isRefused ? ErrorId.ConsulDowngrade : (ErrorId?)null, DowngradeRule.Refusal("consul", [current], requested)?.ErrorId);
+        Assert.Equal(
+            isRefused ? ErrorId.ConsulDowngrade : (ErrorId?)null,
+            DowngradeRule.Refusal("consul", [current], requested)?.ErrorId
+        );
 
     [Fact]
     public void The_newest_version_counts_during_an_update() =>
-        Assert.NotNull(DowngradeRule.Refusal("consul", ["consul:1.21.4", "consul:1.22.0", "consul:latest"], "consul:1.21.4"));
+        Assert.NotNull(
+            DowngradeRule.Refusal("consul", ["consul:1.21.4", "consul:1.22.0", "consul:latest"], "consul:1.21.4")
+        );
 
     [Theory]
     [InlineData("acme/discovery:7", null, null)]
     [InlineData("acme/discovery:7", "1.8.7", ErrorId.ConsulDowngrade)]
     [InlineData("acme/discovery:7", "1.22.0", null)]
     [InlineData("hashicorp/consul:1.8.7", null, ErrorId.ConsulDowngrade)]
-    public void The_reported_version_counts_if_the_tag_is_not_that_of_Consul(string image, string? reported, ErrorId? refusal) =>
+    public void The_reported_version_counts_if_the_tag_is_not_that_of_Consul(
+        string image,
+        string? reported,
+        ErrorId? refusal
+    ) =>
         Assert.Equal(
             refusal,
-            DowngradeRule.Refusal(Observing.Given.StatefulSet() with { Image = "hashicorp/consul:1.21.4" }, [], image, reported, isNamed: true)?.ErrorId
+            DowngradeRule
+                .Refusal(
+                    Observing.Given.StatefulSet() with
+                    {
+                        Image = "hashicorp/consul:1.21.4",
+                    },
+                    [],
+                    image,
+                    reported,
+                    isNamed: true
+                )
+                ?.ErrorId
         );
 }

@@ -13,9 +13,15 @@ public class EmptyReturnTests
     [InlineData(null, "", ErrorId.ServerReturnedEmpty)]
     [InlineData("consul-2", "", ErrorId.ServerReturnedEmpty)]
     [InlineData(null, "-new", null)]
-    public void Server_with_another_ID_stops_the_restart_unless_its_claim_is_new(string? named, string claim, ErrorId? expected)
+    public void Server_with_another_ID_stops_the_restart_unless_its_claim_is_new(
+        string? named,
+        string claim,
+        ErrorId? expected
+    )
     {
-        PetSetObservation after = Given.Healthy().Pod("consul-2", static pod => pod with { Uid = "next", AgentNodeId = "other" });
+        PetSetObservation after = Given
+            .Healthy()
+            .Pod("consul-2", static pod => pod with { Uid = "next", AgentNodeId = "other" });
         after = after with { Claims = [.. after.Claims.Select(one => one with { Uid = one.Uid + claim })] };
 
         Assert.Equal(expected, After(Restart with { Pets = named is null ? null : [named] }, Given.Healthy(), after));
@@ -25,11 +31,21 @@ public class EmptyReturnTests
     [InlineData("", false, null, null)]
     [InlineData("other", true, null, null)]
     [InlineData(null, true, "init", ErrorId.ServerReturnedEmpty)]
-    public void Silent_agent_or_ID_from_a_script_is_no_loss_but_a_known_command_is(string? id, bool isChosen, string? container, ErrorId? expected)
+    public void Silent_agent_or_ID_from_a_script_is_no_loss_but_a_known_command_is(
+        string? id,
+        bool isChosen,
+        string? container,
+        ErrorId? expected
+    )
     {
-        PetSetObservation set = Given.Healthy().Workload(workload => workload with { ChoosesNodeId = isChosen, EmptiedBy = container });
+        PetSetObservation set = Given
+            .Healthy()
+            .Workload(workload => workload with { ChoosesNodeId = isChosen, EmptiedBy = container });
 
-        Assert.Equal(expected, After(Restart, set, set.Pod("consul-2", pod => pod with { Uid = "next", AgentNodeId = id })));
+        Assert.Equal(
+            expected,
+            After(Restart, set, set.Pod("consul-2", pod => pod with { Uid = "next", AgentNodeId = id }))
+        );
     }
 
     [Theory]
@@ -40,29 +56,54 @@ public class EmptyReturnTests
     {
         OperationRequest forced = Restart with { Waivers = Waivers.Of(Restart, force: true) };
 
-        Assert.Equal(expected, After(forced, At(500), At(index).Pod("consul-0", static pod => pod with { Uid = "next" })));
+        Assert.Equal(
+            expected,
+            After(forced, At(500), At(index).Pod("consul-0", static pod => pod with { Uid = "next" }))
+        );
 
         static PetSetObservation At(int last) =>
-            Given.Healthy(1).Consul(consul => consul with { Health = [Given.Health("consul-0") with { LastIndex = last }] });
+            Given
+                .Healthy(1)
+                .Consul(consul => consul with { Health = [Given.Health("consul-0") with { LastIndex = last }] });
     }
 
     [Theory]
     [InlineData(1, ErrorId.DataWouldBeLost)]
     [InlineData(3, null)]
-    public void Command_that_empties_the_volume_refuses_only_the_restart_of_the_last_copy(int servers, ErrorId? expected)
+    public void Command_that_empties_the_volume_refuses_only_the_restart_of_the_last_copy(
+        int servers,
+        ErrorId? expected
+    )
     {
-        PetSetObservation set = Given.Healthy(servers).Workload(static workload => workload with { EmptiedBy = "init" });
+        PetSetObservation set = Given
+            .Healthy(servers)
+            .Workload(static workload => workload with { EmptiedBy = "init" });
 
         Assert.Equal(expected, After(Restart, set, set));
-        Assert.Matches("^Volumes: Warning: .*'init' empties", $"{CheckInput.Healthy(servers).See(seen => seen with { Workload = set.Workload }).Run()[0]}");
+        Assert.Matches(
+            "^Volumes: Warning: .*'init' empties",
+            $"{CheckInput.Healthy(servers).See(seen => seen with { Workload = set.Workload }).Run()[0]}"
+        );
     }
 
     [Fact]
     public void Suspended_set_does_not_start_with_a_command_that_empties_its_volumes()
     {
-        PetSetObservation set = Given.Healthy().NoConsul().Workload(static workload => workload with { Replicas = 0, EmptiedBy = "init" }) with { Pods = [] };
+        PetSetObservation set = Given
+            .Healthy()
+            .NoConsul()
+            .Workload(static workload => workload with { Replicas = 0, EmptiedBy = "init" }) with
+        {
+            Pods = [],
+        };
 
-        OperationDecision decision = OperationPlanner.Decide(Given.Request(OperationKind.Resume) with { Replicas = 3 }, Given.Observation(set));
+        OperationDecision decision = OperationPlanner.Decide(
+            Given.Request(OperationKind.Resume) with
+            {
+                Replicas = 3,
+            },
+            Given.Observation(set)
+        );
 
         Assert.Equal(ErrorId.DataWouldBeLost, decision.Refusal?.ErrorId);
     }

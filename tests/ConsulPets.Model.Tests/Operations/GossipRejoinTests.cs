@@ -16,13 +16,23 @@ public class GossipRejoinTests
     )
     {
         PetSetObservation set = Given.Healthy().Unhealthy("consul-2");
-        var observation = Given.Observation(change(set)) with { Earlier = before(set) with { Taken = set.Taken.AddSeconds(-secondsApart) } };
-        return observation with { State = Given.State(OperationKind.Restart, observation.Shape) with { InitialPods = ["pod-consul-0", "pod-consul-1"] } };
+        var observation = Given.Observation(change(set)) with
+        {
+            Earlier = before(set) with { Taken = set.Taken.AddSeconds(-secondsApart) },
+        };
+        return observation with
+        {
+            State = Given.State(OperationKind.Restart, observation.Shape) with
+            {
+                InitialPods = ["pod-consul-0", "pod-consul-1"],
+            },
+        };
     }
 
     private static PetSetObservation Leaving(PetSetObservation set) => set.Is("consul-2", ConsulMemberStatus.Leaving);
 
-    private static PetSetObservation LeavingToLeader(PetSetObservation set) => set.Consul(static consul => consul with { LeavingToLeader = ["consul-2"] });
+    private static PetSetObservation LeavingToLeader(PetSetObservation set) =>
+        set.Consul(static consul => consul with { LeavingToLeader = ["consul-2"] });
 
     /// <summary>A server that joins only its own name does not find the others again.</summary>
     [Fact]
@@ -45,11 +55,23 @@ public class GossipRejoinTests
     public void A_server_that_did_not_join_after_a_reset_gets_another_empty_volume()
     {
         PetSetObservation set = ConsulChecksTests.Alone(Given.Healthy(), "consul-2");
-        set = set with { Servers = [.. set.Servers.Select(static server => server.Pod == "consul-2" ? server with { Peers = 0 } : server)] };
+        set = set with
+        {
+            Servers =
+            [
+                .. set.Servers.Select(static server => server.Pod == "consul-2" ? server with { Peers = 0 } : server),
+            ],
+        };
         OperationObservation observation = Waiting(_ => set, _ => set, 3);
         observation = observation with
         {
-            State = observation.State! with { Kind = OperationKind.Reset, Pets = ["consul-2"], InitialPods = ["gone"], InitialClaims = ["gone"] },
+            State = observation.State! with
+            {
+                Kind = OperationKind.Reset,
+                Pets = ["consul-2"],
+                InitialPods = ["gone"],
+                InitialClaims = ["gone"],
+            },
         };
         OperationRequest reset = Restart with { Kind = OperationKind.Reset, Pets = ["consul-2"] };
         Assert.Equal(OperationStepKind.JoinGossip, OperationPlanner.Decide(reset, observation).Step?.Kind);
@@ -74,10 +96,26 @@ public class GossipRejoinTests
             "so to the leader alone" => Waiting(LeavingToLeader, LeavingToLeader, 3),
             "so at one set" => Waiting(Leaving, static before => before, 3),
             "so at looks that are too near" => Waiting(Leaving, Leaving, 2.9),
-            "failed" => Waiting(static set => set.Is("consul-2", ConsulMemberStatus.Failed), static set => set.Is("consul-2", ConsulMemberStatus.Failed), 3),
-            "another pod before" => Waiting(Leaving, static set => Leaving(set).Pod("consul-2", static pod => pod with { Uid = "former" }), 3),
-            "stopping" => Waiting(static set => Leaving(set).Pod("consul-2", static pod => pod with { Deleting = true }), Leaving, 3),
-            _ => Waiting(static set => Leaving(set).Pod("consul-2", static pod => pod with { Running = false, Ready = false }), Leaving, 3),
+            "failed" => Waiting(
+                static set => set.Is("consul-2", ConsulMemberStatus.Failed),
+                static set => set.Is("consul-2", ConsulMemberStatus.Failed),
+                3
+            ),
+            "another pod before" => Waiting(
+                Leaving,
+                static set => Leaving(set).Pod("consul-2", static pod => pod with { Uid = "former" }),
+                3
+            ),
+            "stopping" => Waiting(
+                static set => Leaving(set).Pod("consul-2", static pod => pod with { Deleting = true }),
+                Leaving,
+                3
+            ),
+            _ => Waiting(
+                static set => Leaving(set).Pod("consul-2", static pod => pod with { Running = false, Ready = false }),
+                Leaving,
+                3
+            ),
         };
         OperationDecision decision = OperationPlanner.Decide(Restart, observation);
         Assert.Equal(joins ? OperationStepKind.JoinGossip : null, decision.Step?.Kind);

@@ -6,7 +6,11 @@ namespace ConsulPets.Model.Tests.Operations;
 /// <summary>A reload has harmed a server, and the command was killed while it took the change back.</summary>
 public class HarmedServerTests
 {
-    private static readonly OperationRequest Update = Given.Request(OperationKind.Update) with { TemplateHash = "harmful", InPlace = true };
+    private static readonly OperationRequest Update = Given.Request(OperationKind.Update) with
+    {
+        TemplateHash = "harmful",
+        InPlace = true,
+    };
 
     [Theory]
     [InlineData(false, "harmful", false, 1)]
@@ -15,11 +19,25 @@ public class HarmedServerTests
     [InlineData(true, "harmful", true, 3)]
     [InlineData(false, "corrected", false, 3)]
     [InlineData(true, "corrected", false, 3)]
-    public void Same_change_does_not_pass_the_harmed_server(bool isDaemonSet, string template, bool unhealthyFirst, int changed)
+    public void Same_change_does_not_pass_the_harmed_server(
+        bool isDaemonSet,
+        string template,
+        bool unhealthyFirst,
+        int changed
+    )
     {
         (OperationObservation seen, string server) = HalfTakenBack(isDaemonSet, "second");
 
-        string[] servers = Run(Update with { Run = "third", TemplateHash = template, UnhealthyFirst = unhealthyFirst }, ref seen, 3);
+        string[] servers = Run(
+            Update with
+            {
+                Run = "third",
+                TemplateHash = template,
+                UnhealthyFirst = unhealthyFirst,
+            },
+            ref seen,
+            3
+        );
 
         Assert.Equal((server, changed), (servers[0], servers.Length));
     }
@@ -37,11 +55,28 @@ public class HarmedServerTests
     public void Rollback_of_a_DaemonSet_replaces_a_stuck_Pod_although_no_leader_can_remove_its_predecessor()
     {
         OperationObservation seen = Given.Observation(Given.HealthyDaemonSet("a", "b", "c"));
-        ObservedPod stuck = Given.Pod("d") with { Running = false, Ready = false, PhaseDetail = "it crashes", PodIP = null };
+        ObservedPod stuck = Given.Pod("d") with
+        {
+            Running = false,
+            Ready = false,
+            PhaseDetail = "it crashes",
+            PodIP = null,
+        };
         PetSetObservation set = seen.Set.WithoutPod("c").NoLeader();
-        seen = seen with { State = OperationPlanner.Decide(Update, seen).Step!.State, Set = set with { Pods = [.. set.Pods, stuck] } };
+        seen = seen with
+        {
+            State = OperationPlanner.Decide(Update, seen).Step!.State,
+            Set = set with { Pods = [.. set.Pods, stuck] },
+        };
 
-        ConsulPetPlan plan = OperationPreview.Of(Update with { Kind = OperationKind.Undo, TemplateHash = "previous" }, seen);
+        ConsulPetPlan plan = OperationPreview.Of(
+            Update with
+            {
+                Kind = OperationKind.Undo,
+                TemplateHash = "previous",
+            },
+            seen
+        );
 
         Assert.Equal("d", plan.NewPods[0]);
     }
@@ -51,12 +86,29 @@ public class HarmedServerTests
         PetSetObservation set = isDaemonSet ? Given.HealthyDaemonSet("c", "b", "a") : Given.Healthy();
         OperationObservation seen = Given.Observation(set) with
         {
-            Updates = set.Pods.ToDictionary(static pod => pod.Uid, static _ => ServerUpdate.Of(ChangeWay.Reload, "it can")),
+            Updates = set.Pods.ToDictionary(
+                static pod => pod.Uid,
+                static _ => ServerUpdate.Of(ChangeWay.Reload, "it can")
+            ),
         };
         string server = Run(Update, ref seen, 1).Single();
         seen = seen with { Set = seen.Set.Unhealthy(server) };
-        Run(new TakeBack(server, "old", string.Empty).Request() with { Run = run, TemplateHash = "previous" }, ref seen, 1);
-        set = seen.Set.Pod(server, static pod => pod with { Revision = InPlaceChange.Revision, Changed = pod.Changed! with { IsComplete = false } });
+        Run(
+            new TakeBack(server, "old", string.Empty).Request() with
+            {
+                Run = run,
+                TemplateHash = "previous",
+            },
+            ref seen,
+            1
+        );
+        set = seen.Set.Pod(server, static pod =>
+            pod with
+            {
+                Revision = InPlaceChange.Revision,
+                Changed = pod.Changed! with { IsComplete = false },
+            }
+        );
         return (seen with { Set = set }, server);
     }
 
@@ -65,7 +117,11 @@ public class HarmedServerTests
     {
         var set = new PredictedSet(request, seen, request.TemplateHash);
         List<string> servers = [];
-        for (int count = 0; count < 20 && servers.Count < most && OperationPlanner.Decide(request, set.Now).Step is { } step; count++)
+        for (
+            int count = 0;
+            count < 20 && servers.Count < most && OperationPlanner.Decide(request, set.Now).Step is { } step;
+            count++
+        )
         {
             set.Apply(step, null);
             servers.AddRange(step.Kind == OperationStepKind.UpdateRunning ? [step.Target] : []);

@@ -10,9 +10,14 @@ public partial class HarmfulChangeTests
     public void Newly_blocked_endpoint_stops_the_rollout_and_the_one_that_replaces_it_unless_forced()
     {
         OperationObservation seen = Reloaded(BlocksKeys);
-        OperationObservation replaced = seen with { State = OperationStart.NewState(new OperationView(Update, seen), seen.Shape) };
+        OperationObservation replaced = seen with
+        {
+            State = OperationStart.NewState(new OperationView(Update, seen), seen.Shape),
+        };
 
-        Assert.All([seen, replaced], static one => Assert.Equal(ErrorId.ServerNotServing, OperationPlanner.Decide(Update, one).Refusal?.ErrorId));
+        Assert.All([seen, replaced], static one =>
+            Assert.Equal(ErrorId.ServerNotServing, OperationPlanner.Decide(Update, one).Refusal?.ErrorId)
+        );
         Assert.NotNull(OperationPlanner.Decide(Update with { Waivers = new() { Harm = true } }, seen).Step);
     }
 
@@ -22,7 +27,13 @@ public partial class HarmfulChangeTests
     public void Server_can_block_only_what_it_blocked_before(string before, string expected)
     {
         OperationObservation seen = Reloaded(BlocksKeys);
-        seen = seen with { State = seen.State! with { Blocked = new Dictionary<string, IReadOnlyList<string>> { ["consul-2"] = [before] } } };
+        seen = seen with
+        {
+            State = seen.State! with
+            {
+                Blocked = new Dictionary<string, IReadOnlyList<string>> { ["consul-2"] = [before] },
+            },
+        };
 
         Assert.Equal(expected, $"{OperationPlanner.Decide(Update, seen).Kind}");
     }
@@ -34,6 +45,16 @@ public partial class HarmfulChangeTests
         seen = seen with { State = seen.State! with { Blocked = null } };
 
         Assert.NotNull(OperationPlanner.Decide(Update, seen).Refusal);
-        Assert.NotNull(OperationPlanner.Decide(Update, seen with { Reads = seen.Set.Pods.ToDictionary(static pod => pod.Uid, static _ => BlocksKeys) }).Step);
+        Assert.NotNull(
+            OperationPlanner
+                .Decide(
+                    Update,
+                    seen with
+                    {
+                        Reads = seen.Set.Pods.ToDictionary(static pod => pod.Uid, static _ => BlocksKeys),
+                    }
+                )
+                .Step
+        );
     }
 }

@@ -5,7 +5,10 @@ namespace ConsulPets.Model.Tests.Operations;
 public partial class HarmfulChangeTests
 {
     private static readonly WriteTrial Working = Trial(WriteResult.Works);
-    private static readonly WriteTrial LockedOut = Trial(WriteResult.Unknown) with { Lockout = "the address is refused" };
+    private static readonly WriteTrial LockedOut = Trial(WriteResult.Unknown) with
+    {
+        Lockout = "the address is refused",
+    };
 
     [Theory]
     [InlineData("Works", "Refused", 0, "Refused")]
@@ -70,6 +73,9 @@ public partial class HarmfulChangeTests
     private static OperationObservation WithTrials(OperationObservation seen, WriteTrial changed, WriteTrial others) =>
         seen with
         {
-            WriteTrials = seen.Set.Pods.ToDictionary(static pod => pod.Uid, pod => pod.Name == "consul-2" ? changed : others),
+            WriteTrials = seen.Set.Pods.ToDictionary(
+                static pod => pod.Uid,
+                pod => pod.Name == "consul-2" ? changed : others
+            ),
         };
 }

@@ -15,7 +15,10 @@ public partial class HarmfulChangeTests
         InPlace = true,
     };
 
-    private static readonly ObservedReads Throttled = new(ReadResult.Throttled, "status 429") { Lasting = TimeSpan.FromSeconds(3) };
+    private static readonly ObservedReads Throttled = new(ReadResult.Throttled, "status 429")
+    {
+        Lasting = TimeSpan.FromSeconds(3),
+    };
 
     [Theory]
     [InlineData(ErrorId.ConsulRequestFailed, false, null)]
@@ -24,7 +27,11 @@ public partial class HarmfulChangeTests
     [InlineData(ErrorId.MemoryLimitTooLow, true, "NewPod")]
     [InlineData(ErrorId.PodCommandFailed, false, "NewPod")]
     [InlineData(ErrorId.ConsulPermissionDenied, false, "Restart")]
-    public void Unavailable_way_leads_to_the_next_one_and_a_rejected_change_is_taken_back(ErrorId error, bool hasAmpleMemory, string? way)
+    public void Unavailable_way_leads_to_the_next_one_and_a_rejected_change_is_taken_back(
+        ErrorId error,
+        bool hasAmpleMemory,
+        string? way
+    )
     {
         OperationRequest request = Update with { HasAmpleMemory = hasAmpleMemory };
         OperationObservation seen = Started(Given.Healthy().Outdated("consul-0", "consul-1", "consul-2"));
@@ -46,7 +53,10 @@ public partial class HarmfulChangeTests
     [InlineData("Silent", 300, "Hold")]
     public void Next_server_waits_until_the_previous_one_serves(string result, int seconds, string expected)
     {
-        OperationDecision decision = OperationPlanner.Decide(Update, Reloaded(new(Enum.Parse<ReadResult>(result)) { Lasting = TimeSpan.FromSeconds(seconds) }));
+        OperationDecision decision = OperationPlanner.Decide(
+            Update,
+            Reloaded(new(Enum.Parse<ReadResult>(result)) { Lasting = TimeSpan.FromSeconds(seconds) })
+        );
 
         Assert.Equal(expected, $"{decision.Kind}");
         Assert.Equal(expected != "Step", decision.TakeBack is not null);
@@ -58,7 +68,11 @@ public partial class HarmfulChangeTests
         OperationObservation seen = Reloaded(Throttled);
 
         Assert.NotNull(OperationPlanner.Decide(Update with { Waivers = new() { Harm = true } }, seen).Step);
-        Assert.NotNull(OperationPlanner.Decide(Update, seen with { State = seen.State! with { MustServe = ["consul-0", "consul-1"] } }).Step);
+        Assert.NotNull(
+            OperationPlanner
+                .Decide(Update, seen with { State = seen.State! with { MustServe = ["consul-0", "consul-1"] } })
+                .Step
+        );
     }
 
     [Fact]
@@ -66,7 +80,17 @@ public partial class HarmfulChangeTests
     {
         OperationObservation seen = Reloaded(Throttled);
 
-        Assert.NotNull(OperationPlanner.Decide(Update, seen with { Reads = seen.Set.Pods.ToDictionary(static pod => pod.Uid, static _ => Throttled) }).Step);
+        Assert.NotNull(
+            OperationPlanner
+                .Decide(
+                    Update,
+                    seen with
+                    {
+                        Reads = seen.Set.Pods.ToDictionary(static pod => pod.Uid, static _ => Throttled),
+                    }
+                )
+                .Step
+        );
     }
 
     [Theory]
@@ -75,9 +99,18 @@ public partial class HarmfulChangeTests
     public void Change_that_the_command_cannot_take_back_names_its_cure(bool isByHelm, string cure)
     {
         OperationObservation seen = Reloaded(Throttled, isByHelm ? ChangeWay.Reload : ChangeWay.Restart);
-        seen = seen with { Set = seen.Set.Workload(one => isByHelm ? one with { Tool = "Helm", Release = "consul" } : one) };
+        seen = seen with
+        {
+            Set = seen.Set.Workload(one => isByHelm ? one with { Tool = "Helm", Release = "consul" } : one),
+        };
 
-        OperationDecision decision = OperationPlanner.Decide(Update with { ReplacedTemplate = Update.TemplateHash }, seen);
+        OperationDecision decision = OperationPlanner.Decide(
+            Update with
+            {
+                ReplacedTemplate = Update.TemplateHash,
+            },
+            seen
+        );
 
         Assert.Null(decision.TakeBack);
         Assert.Contains(cure, decision.Refusal!.RecommendedAction, StringComparison.Ordinal);
@@ -86,7 +119,9 @@ public partial class HarmfulChangeTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Server_that_is_killed_at_its_new_memory_limit_stops_the_rollout_although_it_has_recovered(bool isSameOperation)
+    public void Server_that_is_killed_at_its_new_memory_limit_stops_the_rollout_although_it_has_recovered(
+        bool isSameOperation
+    )
     {
         OperationObservation seen = Reloaded(new(ReadResult.Answered), ChangeWay.Resources);
         DateTimeOffset now = seen.Set.Taken;
@@ -96,12 +131,31 @@ public partial class HarmfulChangeTests
         {
             Changed = pod.Changed! with { LimitsMemory = true, Run = isSameOperation ? Update.Run : "earlier" },
             ResourcesChanged = now.AddSeconds(-20),
-            Containers = [new(pod.Container, true, now, 1, 40 * Mi, new(137, "OOMKilled", now.AddSeconds(-15), TimeSpan.FromHours(1)))],
+            Containers =
+            [
+                new(
+                    pod.Container,
+                    true,
+                    now,
+                    1,
+                    40 * Mi,
+                    new(137, "OOMKilled", now.AddSeconds(-15), TimeSpan.FromHours(1))
+                ),
+            ],
         };
 
-        OperationDecision decision = OperationPlanner.Decide(Update, seen with { Set = seen.Set with { Pods = [.. seen.Set.Pods.Take(2), pod] } });
+        OperationDecision decision = OperationPlanner.Decide(
+            Update,
+            seen with
+            {
+                Set = seen.Set with { Pods = [.. seen.Set.Pods.Take(2), pod] },
+            }
+        );
 
-        Assert.Equal((ErrorId.MemoryLimitTooLow, isSameOperation ? "consul-2" : null), (decision.Refusal?.ErrorId, decision.TakeBack?.Server));
+        Assert.Equal(
+            (ErrorId.MemoryLimitTooLow, isSameOperation ? "consul-2" : null),
+            (decision.Refusal?.ErrorId, decision.TakeBack?.Server)
+        );
     }
 
     [Theory]
@@ -112,14 +166,22 @@ public partial class HarmfulChangeTests
         OperationObservation seen = Started(Given.Healthy(1).Outdated("consul-0"));
         var slow = new ObservedReads(ReadResult.Silent) { Lasting = TimeSpan.FromSeconds(seconds) };
 
-        seen = seen with { State = seen.State! with { MustServe = [] }, Reads = seen.Set.Pods.ToDictionary(static pod => pod.Uid, _ => slow) };
+        seen = seen with
+        {
+            State = seen.State! with { MustServe = [] },
+            Reads = seen.Set.Pods.ToDictionary(static pod => pod.Uid, _ => slow),
+        };
 
         Assert.Equal(expected, OperationPlanner.Decide(Update, seen).Kind);
     }
 
     [Fact]
     public void Timeout_does_not_take_more_memory_back() =>
-        Assert.Null(OperationPlanner.Decide(Update with { RaisesMemory = true }, Reloaded(new(ReadResult.Silent), ChangeWay.Resources)).TakeBack);
+        Assert.Null(
+            OperationPlanner
+                .Decide(Update with { RaisesMemory = true }, Reloaded(new(ReadResult.Silent), ChangeWay.Resources))
+                .TakeBack
+        );
 
     [Fact]
     public void Repeated_step_waits_for_its_effect_as_the_first_attempt_would_have()
@@ -127,17 +189,25 @@ public partial class HarmfulChangeTests
         var begun = new InPlaceChange(Update.Run, Update.Run, [ChangeWay.Resources]) { LimitsMemory = true };
         PetSetObservation set = Given.Healthy(1).Outdated("consul-0");
 
-        OperationStep? step = OperationPlanner.Decide(Update, Started(set with { Pods = [set.Pods[0] with { Changed = begun }] }, ChangeWay.Resources)).Step;
+        OperationStep? step = OperationPlanner
+            .Decide(Update, Started(set with { Pods = [set.Pods[0] with { Changed = begun }] }, ChangeWay.Resources))
+            .Step;
 
         Assert.Equal((true, TimeSpan.FromSeconds(10)), (step?.Change?.LimitsMemory, step?.Delay));
-        Assert.Equal(CheapestWay.Later, new ServerUpdate([]).After(begun with { Ways = [ChangeWay.Reload] }).Needs[0].Delay);
+        Assert.Equal(
+            CheapestWay.Later,
+            new ServerUpdate([]).After(begun with { Ways = [ChangeWay.Reload] }).Needs[0].Delay
+        );
     }
 
     [Fact]
     public void Server_that_an_earlier_attempt_has_harmed_gets_the_next_attempt_first()
     {
         OperationObservation seen = Started(Given.Healthy().Outdated("consul-0", "consul-1", "consul-2"));
-        seen = seen with { Reads = new Dictionary<string, ObservedReads>(seen.Reads!) { [seen.Set.Pods[1].Uid] = Throttled } };
+        seen = seen with
+        {
+            Reads = new Dictionary<string, ObservedReads>(seen.Reads!) { [seen.Set.Pods[1].Uid] = Throttled },
+        };
 
         Assert.Equal("consul-1", OperationPlanner.Decide(Update, seen).Step?.Target);
     }
@@ -148,7 +218,9 @@ public partial class HarmfulChangeTests
         OperationRequest undo = Update with { Kind = OperationKind.Undo };
         OperationObservation seen = Reloaded(new(ReadResult.Failed) { Lasting = TimeSpan.FromMinutes(1) });
 
-        Assert.NotNull(OperationPlanner.Decide(undo, seen with { State = seen.State! with { Kind = OperationKind.Undo } }).Step);
+        Assert.NotNull(
+            OperationPlanner.Decide(undo, seen with { State = seen.State! with { Kind = OperationKind.Undo } }).Step
+        );
     }
 
     [Fact]
@@ -168,10 +240,23 @@ public partial class HarmfulChangeTests
     [Fact]
     public void One_of_two_servers_returns_to_its_lower_memory_limit_without_a_restart()
     {
-        OperationRequest undo = new TakeBack("consul-1", "old", string.Empty).Request() with { TemplateHash = "template-2" };
-        OperationObservation seen = Started(Given.Healthy(2).Outdated("consul-0", "consul-1"), ChangeWay.Resources, undo);
+        OperationRequest undo = new TakeBack("consul-1", "old", string.Empty).Request() with
+        {
+            TemplateHash = "template-2",
+        };
+        OperationObservation seen = Started(
+            Given.Healthy(2).Outdated("consul-0", "consul-1"),
+            ChangeWay.Resources,
+            undo
+        );
 
-        seen = seen with { Updates = seen.Updates!.ToDictionary(static one => one.Key, static one => one.Value with { LimitsMemory = true }) };
+        seen = seen with
+        {
+            Updates = seen.Updates!.ToDictionary(
+                static one => one.Key,
+                static one => one.Value with { LimitsMemory = true }
+            ),
+        };
 
         Assert.Equal(OperationStepKind.UpdateRunning, OperationPlanner.Decide(undo, seen).Step?.Kind);
     }
@@ -179,9 +264,15 @@ public partial class HarmfulChangeTests
     [Fact]
     public void Only_server_does_not_stop_to_take_a_change_back()
     {
-        OperationRequest undo = new TakeBack("consul-0", "old", string.Empty).Request() with { TemplateHash = "template-2" };
+        OperationRequest undo = new TakeBack("consul-0", "old", string.Empty).Request() with
+        {
+            TemplateHash = "template-2",
+        };
 
-        OperationDecision decision = OperationPlanner.Decide(undo, Started(Given.Healthy(1).Outdated("consul-0"), ChangeWay.NewPod, undo));
+        OperationDecision decision = OperationPlanner.Decide(
+            undo,
+            Started(Given.Healthy(1).Outdated("consul-0"), ChangeWay.NewPod, undo)
+        );
 
         Assert.Contains("Undo-ConsulPetSet consul", decision.Refusal!.RecommendedAction, StringComparison.Ordinal);
     }
@@ -189,9 +280,25 @@ public partial class HarmfulChangeTests
     [Fact]
     public void Container_that_the_kubelet_does_not_start_again_gets_a_new_Pod()
     {
-        PetSetObservation set = Given.Healthy().Unhealthy("consul-2").Workload(static one => one with { Partition = 2 });
+        PetSetObservation set = Given
+            .Healthy()
+            .Unhealthy("consul-2")
+            .Workload(static one => one with { Partition = 2 });
         var signal = new InPlaceRestart(Update.Run, set.Taken.AddMinutes(-2), "first", null, 0);
-        set = set with { Pods = [.. set.Pods.Take(2), set.Pods[2] with { Running = false, Ready = false, ContainerId = "first", Restarted = signal }] };
+        set = set with
+        {
+            Pods =
+            [
+                .. set.Pods.Take(2),
+                set.Pods[2] with
+                {
+                    Running = false,
+                    Ready = false,
+                    ContainerId = "first",
+                    Restarted = signal,
+                },
+            ],
+        };
 
         OperationStep? step = OperationPlanner.Decide(Update, Started(set, ChangeWay.Restart)).Step;
 
@@ -206,7 +313,10 @@ public partial class HarmfulChangeTests
     [InlineData(512, null, false, false)]
     public void Memory_limit_is_judged_by_the_measured_use(int limit, int? heap, bool isRefused, bool isAmple)
     {
-        var lower = new LowerMemoryLimit(limit * Mi, heap is { } used ? [new("consul-0", used * Mi, 10 * used * Mi)] : []);
+        var lower = new LowerMemoryLimit(
+            limit * Mi,
+            heap is { } used ? [new("consul-0", used * Mi, 10 * used * Mi)] : []
+        );
 
         Assert.Equal((isRefused, isAmple), (lower.Refusal(Given.Healthy().Workload) is not null, lower.IsAmple));
     }
@@ -217,15 +327,33 @@ public partial class HarmfulChangeTests
     [InlineData("limits.rpc_max_conns_per_client", null, "50", false, true)]
     [InlineData("limits.rpc_max_conns_per_client", "0", null, false, true)]
     [InlineData("limits.rpc_max_conns_per_client", "50", "0", false, false)]
-    public void Setting_whose_harm_no_read_shows_is_refused_or_needs_a_new_connection(string name, string? before, string? after, bool isRefused, bool connects)
+    public void Setting_whose_harm_no_read_shows_is_refused_or_needs_a_new_connection(
+        string name,
+        string? before,
+        string? after,
+        bool isRefused,
+        bool connects
+    )
     {
-        var change = new RolloutChange(new Dictionary<string, ServerSetup> { ["consul-0"] = Setup(before) }, Setup(before), Setup(after));
+        var change = new RolloutChange(
+            new Dictionary<string, ServerSetup> { ["consul-0"] = Setup(before) },
+            Setup(before),
+            Setup(after)
+        );
 
-        Assert.Equal((isRefused, connects), (RolloutRules.SlowHarm(Given.Healthy().Workload, change) is not null, ServingGate.LimitsConnections(change)));
+        Assert.Equal(
+            (isRefused, connects),
+            (RolloutRules.SlowHarm(Given.Healthy().Workload, change) is not null, ServingGate.LimitsConnections(change))
+        );
         Assert.Null(RolloutRules.SlowHarm(Given.Healthy().Workload with { Image = "consul:1.8.7" }, change));
 
         ServerSetup Setup(string? value) =>
-            new(new Dictionary<SetupKey, string> { [new(SetupKey.Configuration, value is null ? "server" : name)] = value ?? "true" });
+            new(
+                new Dictionary<SetupKey, string>
+                {
+                    [new(SetupKey.Configuration, value is null ? "server" : name)] = value ?? "true",
+                }
+            );
     }
 
     [Theory]
@@ -256,30 +384,53 @@ public partial class HarmfulChangeTests
     [InlineData("template-2", null)]
     [InlineData("template-3", ErrorId.PetSetChanged)]
     public void Update_does_not_replace_a_template_that_its_plan_has_not_seen(string found, ErrorId? error) =>
-        Assert.Equal(error, OperationPlanner.Decide(Update, Given.Observation(Given.Healthy()) with { TemplateHash = found }).Refusal?.ErrorId);
+        Assert.Equal(
+            error,
+            OperationPlanner
+                .Decide(Update, Given.Observation(Given.Healthy()) with { TemplateHash = found })
+                .Refusal?.ErrorId
+        );
 
     // The server consul-2 has the change.
     private static OperationObservation Reloaded(ObservedReads reads, ChangeWay way = ChangeWay.Reload)
     {
-        PetSetObservation set = Given.Healthy().Outdated("consul-0", "consul-1").Workload(static one => one with { Partition = 2 });
+        PetSetObservation set = Given
+            .Healthy()
+            .Outdated("consul-0", "consul-1")
+            .Workload(static one => one with { Partition = 2 });
         var change = new InPlaceChange(Update.Run, Update.Run, [way])
         {
             IsComplete = true,
             WasHealthy = true,
             From = set.Pods[0].Revision,
         };
-        OperationObservation seen = Started(set with { Pods = [.. set.Pods.Take(2), set.Pods[2] with { Changed = change }] }, way);
+        OperationObservation seen = Started(
+            set with
+            {
+                Pods = [.. set.Pods.Take(2), set.Pods[2] with { Changed = change }],
+            },
+            way
+        );
         return seen with { Reads = new Dictionary<string, ObservedReads>(seen.Reads!) { [set.Pods[2].Uid] = reads } };
     }
 
-    private static OperationObservation Started(PetSetObservation set, ChangeWay way = ChangeWay.Reload, OperationRequest? request = null)
+    private static OperationObservation Started(
+        PetSetObservation set,
+        ChangeWay way = ChangeWay.Reload,
+        OperationRequest? request = null
+    )
     {
         bool isNew = set.Pods.All(pod => pod.Revision != set.Workload.UpdateRevision);
-        OperationObservation seen = Given.Observation(isNew ? set.Workload(static one => one with { Partition = one.Replicas }) : set) with
+        OperationObservation seen = Given.Observation(
+            isNew ? set.Workload(static one => one with { Partition = one.Replicas }) : set
+        ) with
         {
             TemplateHash = "template-2",
             Updates = set.Pods.ToDictionary(static pod => pod.Uid, _ => ServerUpdate.Of(way, "it can")),
-            Reads = set.Pods.ToDictionary(static pod => pod.Uid, static pod => new ObservedReads(pod.Running ? ReadResult.Answered : ReadResult.Silent)),
+            Reads = set.Pods.ToDictionary(
+                static pod => pod.Uid,
+                static pod => new ObservedReads(pod.Running ? ReadResult.Answered : ReadResult.Silent)
+            ),
         };
         return seen with { State = OperationStart.NewState(new OperationView(request ?? Update, seen), seen.Shape) };
     }

@@ -29,24 +29,46 @@ public class ImageRulesTests
     [InlineData("hashicorp/consul:1.99.0", null, true, ErrorId.ImageNotUsable)]
     [InlineData("acme/discovery:7", null, false, ErrorId.ImageNotChecked)]
     [InlineData("hashicorp/consul:1.22.0", null, false, null)]
-    public void Image_is_refused_unless_it_runs_Consul(string image, string? version, bool isConclusive, ErrorId? refusal) =>
+    public void Image_is_refused_unless_it_runs_Consul(
+        string image,
+        string? version,
+        bool isConclusive,
+        ErrorId? refusal
+    ) =>
         Assert.Equal(
             refusal,
-            ImageRules.Refusal(Given.StatefulSet(), ["hashicorp/consul:1.21.4"], image, new ImageCheck(version, "why", isConclusive))?.ErrorId
+            ImageRules
+                .Refusal(
+                    Given.StatefulSet(),
+                    ["hashicorp/consul:1.21.4"],
+                    image,
+                    new ImageCheck(version, "why", isConclusive)
+                )
+                ?.ErrorId
         );
 
     [Fact]
     public void Refusal_of_an_image_that_another_tool_has_written_recommends_the_previous_one()
     {
         ObservedWorkload edited = Given.StatefulSet() with { Image = "nginx" };
-        PlanRefusal refusal = ImageRules.Refusal(edited, [Current], "nginx", new ImageCheck(null, "it does not run Consul"))!;
+        PlanRefusal refusal = ImageRules.Refusal(
+            edited,
+            [Current],
+            "nginx",
+            new ImageCheck(null, "it does not run Consul")
+        )!;
         Assert.Equal([new Suggestion.Undo()], refusal.Suggestions);
     }
 
     [Fact]
     public void Refusal_of_a_misspelled_image_recommends_the_right_one()
     {
-        PlanRefusal refusal = ImageRules.Refusal(Given.StatefulSet(), [Current], "consl:1.22.0", new ImageCheck(null, "it does not exist"))!;
+        PlanRefusal refusal = ImageRules.Refusal(
+            Given.StatefulSet(),
+            [Current],
+            "consl:1.22.0",
+            new ImageCheck(null, "it does not exist")
+        )!;
         Assert.Equal([new Suggestion.Update("registry:5000/hashicorp/consul:1.22.0")], refusal.Suggestions);
         Assert.DoesNotContain("-Force", refusal.RecommendedAction, StringComparison.Ordinal);
         Assert.DoesNotContain("-UnhealthyFirst", refusal.RecommendedAction, StringComparison.Ordinal);

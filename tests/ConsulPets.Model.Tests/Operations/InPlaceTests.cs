@@ -6,14 +6,23 @@ namespace ConsulPets.Model.Tests.Operations;
 public class InPlaceTests
 {
     private static readonly string[] Names = ["consul-0", "consul-1", "consul-2"];
-    private static readonly OperationRequest Update = Given.Request(OperationKind.Update) with { TemplateHash = "template-2", InPlace = true };
+    private static readonly OperationRequest Update = Given.Request(OperationKind.Update) with
+    {
+        TemplateHash = "template-2",
+        InPlace = true,
+    };
 
     [Fact]
     public void First_server_leads_until_the_others_have_the_new_image()
     {
         PetSetObservation set = Given
             .Healthy()
-            .Consul(static consul => consul with { Peers = [.. Names.Select(static name => Given.Peer(name, leader: name == "consul-1"))] });
+            .Consul(static consul =>
+                consul with
+                {
+                    Peers = [.. Names.Select(static name => Given.Peer(name, leader: name == "consul-1"))],
+                }
+            );
         Assert.Equal(
             [
                 "pause the rollout of consul",
@@ -43,7 +52,9 @@ public class InPlaceTests
                 .Steps.Where(static step => step.Action == "replace"),
         ];
         Assert.Equal(replaced, steps.Length);
-        Assert.All(steps, step => Assert.EndsWith($"in a new Pod because {reason}", step.Reason, StringComparison.Ordinal));
+        Assert.All(steps, step =>
+            Assert.EndsWith($"in a new Pod because {reason}", step.Reason, StringComparison.Ordinal)
+        );
     }
 
     [Theory]
@@ -51,7 +62,12 @@ public class InPlaceTests
     [InlineData("second", "old", true, false)]
     [InlineData("second", "new", false, false)]
     [InlineData("second", "new", true, true)]
-    public void Server_is_back_when_a_new_container_with_the_new_image_follows_the_leader(string container, string image, bool follows, bool isBack)
+    public void Server_is_back_when_a_new_container_with_the_new_image_follows_the_leader(
+        string container,
+        string image,
+        bool follows,
+        bool isBack
+    )
     {
         PetSetObservation set = Given
             .Healthy()
@@ -72,20 +88,38 @@ public class InPlaceTests
     [InlineData("leader", 49, 3, false)]
     [InlineData("leader", 50, 2, false)]
     [InlineData(null, 50, 3, false)]
-    public void Server_follows_if_it_knows_the_leader_the_log_and_all_voters(string? leader, long index, int alive, bool follows)
+    public void Server_follows_if_it_knows_the_leader_the_log_and_all_voters(
+        string? leader,
+        long index,
+        int alive,
+        bool follows
+    )
     {
         PetSetObservation set = Given.Healthy().Consul(static consul => consul with { LeaderAddress = "leader" }) with
         {
-            Servers = [GivenServers.Survivor("consul-0", 50, 2, Names), GivenServers.Survivor("consul-2", index, 2, Names[..alive]) with { Leader = leader }],
+            Servers =
+            [
+                GivenServers.Survivor("consul-0", 50, 2, Names),
+                GivenServers.Survivor("consul-2", index, 2, Names[..alive]) with
+                {
+                    Leader = leader,
+                },
+            ],
         };
         Assert.Equal(follows, InPlaceReturn.Following(set, set).Contains("consul-2"));
-        Assert.Empty(InPlaceReturn.Following(set, set.Pod("consul-2", static pod => pod with { ContainerId = "crashed again" })));
+        Assert.Empty(
+            InPlaceReturn.Following(set, set.Pod("consul-2", static pod => pod with { ContainerId = "crashed again" }))
+        );
     }
 
     [Fact]
     public void Node_that_cannot_run_the_image_outweighs_the_others()
     {
-        (ImageCheck full, ImageCheck good, ImageCheck wrong) = (new(null, "no room", IsConclusive: false), new("1.22.0"), new(null, "exec format error"));
+        (ImageCheck full, ImageCheck good, ImageCheck wrong) = (
+            new(null, "no room", IsConclusive: false),
+            new("1.22.0"),
+            new(null, "exec format error")
+        );
         Assert.Equal(wrong, ImageRules.Worst([full, good, wrong]));
         Assert.Equal(good, ImageRules.Worst([full, good]));
     }
@@ -94,7 +128,10 @@ public class InPlaceTests
     public void Run_that_ends_early_restores_Autopilot_and_lowers_the_partition()
     {
         OperationObservation seen = AfterFirstServer();
-        Assert.Equal(OperationStepKind.ResumeCleanup, OperationPlanner.Cancellation(Update, seen with { Autopilot = new(2, TimeSpan.Zero) })?.Kind);
+        Assert.Equal(
+            OperationStepKind.ResumeCleanup,
+            OperationPlanner.Cancellation(Update, seen with { Autopilot = new(2, TimeSpan.Zero) })?.Kind
+        );
         Assert.Equal(2, OperationPlanner.Cancellation(Update, seen)?.State?.Written.Partition);
 
         seen = seen with { CountedAsUpdated = 0 };
@@ -107,15 +144,30 @@ public class InPlaceTests
     public void Image_whose_probe_fails_reaches_one_server_and_is_rolled_back()
     {
         OperationObservation seen = AfterFirstServer();
-        Assert.Equal(OperationGate.Pods, OperationGates.Check(new OperationView(Update, seen), ServerChange.Replace, seen.Set.Pods[1])?.Gate);
-        seen = seen with { Set = seen.Set.Workload(static set => set with { UpdateRevision = "new" }), State = seen.State! with { Kind = OperationKind.Undo } };
-        Assert.Equal(OperationStepKind.PauseCleanup, OperationPlanner.Decide(Update with { Kind = OperationKind.Undo }, seen).Step?.Kind);
+        Assert.Equal(
+            OperationGate.Pods,
+            OperationGates.Check(new OperationView(Update, seen), ServerChange.Replace, seen.Set.Pods[1])?.Gate
+        );
+        seen = seen with
+        {
+            Set = seen.Set.Workload(static set => set with { UpdateRevision = "new" }),
+            State = seen.State! with { Kind = OperationKind.Undo },
+        };
+        Assert.Equal(
+            OperationStepKind.PauseCleanup,
+            OperationPlanner.Decide(Update with { Kind = OperationKind.Undo }, seen).Step?.Kind
+        );
     }
 
     [Fact]
     public void Restart_in_place_after_a_minute_is_not_taken_for_refused_data()
     {
-        ObservedPod pod = Given.Pod("consul-0") with { Ready = false, Restarts = 1, LastExit = new(1, TimeSpan.FromSeconds(65)) };
+        ObservedPod pod = Given.Pod("consul-0") with
+        {
+            Ready = false,
+            Restarts = 1,
+            LastExit = new(1, TimeSpan.FromSeconds(65)),
+        };
         Assert.True(StoppedVolumes.AreRefused(pod));
         Assert.False(StoppedVolumes.AreRefused(pod with { Restarted = new("run", Given.Now, "first", null, 0) }));
     }
@@ -125,15 +177,31 @@ public class InPlaceTests
         PetSetObservation set = Given
             .Healthy()
             .Workload(static set => set with { Partition = 3, UpdateRevision = "newer" })
-            .Pod("consul-2", static pod => pod with { Revision = "newer", Ready = false, Restarted = new("run", Given.Now, "first", null, 0) });
+            .Pod("consul-2", static pod =>
+                pod with
+                {
+                    Revision = "newer",
+                    Ready = false,
+                    Restarted = new("run", Given.Now, "first", null, 0),
+                }
+            );
         OperationObservation seen = Observation(set) with { TemplateHash = "template-2", Following = Names };
-        return seen with { State = OperationStart.NewState(new OperationView(Update, seen), seen.Shape) with { Borrowed = new(CleanupDeadServers: true) } };
+        return seen with
+        {
+            State = OperationStart.NewState(new OperationView(Update, seen), seen.Shape) with
+            {
+                Borrowed = new(CleanupDeadServers: true),
+            },
+        };
     }
 
     private static OperationObservation Observation(PetSetObservation set) =>
         Given.Observation(set) with
         {
             Autopilot = new AutopilotSettings(2, TimeSpan.FromSeconds(10)) { CleanupDeadServers = true },
-            Updates = set.Pods.ToDictionary(static pod => pod.Uid, static _ => new ServerUpdate([CheapestWay.For(new(SetupKey.Image, "a", "b"), null)])),
+            Updates = set.Pods.ToDictionary(
+                static pod => pod.Uid,
+                static _ => new ServerUpdate([CheapestWay.For(new(SetupKey.Image, "a", "b"), null)])
+            ),
         };
 }

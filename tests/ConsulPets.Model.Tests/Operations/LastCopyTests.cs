@@ -14,19 +14,25 @@ public class LastCopyTests
         };
 
     // The operation has started on a healthy set, which has changed since.
-    private static OperationObservation Started(OperationRequest request, OperationObservation observation, PetSetObservation changed) =>
-        observation with
-        {
-            State = OperationPlanner.Decide(request, observation).Step!.State,
-            Set = changed,
-        };
+    private static OperationObservation Started(
+        OperationRequest request,
+        OperationObservation observation,
+        PetSetObservation changed
+    ) => observation with { State = OperationPlanner.Decide(request, observation).Step!.State, Set = changed };
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void Suspension_stops_if_the_claims_are_marked_after_its_start(bool leaves)
     {
-        OperationObservation started = Started(Suspend, Given.Observation() with { LeavesOnTerminate = leaves }, Marked(Given.Healthy()));
+        OperationObservation started = Started(
+            Suspend,
+            Given.Observation() with
+            {
+                LeavesOnTerminate = leaves,
+            },
+            Marked(Given.Healthy())
+        );
         Assert.Equal(ErrorId.DataWouldBeLost, OperationPlanner.Decide(Suspend, started).Refusal?.ErrorId);
     }
 
@@ -34,20 +40,34 @@ public class LastCopyTests
     [InlineData(true, 0, ErrorId.DataWouldBeLost)]
     [InlineData(true, 2, null)]
     [InlineData(false, 0, null)]
-    public void Suspension_with_one_marked_claim_is_refused_only_if_the_resume_needs_that_volume(bool leaves, int ordinal, ErrorId? refusal)
+    public void Suspension_with_one_marked_claim_is_refused_only_if_the_resume_needs_that_volume(
+        bool leaves,
+        int ordinal,
+        ErrorId? refusal
+    )
     {
         PetSetObservation set = Given.Healthy() with
         {
             Claims = [.. Given.Healthy().Claims.Select(claim => claim with { Deleting = claim.Ordinal == ordinal })],
         };
-        Assert.Equal(refusal, OperationPlanner.Decide(Suspend, Given.Observation(set) with { LeavesOnTerminate = leaves }).Refusal?.ErrorId);
+        Assert.Equal(
+            refusal,
+            OperationPlanner
+                .Decide(Suspend, Given.Observation(set) with { LeavesOnTerminate = leaves })
+                .Refusal?.ErrorId
+        );
     }
 
     [Fact]
     public void Suspension_stops_if_the_retention_policy_changes_after_its_start()
     {
-        PetSetObservation changed = Given.Healthy().Workload(static workload => workload with { DeletesClaimsWhenScaled = true });
-        Assert.Equal(ErrorId.VolumesDeletedWhenScaled, OperationPlanner.Decide(Suspend, Started(Suspend, Given.Observation(), changed)).Refusal?.ErrorId);
+        PetSetObservation changed = Given
+            .Healthy()
+            .Workload(static workload => workload with { DeletesClaimsWhenScaled = true });
+        Assert.Equal(
+            ErrorId.VolumesDeletedWhenScaled,
+            OperationPlanner.Decide(Suspend, Started(Suspend, Given.Observation(), changed)).Refusal?.ErrorId
+        );
     }
 
     [Theory]
@@ -59,17 +79,33 @@ public class LastCopyTests
             .Plus(Given.Member("green-7"))
             .Plus(Given.Peer("green-7"))
             .Consul(static consul => consul with { Health = [.. consul.Health!, Given.Health("green-7")] });
-        Assert.Equal(refusal, OperationPlanner.Decide(Suspend, Given.Observation(set) with { LeavesOnTerminate = leaves }).Refusal?.ErrorId);
+        Assert.Equal(
+            refusal,
+            OperationPlanner
+                .Decide(Suspend, Given.Observation(set) with { LeavesOnTerminate = leaves })
+                .Refusal?.ErrorId
+        );
     }
 
     [Theory]
     [InlineData(1, null)]
     [InlineData(2, ErrorId.DataWouldBeLost)]
-    public void Crashing_server_without_a_leader_gets_a_new_Pod_only_if_a_majority_keeps_its_data(int marked, ErrorId? refusal)
+    public void Crashing_server_without_a_leader_gets_a_new_Pod_only_if_a_majority_keeps_its_data(
+        int marked,
+        ErrorId? refusal
+    )
     {
         PetSetObservation set = Marked(Given.Healthy(), marked)
             .NoConsul()
-            .Pod("consul-0", static pod => pod with { Running = false, Ready = false, Restarts = 3, PhaseDetail = "back-off" });
+            .Pod("consul-0", static pod =>
+                pod with
+                {
+                    Running = false,
+                    Ready = false,
+                    Restarts = 3,
+                    PhaseDetail = "back-off",
+                }
+            );
         OperationRequest restart = Given.Request(OperationKind.Restart) with
         {
             Pets = ["consul-0"],
@@ -83,9 +119,18 @@ public class LastCopyTests
     {
         OperationObservation observation = Given.Observation(Marked(Given.Healthy(1))) with
         {
-            Updates = new Dictionary<string, ServerUpdate> { ["pod-consul-0"] = ServerUpdate.Of(ChangeWay.Restart, "the user asked") },
+            Updates = new Dictionary<string, ServerUpdate>
+            {
+                ["pod-consul-0"] = ServerUpdate.Of(ChangeWay.Restart, "the user asked"),
+            },
         };
-        ConsulPetPlan plan = OperationPreview.Of(Given.Request(OperationKind.Restart) with { InPlace = true }, observation);
+        ConsulPetPlan plan = OperationPreview.Of(
+            Given.Request(OperationKind.Restart) with
+            {
+                InPlace = true,
+            },
+            observation
+        );
         Assert.Equal((null, "restart Consul inside"), (plan.Refusal, plan.Steps[0].Action));
     }
 
@@ -95,6 +140,8 @@ public class LastCopyTests
         OperationRequest restart = Given.Request(OperationKind.Restart);
         OperationObservation started = Started(restart, Given.Observation(Given.Healthy(1)), Marked(Given.Healthy(1)));
         Assert.Equal([new Suggestion.Resize(3)], OperationPlanner.Decide(restart, started).Refusal?.Suggestions);
-        Assert.Null(OperationPlanner.Decide(Given.Request(OperationKind.Resize) with { Replicas = 3 }, started).Refusal);
+        Assert.Null(
+            OperationPlanner.Decide(Given.Request(OperationKind.Resize) with { Replicas = 3 }, started).Refusal
+        );
     }
 }

@@ -15,7 +15,10 @@ public class LeadershipTests
         string? canary = null
     )
     {
-        ObservedPod[] old = [.. set.Pods.Take(pending).Select(pod => pod with { Revision = "old", Image = $"hashicorp/consul:{tag}" })];
+        ObservedPod[] old =
+        [
+            .. set.Pods.Take(pending).Select(pod => pod with { Revision = "old", Image = $"hashicorp/consul:{tag}" }),
+        ];
         OperationObservation seen = Given.Observation(
             set with
             {
@@ -23,7 +26,11 @@ public class LeadershipTests
                 Workload = set.Workload with { Partition = pending },
             }
         );
-        OperationState state = Given.State(kind, seen.Shape) with { TemplateHash = seen.TemplateHash, InitialPods = [.. old.Select(static pod => pod.Uid)] };
+        OperationState state = Given.State(kind, seen.Shape) with
+        {
+            TemplateHash = seen.TemplateHash,
+            InitialPods = [.. old.Select(static pod => pod.Uid)],
+        };
         return OperationPlanner.Decide(
             Given.Request(kind) with
             {
@@ -38,7 +45,8 @@ public class LeadershipTests
         );
     }
 
-    internal static string Text(OperationDecision decision) => decision.Step is { } step ? $"{step.Action} {step.Target}" : decision.Message;
+    internal static string Text(OperationDecision decision) =>
+        decision.Step is { } step ? $"{step.Action} {step.Target}" : decision.Message;
 
     [Theory]
     [InlineData(OperationKind.Update, "1.20.6", 2, 0, "replace consul-1")]
@@ -52,16 +60,27 @@ public class LeadershipTests
     [InlineData(OperationKind.Undo, "1.22.0", 2, 2, "replace consul-1")]
     [InlineData(OperationKind.Undo, "latest", 2, 0, "transfer leadership to consul-2")]
     [InlineData(OperationKind.Undo, "1.20.6", 2, 2, "transfer leadership to consul-0")]
-    public void Older_version_leads_while_images_differ(OperationKind kind, string tag, int pending, int leader, string step) =>
-        Assert.Equal(step, Text(Next(Given.Healthy().LedBy($"consul-{leader}"), pending, tag, kind)));
+    public void Older_version_leads_while_images_differ(
+        OperationKind kind,
+        string tag,
+        int pending,
+        int leader,
+        string step
+    ) => Assert.Equal(step, Text(Next(Given.Healthy().LedBy($"consul-{leader}"), pending, tag, kind)));
 
     [Fact]
     public void Leadership_returns_in_a_DaemonSet() =>
-        Assert.Equal("transfer leadership to cattle-b", Text(Next(Given.HealthyDaemonSet("cattle-a", "cattle-b", "cattle-c").LedBy("cattle-c"), 2)));
+        Assert.Equal(
+            "transfer leadership to cattle-b",
+            Text(Next(Given.HealthyDaemonSet("cattle-a", "cattle-b", "cattle-c").LedBy("cattle-c"), 2))
+        );
 
     [Fact]
     public void Canary_does_not_lead_when_the_update_stops() =>
-        Assert.Equal("transfer leadership to consul-0", Text(Next(Given.Healthy().LedBy("consul-2"), 2, canary: "consul-2")));
+        Assert.Equal(
+            "transfer leadership to consul-0",
+            Text(Next(Given.Healthy().LedBy("consul-2"), 2, canary: "consul-2"))
+        );
 
     [Fact]
     public void Update_continues_if_leadership_cannot_return() =>
@@ -70,7 +89,10 @@ public class LeadershipTests
     [Fact]
     public void Reported_version_decides_if_the_images_have_the_same_name()
     {
-        PetSetObservation set = Given.Healthy().LedBy("consul-1").Member("consul-2", static member => member.Tagged("build", "1.22.0:abc"));
+        PetSetObservation set = Given
+            .Healthy()
+            .LedBy("consul-1")
+            .Member("consul-2", static member => member.Tagged("build", "1.22.0:abc"));
         Assert.Equal("transfer leadership to consul-0", Text(Next(set, 2, "1.21.4")));
     }
 }

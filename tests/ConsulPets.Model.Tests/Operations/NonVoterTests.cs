@@ -41,7 +41,9 @@ public class NonVoterTests
         Assert.True(WaitRules.Judge(WaitCondition.Quorum, set.Unhealthy("consul-3")).IsMet);
         Assert.Empty(StaleRules.Find(set));
         CheckInput checks = CheckInput.Of(set).MinQuorum(2).Bootstrap([kind == "standby" ? 4 : 3], null);
-        Assert.All(["Voters", "Quorum", "Size", "MinQuorum", "BootstrapExpect"], name => Assert.Equal("Passed", checks[name].Result));
+        Assert.All(["Voters", "Quorum", "Size", "MinQuorum", "BootstrapExpect"], name =>
+            Assert.Equal("Passed", checks[name].Result)
+        );
         Assert.Equal("replace consul-3", Text(Next(set, 4, kind: OperationKind.Undo)));
         Assert.Equal(3, new OperationView(Given.Request(OperationKind.Resize), Given.Observation(set)).VotersWith(4));
     }
@@ -52,7 +54,8 @@ public class NonVoterTests
         Assert.All([Set(kind).Unhealthy("consul-0"), Set(kind).Peer("consul-0", static _ => null)], AssertIncomplete);
 
     [Fact]
-    public void Community_server_is_expected_to_vote_despite_the_tag() => AssertIncomplete(Set("read_replica", "1.21.4:abc"));
+    public void Community_server_is_expected_to_vote_despite_the_tag() =>
+        AssertIncomplete(Set("read_replica", "1.21.4:abc"));
 
     [Fact]
     public void Server_is_expected_to_vote_if_its_zone_has_no_voter() =>
@@ -70,7 +73,8 @@ public class NonVoterTests
         );
 
     [Fact]
-    public void Last_old_voter_leads_until_the_standby_server_is_updated() => Assert.Equal("prepare to replace consul-0", Text(Next(Set("standby"), 2)));
+    public void Last_old_voter_leads_until_the_standby_server_is_updated() =>
+        Assert.Equal("prepare to replace consul-0", Text(Next(Set("standby"), 2)));
 
     [Fact]
     public void Read_replicas_can_be_a_set_of_their_own()
@@ -83,7 +87,10 @@ public class NonVoterTests
         Assert.Equal((5, 3), (View(voters, replicas).VotersWith(5), View(replicas, voters).VotersWith(5)));
 
         OperationView View(ObservedNeighbor own, ObservedNeighbor other) =>
-            new(Given.Request(OperationKind.Resize), Given.Observation(all with { Workload = own.Workload, Pods = own.Pods, Neighbors = [other] }));
+            new(
+                Given.Request(OperationKind.Resize),
+                Given.Observation(all with { Workload = own.Workload, Pods = own.Pods, Neighbors = [other] })
+            );
     }
 
     [Fact]
@@ -96,7 +103,13 @@ public class NonVoterTests
 
     [Fact]
     public void Budget_is_compared_with_the_voters() =>
-        Assert.Equal("Warning", CheckInput.Of(Set("standby", size: 5)).Budgets(CheckInput.Budget("consul", maxUnavailable: "2"))["Budget"].Result);
+        Assert.Equal(
+            "Warning",
+            CheckInput
+                .Of(Set("standby", size: 5))
+                .Budgets(CheckInput.Budget("consul", maxUnavailable: "2"))["Budget"]
+                .Result
+        );
 
     private static void AssertIncomplete(PetSetObservation set)
     {

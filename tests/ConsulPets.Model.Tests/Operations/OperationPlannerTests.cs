@@ -7,9 +7,16 @@ namespace ConsulPets.Model.Tests.Operations;
 public class OperationPlannerTests
 {
     private static readonly OperationRequest Restart = Given.Request(OperationKind.Restart);
-    private static readonly OperationRequest Update = Given.Request(OperationKind.Update) with { TemplateHash = "template-2" };
+    private static readonly OperationRequest Update = Given.Request(OperationKind.Update) with
+    {
+        TemplateHash = "template-2",
+    };
 
-    private static OperationRequest Resize(int replicas) => Given.Request(OperationKind.Resize) with { Replicas = replicas };
+    private static OperationRequest Resize(int replicas) =>
+        Given.Request(OperationKind.Resize) with
+        {
+            Replicas = replicas,
+        };
 
     private static OperationObservation Observe(PetSetObservation? set = null) => Given.Observation(set);
 
@@ -47,16 +54,16 @@ public class OperationPlannerTests
                 {
                     Replicas = workload.Kind == PetSetKind.StatefulSet ? state.Written.Replicas : workload.Replicas,
                     Partition = state.Written.Partition,
-                    UpdateRevision = state.Written.TemplateHash == observation.TemplateHash ? workload.UpdateRevision : "newer",
+                    UpdateRevision =
+                        state.Written.TemplateHash == observation.TemplateHash ? workload.UpdateRevision : "newer",
                 }
             ),
         };
 
-    private static OperationObservation Change(OperationObservation observation, Func<PetSetObservation, PetSetObservation> change) =>
-        observation with
-        {
-            Set = change(observation.Set),
-        };
+    private static OperationObservation Change(
+        OperationObservation observation,
+        Func<PetSetObservation, PetSetObservation> change
+    ) => observation with { Set = change(observation.Set) };
 
     [Theory]
     [InlineData("being deleted", ErrorId.PetSetIsDeleting)]
@@ -88,7 +95,15 @@ public class OperationPlannerTests
         var container = new ObservedContainer("consul", true, Given.Now.AddSeconds(-seconds), 1, null, null);
         OperationObservation denied = Change(Start(Restart, Observe()), set =>
             set.Pod("consul-0", pod => pod with { Container = "consul", Containers = [container] })
-                .Consul(static consul => consul with { AnsweredBy = "consul-0", Peers = null, Health = null, IsDenied = true })
+                .Consul(static consul =>
+                    consul with
+                    {
+                        AnsweredBy = "consul-0",
+                        Peers = null,
+                        Health = null,
+                        IsDenied = true,
+                    }
+                )
         );
 
         OperationDecision decision = OperationPlanner.Decide(Restart, denied);
@@ -105,8 +120,19 @@ public class OperationPlannerTests
         PetSetObservation set = Given
             .Healthy()
             .Outdated("consul-0")
-            .Pod("consul-2", pod => pod with { Ready = false, Running = false, Waiting = [new("consul", pod.Image, reason, string.Empty)] });
-        Assert.EndsWith(command, OperationPlanner.Decide(Restart, Observe(set)).Refusal!.RecommendedAction, StringComparison.Ordinal);
+            .Pod("consul-2", pod =>
+                pod with
+                {
+                    Ready = false,
+                    Running = false,
+                    Waiting = [new("consul", pod.Image, reason, string.Empty)],
+                }
+            );
+        Assert.EndsWith(
+            command,
+            OperationPlanner.Decide(Restart, Observe(set)).Refusal!.RecommendedAction,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -121,9 +147,24 @@ public class OperationPlannerTests
             what switch
             {
                 "even" => OperationPlanner.Decide(Resize(4), Observe()),
-                "to 1, and servers stay in raft" => OperationPlanner.Decide(Resize(1), Observe() with { LeavesOnTerminate = false }),
-                "to 1, and nobody knows whether servers stay in raft" => OperationPlanner.Decide(Resize(1), Observe() with { LeavesOnTerminate = null }),
-                "nothing says the size" => OperationPlanner.Decide(Given.Request(OperationKind.Resume), Observe(Given.Healthy(0))),
+                "to 1, and servers stay in raft" => OperationPlanner.Decide(
+                    Resize(1),
+                    Observe() with
+                    {
+                        LeavesOnTerminate = false,
+                    }
+                ),
+                "to 1, and nobody knows whether servers stay in raft" => OperationPlanner.Decide(
+                    Resize(1),
+                    Observe() with
+                    {
+                        LeavesOnTerminate = null,
+                    }
+                ),
+                "nothing says the size" => OperationPlanner.Decide(
+                    Given.Request(OperationKind.Resume),
+                    Observe(Given.Healthy(0))
+                ),
                 _ => OperationPlanner.Decide(Restart with { StopAfter = "consul-9" }, Observe()),
             }
         );
@@ -134,10 +175,16 @@ public class OperationPlannerTests
     [InlineData(false, OperationStepKind.ReleaseOperation)]
     public void MinQuorum_is_raised_after_a_resize_if_Consul_supports_it(bool has, OperationStepKind last)
     {
-        OperationObservation observation = Observe() with { Autopilot = new AutopilotSettings(0, TimeSpan.FromSeconds(10)) { HasMinQuorum = has } };
+        OperationObservation observation = Observe() with
+        {
+            Autopilot = new AutopilotSettings(0, TimeSpan.FromSeconds(10)) { HasMinQuorum = has },
+        };
         OperationState state = Given.State(OperationKind.Resize, observation.Shape, from: 1, to: 3);
         Assert.Equal(last, OperationPlanner.Decide(Resize(3), observation with { State = state }).Step?.Kind);
-        Assert.Equal(has ? OperationDecisionKind.Step : OperationDecisionKind.Done, OperationPlanner.Decide(Resize(3), observation).Kind);
+        Assert.Equal(
+            has ? OperationDecisionKind.Step : OperationDecisionKind.Done,
+            OperationPlanner.Decide(Resize(3), observation).Kind
+        );
     }
 
     /// <summary>With a partition, Kubernetes creates lost Pods from an older template.</summary>
@@ -148,7 +195,10 @@ public class OperationPlannerTests
     public void An_applied_template_is_rolled_out_again_only_if_a_partition_is_left(int partition, bool isRolled)
     {
         OperationRequest same = Update with { TemplateHash = "template-1" };
-        OperationDecision decision = OperationPlanner.Decide(same, Observe(Given.Healthy().Workload(workload => workload with { Partition = partition })));
+        OperationDecision decision = OperationPlanner.Decide(
+            same,
+            Observe(Given.Healthy().Workload(workload => workload with { Partition = partition }))
+        );
         Assert.Equal(isRolled ? OperationDecisionKind.Step : OperationDecisionKind.Done, decision.Kind);
         Assert.Equal(isRolled ? OperationStepKind.FreezePartition : null, decision.Step?.Kind);
     }
@@ -160,15 +210,27 @@ public class OperationPlannerTests
     public void A_DaemonSet_cannot_be_resized(OperationKind kind) =>
         AssertRefused(
             ErrorId.DaemonSetHasNoSize,
-            OperationPlanner.Decide(Resize(5) with { Kind = kind }, Observe(Given.HealthyDaemonSet("cattle-bcdfg", "cattle-hjklm", "cattle-npqrs")))
+            OperationPlanner.Decide(
+                Resize(5) with
+                {
+                    Kind = kind,
+                },
+                Observe(Given.HealthyDaemonSet("cattle-bcdfg", "cattle-hjklm", "cattle-npqrs"))
+            )
         );
 
     [Fact]
     public void An_operation_is_done_if_nothing_changes()
     {
         Assert.Equal(OperationDecisionKind.Done, OperationPlanner.Decide(Resize(3), Observe()).Kind);
-        Assert.Equal(OperationDecisionKind.Done, OperationPlanner.Decide(Update with { TemplateHash = "template-1" }, Observe()).Kind);
-        Assert.Equal(OperationDecisionKind.Done, OperationPlanner.Decide(Given.Request(OperationKind.Resume), Observe()).Kind);
+        Assert.Equal(
+            OperationDecisionKind.Done,
+            OperationPlanner.Decide(Update with { TemplateHash = "template-1" }, Observe()).Kind
+        );
+        Assert.Equal(
+            OperationDecisionKind.Done,
+            OperationPlanner.Decide(Given.Request(OperationKind.Resume), Observe()).Kind
+        );
     }
 
     [Theory]
@@ -181,8 +243,12 @@ public class OperationPlannerTests
         OperationObservation started = Start(Update, Observe());
         OperationObservation edited = what switch
         {
-            "replicas" => Change(started, static set => set.Workload(static workload => workload with { Replicas = 4 })),
-            "partition" => Change(started, static set => set.Workload(static workload => workload with { Partition = 1 })),
+            "replicas" => Change(started, static set =>
+                set.Workload(static workload => workload with { Replicas = 4 })
+            ),
+            "partition" => Change(started, static set =>
+                set.Workload(static workload => workload with { Partition = 1 })
+            ),
             "strategy" => started with { OnDelete = true },
             _ => started with { TemplateHash = "somebody's" },
         };
@@ -202,7 +268,10 @@ public class OperationPlannerTests
                 )
                 .Step?.Kind
         );
-        AssertRefused(ErrorId.PetSetChanged, OperationPlanner.Decide(Update with { Waivers = new() { ForeignChanges = true } }, edited));
+        AssertRefused(
+            ErrorId.PetSetChanged,
+            OperationPlanner.Decide(Update with { Waivers = new() { ForeignChanges = true } }, edited)
+        );
     }
 
     [Fact]
@@ -216,7 +285,10 @@ public class OperationPlannerTests
             (OperationStepKind.FreezePartition, 3),
             (OperationPlanner.Decide(undo, started).Step!.Kind, OperationPlanner.Decide(undo, started).Step!.Number)
         );
-        Assert.Equal(OperationStepKind.FreezePartition, OperationPlanner.Decide(Update with { TemplateHash = "template-3" }, started).Step!.Kind);
+        Assert.Equal(
+            OperationStepKind.FreezePartition,
+            OperationPlanner.Decide(Update with { TemplateHash = "template-3" }, started).Step!.Kind
+        );
     }
 
     [Theory]
@@ -237,24 +309,45 @@ public class OperationPlannerTests
         OperationObservation started = Start(Restart, Observe());
         OperationObservation observation = state switch
         {
-            "the controller is behind" => Change(started, static set => set.Workload(static workload => workload with { ControllerIsCurrent = false })),
-            "a pod stops" => Change(started, static set => set.Pod("consul-1", static pod => pod with { Deleting = true })),
+            "the controller is behind" => Change(started, static set =>
+                set.Workload(static workload => workload with { ControllerIsCurrent = false })
+            ),
+            "a pod stops" => Change(started, static set =>
+                set.Pod("consul-1", static pod => pod with { Deleting = true })
+            ),
             "a pod is missing" => Change(started, static set => set.WithoutPod("consul-1")),
-            "a pod is not ready" => Change(started, static set => set.Pod("consul-1", static pod => pod with { Ready = false })),
+            "a pod is not ready" => Change(started, static set =>
+                set.Pod("consul-1", static pod => pod with { Ready = false })
+            ),
             "a voter is unhealthy" => Change(started, static set => set.Unhealthy("consul-1")),
-            "a pet does not vote yet" => Change(started, static set => set.Peer("consul-1", static peer => peer with { IsVoter = false })),
+            "a pet does not vote yet" => Change(started, static set =>
+                set.Peer("consul-1", static peer => peer with { IsVoter = false })
+            ),
             "a dead voter nobody knows" => Change(started, static set => set.Plus(Given.Peer("consul-7"))),
             "gossip doubts" => Change(started, static set => set.Is("consul-1", ConsulMemberStatus.Failed)),
             "healthy for a moment only" => Change(started, static set =>
                 set.Consul(static consul =>
                     consul with
                     {
-                        Health = [.. consul.Health!.Select(static health => health with { StableSince = Given.Now.AddSeconds(-9) })],
+                        Health =
+                        [
+                            .. consul.Health!.Select(static health =>
+                                health with
+                                {
+                                    StableSince = Given.Now.AddSeconds(-9),
+                                }
+                            ),
+                        ],
                     }
                 )
             ),
             "nobody says since when" => Change(started, static set =>
-                set.Consul(static consul => consul with { Health = [.. consul.Health!.Select(static health => health with { StableSince = null })] })
+                set.Consul(static consul =>
+                    consul with
+                    {
+                        Health = [.. consul.Health!.Select(static health => health with { StableSince = null })],
+                    }
+                )
             ),
             "autopilot is not to be read" => started with { Autopilot = null },
             _ => Change(started, static set => set.NoLeader()),
@@ -267,7 +360,8 @@ public class OperationPlannerTests
     [Fact]
     public void A_requested_replacement_is_canceled_before_the_controller_processes_it()
     {
-        // Found by the model check: a voter died while the planner waited for a paused controller, which then carried out the old order.
+        // Found by the model check: a voter died while the planner waited for a paused controller, which then carried
+        // out the old order.
         OperationObservation started = Start(Update, Observe());
         OperationDecision order = OperationPlanner.Decide(Update, started);
         Assert.Equal((OperationStepKind.SetPartition, 2), (order.Step!.Kind, order.Step.Number));
@@ -283,7 +377,10 @@ public class OperationPlannerTests
     {
         OperationObservation started = Start(Restart, Observe()) with { CanTransferLeadership = false };
         started = started with { State = started.State! with { InitialPods = ["pod-consul-0", "pod-consul-1"] } };
-        Assert.Equal("consul-1", OperationPlanner.Decide(Restart with { StopAfter = "consul-1" }, started).Step?.Target);
+        Assert.Equal(
+            "consul-1",
+            OperationPlanner.Decide(Restart with { StopAfter = "consul-1" }, started).Step?.Target
+        );
         OperationObservation last = Change(started, static set => set.LedBy("consul-1"));
         AssertRefused(ErrorId.CanaryIsLeader, OperationPlanner.Decide(Restart with { StopAfter = "consul-1" }, last));
     }
@@ -294,9 +391,17 @@ public class OperationPlannerTests
     [InlineData("1.21.4+ent", true)]
     public void The_version_determines_whether_leadership_can_be_transferred(string build, bool can)
     {
-        OperationObservation observation = Observe(Given.Healthy().Member("consul-1", member => member.Tagged("build", build)).LedBy("consul-2"));
+        OperationObservation observation = Observe(
+            Given.Healthy().Member("consul-1", member => member.Tagged("build", build)).LedBy("consul-2")
+        );
         OperationObservation started = Start(Restart, observation);
-        OperationDecision decision = OperationPlanner.Decide(Restart, started with { State = started.State! with { InitialPods = ["pod-consul-2"] } });
+        OperationDecision decision = OperationPlanner.Decide(
+            Restart,
+            started with
+            {
+                State = started.State! with { InitialPods = ["pod-consul-2"] },
+            }
+        );
         Assert.Equal(
             can ? (OperationStepKind.TransferLeadership, "consul-0") : (OperationStepKind.DeletePod, "consul-2"),
             (decision.Step!.Kind, decision.Step.Target)
@@ -309,7 +414,10 @@ public class OperationPlannerTests
     [InlineData(false)]
     public void Servers_that_cannot_start_are_replaced_first_in_a_set_that_has_never_started(bool isNew)
     {
-        PetSetObservation set = Given.Healthy().NoConsul().Workload(workload => workload with { Created = Given.Now.AddMinutes(isNew ? -2 : -200) });
+        PetSetObservation set = Given
+            .Healthy()
+            .NoConsul()
+            .Workload(workload => workload with { Created = Given.Now.AddMinutes(isNew ? -2 : -200) });
         set = set with
         {
             Pods =
@@ -325,7 +433,10 @@ public class OperationPlannerTests
                 ),
             ],
         };
-        Assert.Equal(isNew ? OperationDecisionKind.Step : OperationDecisionKind.Hold, OperationPlanner.Decide(Update, Start(Update, Observe(set))).Kind);
+        Assert.Equal(
+            isNew ? OperationDecisionKind.Step : OperationDecisionKind.Hold,
+            OperationPlanner.Decide(Update, Start(Update, Observe(set))).Kind
+        );
     }
 
     [Fact]
@@ -347,7 +458,20 @@ public class OperationPlannerTests
         OperationObservation observation = Change(Start(Update, Observe()), set =>
             set.Pod(server, static pod => pod with { Ready = false })
                 .Unhealthy(server)
-                .Consul(consul => consul with { Health = [.. consul.Health!.Select(health => health with { StableSince = set.Taken.AddSeconds(-seconds) })] })
+                .Consul(consul =>
+                    consul with
+                    {
+                        Health =
+                        [
+                            .. consul.Health!.Select(health =>
+                                health with
+                                {
+                                    StableSince = set.Taken.AddSeconds(-seconds),
+                                }
+                            ),
+                        ],
+                    }
+                )
         );
         OperationDecision decision = OperationPlanner.Decide(Update, observation);
         Assert.Equal(OperationGate.Pods, decision.Gate);
@@ -358,12 +482,16 @@ public class OperationPlannerTests
     [InlineData(null, false)] // it has crashed and restarts
     [InlineData("back-off restarting failed container", false)] // the next restart can bring its vote back
     [InlineData("back-off restarting failed container", true)]
-    public void A_server_whose_vote_is_needed_is_replaced_only_if_it_is_stuck_and_the_user_requests_it(string? detail, bool sickFirst)
+    public void A_server_whose_vote_is_needed_is_replaced_only_if_it_is_stuck_and_the_user_requests_it(
+        string? detail,
+        bool sickFirst
+    )
     {
         // Found by the model check: the server was deleted at the moment when it voted again.
         OperationObservation started = Start(Restart, Observe());
         OperationObservation observation = Change(started, set =>
-            set.Unhealthy("consul-1", "consul-2").Pod("consul-1", pod => pod with { Running = false, Ready = false, PhaseDetail = detail })
+            set.Unhealthy("consul-1", "consul-2")
+                .Pod("consul-1", pod => pod with { Running = false, Ready = false, PhaseDetail = detail })
         );
         OperationDecision decision = OperationPlanner.Decide(Restart with { UnhealthyFirst = sickFirst }, observation);
         Assert.Equal(sickFirst ? OperationDecisionKind.Step : OperationDecisionKind.Hold, decision.Kind);
@@ -389,7 +517,9 @@ public class OperationPlannerTests
         );
         OperationRequest undo = Update with { Kind = OperationKind.Undo };
         OperationObservation started = Start(undo, broken);
-        started = Change(started, static set => set.Workload(static workload => workload with { UpdateRevision = "new" }));
+        started = Change(started, static set =>
+            set.Workload(static workload => workload with { UpdateRevision = "new" })
+        );
         OperationDecision decision = OperationPlanner.Decide(undo, started);
         Assert.Equal((OperationStepKind.SetPartition, 0), (decision.Step?.Kind, decision.Step?.Number));
         Assert.Equal(
@@ -411,13 +541,24 @@ public class OperationPlannerTests
             .Is("consul-4", ConsulMemberStatus.Failed)
             .Unhealthy("consul-4");
         OperationObservation started = Start(Resize(3), Observe(Given.Healthy(5)));
-        OperationObservation observation = Observe(four) with { State = started.State! with { Written = started.State!.Written with { Replicas = 4 } } };
+        OperationObservation observation = Observe(four) with
+        {
+            State = started.State! with { Written = started.State!.Written with { Replicas = 4 } },
+        };
         Assert.Equal(OperationGate.DeadServer, OperationPlanner.Decide(Resize(3), observation).Gate);
         Assert.Equal(
             OperationGate.DeadServer,
-            OperationPlanner.Decide(Resize(3), observation with { Earlier = four with { Taken = Given.Now.AddSeconds(-1) } }).Gate
+            OperationPlanner
+                .Decide(Resize(3), observation with { Earlier = four with { Taken = Given.Now.AddSeconds(-1) } })
+                .Gate
         );
-        OperationDecision decision = OperationPlanner.Decide(Resize(3), observation with { Earlier = four with { Taken = Given.Now.AddSeconds(-4) } });
+        OperationDecision decision = OperationPlanner.Decide(
+            Resize(3),
+            observation with
+            {
+                Earlier = four with { Taken = Given.Now.AddSeconds(-4) },
+            }
+        );
         Assert.Equal((OperationStepKind.ForceLeave, "consul-4"), (decision.Step?.Kind, decision.Step?.Target));
     }
 

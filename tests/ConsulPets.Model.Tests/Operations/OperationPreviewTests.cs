@@ -7,7 +7,10 @@ namespace ConsulPets.Model.Tests.Operations;
 public class OperationPreviewTests
 {
     private static readonly OperationRequest Restart = Given.Request(OperationKind.Restart);
-    private static readonly OperationRequest Update = Given.Request(OperationKind.Update) with { TemplateHash = "template-2" };
+    private static readonly OperationRequest Update = Given.Request(OperationKind.Update) with
+    {
+        TemplateHash = "template-2",
+    };
     private static readonly OperationRequest Resize = Given.Request(OperationKind.Resize);
 
     private static OperationObservation Observe(PetSetObservation? set = null, int minQuorum = 2) =>
@@ -18,10 +21,19 @@ public class OperationPreviewTests
             Autopilot = new AutopilotSettings(minQuorum, TimeSpan.FromSeconds(10)),
         };
 
-    private static string[] Plan(OperationRequest operation, OperationObservation observation, string? updatedRevision = null) =>
-        [.. OperationPreview.Of(operation, observation, "", updatedRevision).Steps.Select(static step => $"{step.Action} {step.Target}")];
+    private static string[] Plan(
+        OperationRequest operation,
+        OperationObservation observation,
+        string? updatedRevision = null
+    ) =>
+        [
+            .. OperationPreview
+                .Of(operation, observation, "", updatedRevision)
+                .Steps.Select(static step => $"{step.Action} {step.Target}"),
+        ];
 
-    private static OperationState Unfinished(OperationKind kind, OperationObservation observation) => Given.State(kind, observation.Shape, run: "earlier");
+    private static OperationState Unfinished(OperationKind kind, OperationObservation observation) =>
+        Given.State(kind, observation.Shape, run: "earlier");
 
     [Fact]
     public void A_restart_plan_has_the_leader_last_with_one_transfer()
@@ -37,10 +49,15 @@ public class OperationPreviewTests
             plan.Steps.Select(static step => $"{step.Action} {step.Target} ({step.Reason})")
         );
         Assert.Equal([0, 0, 1, 0], plan.Steps.Select(static step => step.ToleranceAfter));
-        Assert.All(plan.Steps, static step => Assert.Equal((3, 3, 1), (step.VotersBefore, step.VotersAfter, step.ToleranceBefore)));
+        Assert.All(plan.Steps, static step =>
+            Assert.Equal((3, 3, 1), (step.VotersBefore, step.VotersAfter, step.ToleranceBefore))
+        );
     }
 
-    /// <summary>The plan once promised to restart the leader last, but the run restarted it first and transferred leadership twice.</summary>
+    /// <summary>
+    /// The plan once promised to restart the leader last, but the run restarted it first and transferred leadership
+    /// twice.
+    /// </summary>
     [Theory]
     [InlineData(OperationKind.Restart)]
     [InlineData(OperationKind.Update)]
@@ -61,7 +78,14 @@ public class OperationPreviewTests
                 MinQuorum = (size / 2) + 1,
                 CleansUpDeadServers = true,
                 Adversary = [],
-                Operations = [Restart with { Kind = kind, TemplateHash = kind == OperationKind.Update ? "rev-2" : null }],
+                Operations =
+                [
+                    Restart with
+                    {
+                        Kind = kind,
+                        TemplateHash = kind == OperationKind.Update ? "rev-2" : null,
+                    },
+                ],
             };
             OperationObservation observation = new SimCluster(scenario, null).Observe(null, null);
             SimOutcome outcome = SimHistory.Run(scenario);
@@ -83,7 +107,10 @@ public class OperationPreviewTests
             Assert.Equal(
                 steps,
                 Plan(scenario.Operations[0], observation)
-                    .Where(static text => !text.StartsWith("pause", StringComparison.Ordinal) && !text.StartsWith("write", StringComparison.Ordinal))
+                    .Where(static text =>
+                        !text.StartsWith("pause", StringComparison.Ordinal)
+                        && !text.StartsWith("write", StringComparison.Ordinal)
+                    )
                     .Where(static text => !text.StartsWith("restore", StringComparison.Ordinal))
             );
         }
@@ -102,17 +129,39 @@ public class OperationPreviewTests
             StoppedAfter = "consul-2",
             StoppedBy = "earlier",
         };
-        Assert.Equal(["restart consul-1", "transfer leadership to consul-1", "restart consul-0"], Plan(canary, observation with { State = stopped }));
+        Assert.Equal(
+            ["restart consul-1", "transfer leadership to consul-1", "restart consul-0"],
+            Plan(canary, observation with { State = stopped })
+        );
     }
 
     [Fact]
     public void The_plan_of_a_running_restart_is_complete_before_gossip_notices_the_new_Pod()
     {
         OperationObservation observation = Observe(
-            Given.Healthy().Pod("consul-2", static pod => pod with { Uid = "new", PodIP = "10.9.9.9", AgentNodeId = string.Empty, Ready = false })
+            Given
+                .Healthy()
+                .Pod("consul-2", static pod =>
+                    pod with
+                    {
+                        Uid = "new",
+                        PodIP = "10.9.9.9",
+                        AgentNodeId = string.Empty,
+                        Ready = false,
+                    }
+                )
         );
-        observation = observation with { State = Unfinished(OperationKind.Restart, observation) with { InitialPods = ["pod-consul-1", "pod-consul-0"] } };
-        Assert.Equal(["restart consul-1", "transfer leadership to consul-1", "restart consul-0"], Plan(Restart, observation));
+        observation = observation with
+        {
+            State = Unfinished(OperationKind.Restart, observation) with
+            {
+                InitialPods = ["pod-consul-1", "pod-consul-0"],
+            },
+        };
+        Assert.Equal(
+            ["restart consul-1", "transfer leadership to consul-1", "restart consul-0"],
+            Plan(Restart, observation)
+        );
     }
 
     [Fact]
@@ -127,7 +176,10 @@ public class OperationPreviewTests
     {
         OperationObservation observation = Observe(Given.Healthy().Unhealthy("consul-1"));
         Assert.Equal(["restart consul-2", "restart consul-1"], Plan(Restart, observation)[..2]);
-        Assert.Equal(["restart consul-1", "restart consul-2"], Plan(Restart with { UnhealthyFirst = true }, observation)[..2]);
+        Assert.Equal(
+            ["restart consul-1", "restart consul-2"],
+            Plan(Restart with { UnhealthyFirst = true }, observation)[..2]
+        );
     }
 
     [Fact]
@@ -139,7 +191,10 @@ public class OperationPreviewTests
 
     [Fact]
     public void A_plan_is_refused_if_the_operation_would_stop_halfway() =>
-        Assert.Equal(ErrorId.QuorumWouldBeLost, OperationPreview.Of(Restart, Observe(Given.Healthy(2))).Refusal?.ErrorId);
+        Assert.Equal(
+            ErrorId.QuorumWouldBeLost,
+            OperationPreview.Of(Restart, Observe(Given.Healthy(2))).Refusal?.ErrorId
+        );
 
     [Fact]
     public void A_set_of_two_can_be_updated_while_one_server_is_down()
@@ -155,7 +210,12 @@ public class OperationPreviewTests
     public void Servers_of_another_set_are_expected_to_recover()
     {
         PetSetObservation set = Given.Healthy(2).Plus(Given.Member("other-0")).Plus(Given.Peer("other-0"));
-        set = set.Consul(static consul => consul with { Health = [.. consul.Health!, Given.Health("other-0", healthy: false)] });
+        set = set.Consul(static consul =>
+            consul with
+            {
+                Health = [.. consul.Health!, Given.Health("other-0", healthy: false)],
+            }
+        );
         Assert.Null(OperationPreview.Of(Restart, Observe(set) with { LeavesOnTerminate = false }).Refusal);
     }
 
@@ -168,7 +228,12 @@ public class OperationPreviewTests
             .Plus(Given.Peer("other-0"))
             .Plus(Given.Member("another-0"))
             .Plus(Given.Peer("another-0"));
-        set = set.Consul(static consul => consul with { Health = [.. consul.Health!, Given.Health("other-0"), Given.Health("another-0", healthy: false)] });
+        set = set.Consul(static consul =>
+            consul with
+            {
+                Health = [.. consul.Health!, Given.Health("other-0"), Given.Health("another-0", healthy: false)],
+            }
+        );
         OperationRequest operation = Restart with { Pets = ["consul-0"] };
         Assert.Equal(ErrorId.QuorumWouldBeLost, OperationPlanner.Decide(operation, Observe(set)).Refusal?.ErrorId);
     }
@@ -177,19 +242,33 @@ public class OperationPreviewTests
     public void The_plan_of_a_running_resize_is_complete_while_a_server_stops()
     {
         OperationObservation observation = Observe(
-            Given.Healthy(5).Workload(static workload => workload with { Replicas = 4 }).Pod("consul-4", static pod => pod with { Deleting = true })
+            Given
+                .Healthy(5)
+                .Workload(static workload => workload with { Replicas = 4 })
+                .Pod("consul-4", static pod => pod with { Deleting = true })
         );
         observation = observation with
         {
             LeavesOnTerminate = true,
-            State = Unfinished(OperationKind.Resize, observation) with { FromReplicas = 5, TargetReplicas = 3, LeavesOnTerminate = true },
+            State = Unfinished(OperationKind.Resize, observation) with
+            {
+                FromReplicas = 5,
+                TargetReplicas = 3,
+                LeavesOnTerminate = true,
+            },
         };
         Assert.Contains("stop consul-3", Plan(Resize with { Replicas = 3 }, observation));
     }
 
     [Fact]
     public void An_unhealthy_leader_restarts_first_with_UnhealthyFirst() =>
-        Assert.Equal("consul-0", OperationPreview.Of(Restart with { UnhealthyFirst = true }, Observe(Given.Healthy().Unhealthy("consul-0"))).Steps[1].Target);
+        Assert.Equal(
+            "consul-0",
+            OperationPreview
+                .Of(Restart with { UnhealthyFirst = true }, Observe(Given.Healthy().Unhealthy("consul-0")))
+                .Steps[1]
+                .Target
+        );
 
     [Fact]
     public void An_update_plan_pauses_writes_and_replaces_in_the_order_of_Kubernetes()
@@ -214,13 +293,22 @@ public class OperationPreviewTests
     public void An_update_plan_omits_completed_steps()
     {
         OperationObservation observation = Observe(
-            Given.Healthy().Workload(static workload => workload with { Partition = 2 }).Outdated("consul-0", "consul-1")
+            Given
+                .Healthy()
+                .Workload(static workload => workload with { Partition = 2 })
+                .Outdated("consul-0", "consul-1")
         ) with
         {
             TemplateHash = "template-2",
         };
-        observation = observation with { State = Unfinished(OperationKind.Update, observation) with { TemplateHash = "template-2" } };
-        Assert.Equal(["replace consul-1", "transfer leadership to consul-1", "replace consul-0"], Plan(Update, observation));
+        observation = observation with
+        {
+            State = Unfinished(OperationKind.Update, observation) with { TemplateHash = "template-2" },
+        };
+        Assert.Equal(
+            ["replace consul-1", "transfer leadership to consul-1", "replace consul-0"],
+            Plan(Update, observation)
+        );
     }
 
     [Theory]
@@ -235,9 +323,15 @@ public class OperationPreviewTests
                 .Pod("consul-2", static pod => pod with { Revision = "newer" })
                 .Pod("consul-1", pod => pod with { Deleting = isStopping })
         );
-        observation = observation with { State = Unfinished(OperationKind.Update, observation) with { TemplateHash = "template-1" } };
+        observation = observation with
+        {
+            State = Unfinished(OperationKind.Update, observation) with { TemplateHash = "template-1" },
+        };
         OperationRequest operation = Update with { TemplateHash = "template-1" };
-        Assert.Equal(["consul-1", "consul-0"], OperationPreview.Of(operation, observation).Steps.Select(static step => step.Server).OfType<string>());
+        Assert.Equal(
+            ["consul-1", "consul-0"],
+            OperationPreview.Of(operation, observation).Steps.Select(static step => step.Server).OfType<string>()
+        );
     }
 
     // A server with a bad image is a voter again after it is replaced.
@@ -247,11 +341,25 @@ public class OperationPreviewTests
         PetSetObservation set = Given
             .Healthy()
             .Unhealthy("consul-1")
-            .Pod("consul-1", static pod => pod with { Ready = false, Running = false, Phase = "ErrImagePull", PhaseDetail = "no such image" });
-        ConsulPetStep[] steps = [.. OperationPreview.Of(Update, Observe(set)).Steps.Where(static step => step.Action == "replace")];
+            .Pod("consul-1", static pod =>
+                pod with
+                {
+                    Ready = false,
+                    Running = false,
+                    Phase = "ErrImagePull",
+                    PhaseDetail = "no such image",
+                }
+            );
+        ConsulPetStep[] steps =
+        [
+            .. OperationPreview.Of(Update, Observe(set)).Steps.Where(static step => step.Action == "replace"),
+        ];
         Assert.Equal(["consul-1", "consul-2", "consul-0"], steps.Select(static step => step.Target));
         Assert.Equal("it is not healthy", steps[0].Reason);
-        Assert.Equal([(0, 0), (1, 0), (1, 0)], steps.Select(static step => (step.ToleranceBefore!.Value, step.ToleranceAfter!.Value)));
+        Assert.Equal(
+            [(0, 0), (1, 0), (1, 0)],
+            steps.Select(static step => (step.ToleranceBefore!.Value, step.ToleranceAfter!.Value))
+        );
     }
 
     [Fact]
@@ -263,7 +371,12 @@ public class OperationPreviewTests
             .Pod("consul-2", static pod => pod with { Ready = false, Running = false, PhaseDetail = "no such image" })
             .Outdated("consul-0", "consul-1");
         Assert.Equal(
-            ["pause the rollout of consul", "write the Pod template of consul", "replace consul-2", "complete the rollout of consul"],
+            [
+                "pause the rollout of consul",
+                "write the Pod template of consul",
+                "replace consul-2",
+                "complete the rollout of consul",
+            ],
             Plan(Update with { Kind = OperationKind.Undo, UnhealthyFirst = true }, Observe(set), "old")
         );
     }
@@ -273,8 +386,17 @@ public class OperationPreviewTests
     [InlineData(true, null)]
     public void An_update_plan_of_a_DaemonSet_restores_its_strategy(bool onDelete, string? last)
     {
-        string[] plan = Plan(Update, Observe(Given.HealthyDaemonSet("cattle-a", "cattle-b", "cattle-c")) with { OnDelete = onDelete });
-        Assert.Equal(["pause the rollout of cattle", "write the Pod template of cattle", "replace cattle-b", "replace cattle-c"], plan[..4]);
+        string[] plan = Plan(
+            Update,
+            Observe(Given.HealthyDaemonSet("cattle-a", "cattle-b", "cattle-c")) with
+            {
+                OnDelete = onDelete,
+            }
+        );
+        Assert.Equal(
+            ["pause the rollout of cattle", "write the Pod template of cattle", "replace cattle-b", "replace cattle-c"],
+            plan[..4]
+        );
         Assert.Equal("replace cattle-a", plan[5]);
         Assert.Equal(last, plan.ElementAtOrDefault(6));
     }
@@ -286,32 +408,74 @@ public class OperationPreviewTests
         5,
         3,
         true,
-        "stop consul-4|delete the data volume data-consul-4|set MinQuorum to 2 for consul|stop consul-3|delete the data volume data-consul-3",
+        "stop consul-4|delete the data volume data-consul-4|set MinQuorum to 2 for consul|stop consul-3|delete "
+            + "the data volume data-consul-3",
         "5>4 4>4 4>4 4>3 3>3"
     )]
     [InlineData(3, 1, false, "stop consul-2|set MinQuorum to 1 for consul|stop consul-1", "3>2 2>2 2>1")]
     [InlineData(3, 3, true, "", "")]
-    public void A_resize_plan_shows_each_server_and_the_number_of_voters(int from, int to, bool deletes, string actions, string voters)
+    public void A_resize_plan_shows_each_server_and_the_number_of_voters(
+        int from,
+        int to,
+        bool deletes,
+        string actions,
+        string voters
+    )
     {
-        OperationRequest operation = Resize with { Replicas = to, Volumes = deletes ? VolumePolicy.Delete : VolumePolicy.Retain };
-        ConsulPetPlan plan = OperationPreview.Of(operation, Observe(Given.Healthy(from), (from / 2) + 1) with { LeavesOnTerminate = true });
+        OperationRequest operation = Resize with
+        {
+            Replicas = to,
+            Volumes = deletes ? VolumePolicy.Delete : VolumePolicy.Retain,
+        };
+        ConsulPetPlan plan = OperationPreview.Of(
+            operation,
+            Observe(Given.Healthy(from), (from / 2) + 1) with
+            {
+                LeavesOnTerminate = true,
+            }
+        );
         Assert.Equal(actions, string.Join('|', plan.Steps.Select(static step => $"{step.Action} {step.Target}")));
-        Assert.Equal(voters, string.Join(' ', plan.Steps.Select(static step => FormattableString.Invariant($"{step.VotersBefore}>{step.VotersAfter}"))));
+        Assert.Equal(
+            voters,
+            string.Join(
+                ' ',
+                plan.Steps.Select(static step => FormattableString.Invariant($"{step.VotersBefore}>{step.VotersAfter}"))
+            )
+        );
     }
 
     [Theory]
     [InlineData(true, "stop consul-2|set MinQuorum to 1 for consul|stop consul-1|stop consul-0")]
     [InlineData(false, "stop all servers of consul")]
     public void A_set_is_suspended_one_by_one_only_if_its_servers_leave_Raft(bool leaves, string actions) =>
-        Assert.Equal(actions, string.Join('|', Plan(Resize with { Kind = OperationKind.Suspend }, Observe() with { LeavesOnTerminate = leaves })));
+        Assert.Equal(
+            actions,
+            string.Join(
+                '|',
+                Plan(Resize with { Kind = OperationKind.Suspend }, Observe() with { LeavesOnTerminate = leaves })
+            )
+        );
 
     [Theory]
     [InlineData(true, "start consul-0|start consul-1|start consul-2|set MinQuorum to 2 for consul")]
     [InlineData(false, "start all servers of consul")]
     public void A_set_is_resumed_one_by_one_only_if_its_servers_leave_Raft(bool leaves, string actions)
     {
-        OperationObservation observation = Observe(Given.Healthy(0) with { Consul = null, Claims = Given.Healthy().Claims }) with { Autopilot = null };
-        OperationState suspended = Unfinished(OperationKind.Suspend, observation) with { FromReplicas = 3, StoppedAt = Given.Now };
+        OperationObservation observation = Observe(
+            Given.Healthy(0) with
+            {
+                Consul = null,
+                Claims = Given.Healthy().Claims,
+            }
+        ) with
+        {
+            Autopilot = null,
+        };
+        OperationState suspended = Unfinished(OperationKind.Suspend, observation) with
+        {
+            FromReplicas = 3,
+            StoppedAt = Given.Now,
+        };
         observation = observation with { State = suspended with { LeavesOnTerminate = leaves } };
         Assert.Equal(actions, string.Join('|', Plan(Resize with { Kind = OperationKind.Resume }, observation)));
     }
@@ -321,14 +485,24 @@ public class OperationPreviewTests
     {
         PetSetObservation set = Given.Healthy() with
         {
-            Claims = [.. Enumerable.Range(0, 8).Select(static n => Given.Claim(FormattableString.Invariant($"data-consul-{n}"), n))],
+            Claims =
+            [
+                .. Enumerable
+                    .Range(0, 8)
+                    .Select(static n => Given.Claim(FormattableString.Invariant($"data-consul-{n}"), n)),
+            ],
         };
         OperationObservation observation = Observe(set);
         OperationRequest three = Resize with { Replicas = 3, Volumes = VolumePolicy.Delete };
         Assert.Empty(ResizeGoal.ClaimsToDelete(three, observation));
         observation = observation with
         {
-            State = Unfinished(OperationKind.Resize, observation) with { FromReplicas = 5, TargetReplicas = 3, Volumes = VolumePolicy.Delete },
+            State = Unfinished(OperationKind.Resize, observation) with
+            {
+                FromReplicas = 5,
+                TargetReplicas = 3,
+                Volumes = VolumePolicy.Delete,
+            },
         };
         Assert.Equal(["data-consul-3", "data-consul-4"], ResizeGoal.ClaimsToDelete(three, observation));
         Assert.Empty(ResizeGoal.ClaimsToDelete(three with { Volumes = VolumePolicy.Retain }, observation));

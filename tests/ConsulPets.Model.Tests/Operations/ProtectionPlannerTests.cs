@@ -22,10 +22,20 @@ public class ProtectionPlannerTests
     [Fact]
     public void Interrupted_stage_is_completed_first()
     {
-        OperationState state = Given.State(OperationKind.Update, new(3, 2, false, "new")) with { Purpose = RunPurpose.Protection, TemplateHash = "new" };
-        PetSetObservation set = Given.Healthy().Outdated("consul-0").Workload(workload => workload with { HasOperation = true, Operation = state });
+        OperationState state = Given.State(OperationKind.Update, new(3, 2, false, "new")) with
+        {
+            Purpose = RunPurpose.Protection,
+            TemplateHash = "new",
+        };
+        PetSetObservation set = Given
+            .Healthy()
+            .Outdated("consul-0")
+            .Workload(workload => workload with { HasOperation = true, Operation = state });
 
-        Assert.Equal([Stages("SOO"), Stages("ROO")], ProtectionPlanner.Rollouts(Request("Gossip", enforce: true), new(set, Stages("SOO"))));
+        Assert.Equal(
+            [Stages("SOO"), Stages("ROO")],
+            ProtectionPlanner.Rollouts(Request("Gossip", enforce: true), new(set, Stages("SOO")))
+        );
     }
 
     [Fact]
@@ -33,7 +43,11 @@ public class ProtectionPlannerTests
     {
         Assert.Null(Refusal(Given.Healthy()));
         Assert.Contains("fewer than three", Refusal(Given.Healthy(1)), StringComparison.Ordinal);
-        Assert.Contains("other sets", Refusal(Given.Healthy().Plus(Given.Member("machine-7"))), StringComparison.Ordinal);
+        Assert.Contains(
+            "other sets",
+            Refusal(Given.Healthy().Plus(Given.Member("machine-7"))),
+            StringComparison.Ordinal
+        );
         Assert.Contains("being updated", Refusal(Given.Healthy().Outdated("consul-0")), StringComparison.Ordinal);
         Assert.Contains("would also require ACLs", Refusal(Given.Healthy(), "AOO"), StringComparison.Ordinal);
 
@@ -45,14 +59,19 @@ public class ProtectionPlannerTests
     public void Refusal_suggests_only_a_preview_of_enforcing() =>
         Assert.EndsWith(
             "-Gossip -Enforce -WhatIf",
-            ProtectionPlanner.Refusal(Request("Gossip Acl", enforce: true), new(Given.Healthy(), Stages("AOO")))!.RecommendedAction,
+            ProtectionPlanner
+                .Refusal(Request("Gossip Acl", enforce: true), new(Given.Healthy(), Stages("AOO")))!
+                .RecommendedAction,
             StringComparison.Ordinal
         );
 
     [Fact]
     public void Helm_release_gets_the_values_of_the_selected_features()
     {
-        ObservedWorkload release = Given.StatefulSet() with { TemplateLabels = new Dictionary<string, string> { ["chart"] = "consul-helm" } };
+        ObservedWorkload release = Given.StatefulSet() with
+        {
+            TemplateLabels = new Dictionary<string, string> { ["chart"] = "consul-helm" },
+        };
 
         string action = ProtectionAdvice.ForOtherSource(release, [SecurityFeature.Tls]).RecommendedAction;
 
@@ -65,15 +84,27 @@ public class ProtectionPlannerTests
     [InlineData("Gossip", @"^(?!.*gRPC).*all client agents.*\n1\. ")]
     public void Helm_release_gets_the_effect_on_clients_before_the_steps(string feature, string pattern)
     {
-        ObservedWorkload release = Given.StatefulSet() with { TemplateLabels = new Dictionary<string, string> { ["chart"] = "consul-helm" } };
-        Assert.Matches(pattern, ProtectionAdvice.ForOtherSource(release, [Enum.Parse<SecurityFeature>(feature)]).RecommendedAction);
+        ObservedWorkload release = Given.StatefulSet() with
+        {
+            TemplateLabels = new Dictionary<string, string> { ["chart"] = "consul-helm" },
+        };
+        Assert.Matches(
+            pattern,
+            ProtectionAdvice.ForOtherSource(release, [Enum.Parse<SecurityFeature>(feature)]).RecommendedAction
+        );
     }
 
-    private static ProtectionRequest Request(string features, bool enforce) => new([.. features.Split(' ').Select(Enum.Parse<SecurityFeature>)], enforce);
+    private static ProtectionRequest Request(string features, bool enforce) =>
+        new([.. features.Split(' ').Select(Enum.Parse<SecurityFeature>)], enforce);
 
     private static ProtectionStages Stages(string letters)
     {
-        ProtectionStage[] stages = [.. letters.Select(static letter => Enum.GetValues<ProtectionStage>().Single(stage => $"{stage}"[0] == letter))];
+        ProtectionStage[] stages =
+        [
+            .. letters.Select(static letter =>
+                Enum.GetValues<ProtectionStage>().Single(stage => $"{stage}"[0] == letter)
+            ),
+        ];
         return new(stages[0], stages[1], stages[2]);
     }
 }

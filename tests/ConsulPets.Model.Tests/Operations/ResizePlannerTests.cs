@@ -7,7 +7,10 @@ public class ResizePlannerTests
 {
     private static readonly OperationRequest Suspend = Given.Request(OperationKind.Suspend);
     private static readonly OperationRequest Resume = Given.Request(OperationKind.Resume);
-    private static readonly OperationRequest Update = Given.Request(OperationKind.Update) with { TemplateHash = "template-2" };
+    private static readonly OperationRequest Update = Given.Request(OperationKind.Update) with
+    {
+        TemplateHash = "template-2",
+    };
 
     private static OperationRequest Resize(int replicas, VolumePolicy volumes = VolumePolicy.Retain) =>
         Given.Request(OperationKind.Resize) with
@@ -29,7 +32,14 @@ public class ResizePlannerTests
     )
     {
         OperationObservation observation = Observe(set);
-        return observation with { State = Given.State(kind, observation.Shape, from, to, "earlier") with { Volumes = volumes, LeavesOnTerminate = leaves } };
+        return observation with
+        {
+            State = Given.State(kind, observation.Shape, from, to, "earlier") with
+            {
+                Volumes = volumes,
+                LeavesOnTerminate = leaves,
+            },
+        };
     }
 
     // The Pod of consul-3 cannot start.
@@ -54,11 +64,28 @@ public class ResizePlannerTests
     [InlineData("Resize", 3, 1, "Lost", null)]
     [InlineData("Resume", 1, 3, "Bound", 2)]
     [InlineData("Resume", 1, 3, "Lost", null)]
-    public void A_server_that_stopped_before_it_left_Raft_starts_again(string kind, int from, int to, string volume, int? replicas)
+    public void A_server_that_stopped_before_it_left_Raft_starts_again(
+        string kind,
+        int from,
+        int to,
+        string volume,
+        int? replicas
+    )
     {
-        PetSetObservation set = GivenServers.Leaderless(1, GivenServers.Survivor("consul-0", voters: ["consul-0", "consul-1"])) with
+        PetSetObservation set = GivenServers.Leaderless(
+            1,
+            GivenServers.Survivor("consul-0", voters: ["consul-0", "consul-1"])
+        ) with
         {
-            Claims = [Given.Claim("data-consul-0", 0), Given.Claim("data-consul-1", 1) with { Phase = volume }, Given.Claim("data-consul-2", 2)],
+            Claims =
+            [
+                Given.Claim("data-consul-0", 0),
+                Given.Claim("data-consul-1", 1) with
+                {
+                    Phase = volume,
+                },
+                Given.Claim("data-consul-2", 2),
+            ],
         };
         OperationRequest operation = kind == "Resume" ? Resume : Resize(to);
         OperationObservation observation = Unfinished(set, operation.Kind, from, to);
@@ -67,10 +94,16 @@ public class ResizePlannerTests
 
         // A server that can never leave must not start and stop forever.
         OperationState again = decision.Step?.State ?? observation.State!;
-        Assert.Null(OperationPlanner.Decide(operation, observation with { State = again with { Written = observation.Shape } }).Step);
+        Assert.Null(
+            OperationPlanner
+                .Decide(operation, observation with { State = again with { Written = observation.Shape } })
+                .Step
+        );
     }
 
-    /// <summary>After <c>kubectl scale</c>, only the missing voters can help, and they have quorum only together.</summary>
+    /// <summary>
+    /// After <c>kubectl scale</c>, only the missing voters can help, and they have quorum only together.
+    /// </summary>
     [Theory]
     [InlineData(5, 3, "Bound", 5)]
     [InlineData(7, null, "Bound", 5)]
@@ -78,14 +111,29 @@ public class ResizePlannerTests
     [InlineData(5, 3, "Lost", null)]
     [InlineData(7, 3, "Bound", null)]
     [InlineData(2, null, "Bound", null)]
-    public void A_resize_without_a_leader_starts_the_voters_that_were_scaled_away(int size, int? fixedExpect, string volume, int? started)
+    public void A_resize_without_a_leader_starts_the_voters_that_were_scaled_away(
+        int size,
+        int? fixedExpect,
+        string volume,
+        int? started
+    )
     {
         string[] five = [.. Enumerable.Range(0, 5).Select(static n => $"consul-{n}")];
-        PetSetObservation set = GivenServers.Leaderless(2, [.. five[..2].Select(name => GivenServers.Survivor(name, voters: five))]) with
+        PetSetObservation set = GivenServers.Leaderless(
+            2,
+            [.. five[..2].Select(name => GivenServers.Survivor(name, voters: five))]
+        ) with
         {
-            Claims = [.. five.Select((name, n) => Given.Claim($"data-{name}", n) with { Phase = n == 3 ? volume : "Bound" })],
+            Claims =
+            [
+                .. five.Select((name, n) => Given.Claim($"data-{name}", n) with { Phase = n == 3 ? volume : "Bound" }),
+            ],
         };
-        OperationObservation observation = Observe(set) with { Bootstrap = new([], fixedExpect), LeavesOnTerminate = null };
+        OperationObservation observation = Observe(set) with
+        {
+            Bootstrap = new([], fixedExpect),
+            LeavesOnTerminate = null,
+        };
         OperationDecision first = OperationPlanner.Decide(Resize(size), observation);
         if (started is null)
         {
@@ -94,7 +142,9 @@ public class ResizePlannerTests
         }
 
         Assert.Equal(OperationStepKind.AnnotateOperation, first.Step!.Kind);
-        OperationStep accepted = OperationPlanner.Decide(Resize(size), observation with { State = first.Step.State }).Step!;
+        OperationStep accepted = OperationPlanner
+            .Decide(Resize(size), observation with { State = first.Step.State })
+            .Step!;
         Assert.Equal(OperationStepKind.AcceptVolumes, accepted.Kind);
         OperationStep next = OperationPlanner.Decide(Resize(size), observation with { State = accepted.State }).Step!;
         Assert.Equal((OperationStepKind.SetReplicas, started), (next.Kind, next.Number));
@@ -108,7 +158,10 @@ public class ResizePlannerTests
     {
         OperationObservation observation = Unfinished(FourthIsPending, OperationKind.Resize, 3, 5);
         OperationDecision started = OperationPlanner.Decide(Resize(3), observation);
-        Assert.Equal((OperationStepKind.AnnotateOperation, 4, 3), (started.Step!.Kind, started.Step.State!.FromReplicas, started.Step.State.TargetReplicas));
+        Assert.Equal(
+            (OperationStepKind.AnnotateOperation, 4, 3),
+            (started.Step!.Kind, started.Step.State!.FromReplicas, started.Step.State.TargetReplicas)
+        );
         OperationDecision next = OperationPlanner.Decide(Resize(3), observation with { State = started.Step.State });
         Assert.Equal((OperationStepKind.SetReplicas, 3), (next.Step!.Kind, next.Step.Number));
     }
@@ -118,7 +171,9 @@ public class ResizePlannerTests
     [InlineData("consul-2", OperationGate.Pods)]
     public void A_resize_does_not_start_before_the_set_is_healthy(string unhealthy, OperationGate gate)
     {
-        OperationObservation observation = Observe(Given.Healthy().Pod(unhealthy, static pod => pod with { Ready = false }));
+        OperationObservation observation = Observe(
+            Given.Healthy().Pod(unhealthy, static pod => pod with { Ready = false })
+        );
         Assert.Equal((OperationDecisionKind.Hold, gate), Gate(OperationPlanner.Decide(Resize(5), observation)));
         Assert.Equal((OperationDecisionKind.Hold, gate), Gate(OperationPlanner.Decide(Suspend, observation)));
     }
@@ -141,27 +196,54 @@ public class ResizePlannerTests
     [InlineData(5, 5)]
     public void A_resume_never_stops_a_server(int? asked, int running)
     {
-        OperationDecision decision = OperationPlanner.Decide(Resume with { Replicas = asked }, Observe(Given.Healthy(running)));
+        OperationDecision decision = OperationPlanner.Decide(
+            Resume with
+            {
+                Replicas = asked,
+            },
+            Observe(Given.Healthy(running))
+        );
         Assert.Equal(OperationDecisionKind.Done, decision.Kind);
         OperationObservation grown = Unfinished(Given.Healthy(5), OperationKind.Suspend, 3, 0);
         Assert.Equal(5, OperationPlanner.Decide(Resume, grown).Step!.State!.TargetReplicas);
     }
 
-    /// <summary>Found by the model check: after an edit during a suspend, Kubernetes replaced the remaining servers while others started.</summary>
+    /// <summary>
+    /// Found by the model check: after an edit during a suspend, Kubernetes replaced the remaining servers while others
+    /// started.
+    /// </summary>
     [Fact]
     public void A_resume_is_refused_during_a_Kubernetes_rollout()
     {
         PetSetObservation rolled = Given.Healthy().Outdated("consul-0");
-        Assert.Equal(ErrorId.PetSetIsUpdating, OperationPlanner.Decide(Resume, Unfinished(rolled, OperationKind.Suspend, 5, 0)).Refusal?.ErrorId);
+        Assert.Equal(
+            ErrorId.PetSetIsUpdating,
+            OperationPlanner.Decide(Resume, Unfinished(rolled, OperationKind.Suspend, 5, 0)).Refusal?.ErrorId
+        );
     }
 
     [Fact]
     public void A_second_resume_can_correct_the_size()
     {
-        OperationObservation observation = Unfinished(Given.Healthy(1).NoLeader(), OperationKind.Resume, 0, 1, leaves: false);
+        OperationObservation observation = Unfinished(
+            Given.Healthy(1).NoLeader(),
+            OperationKind.Resume,
+            0,
+            1,
+            leaves: false
+        );
         OperationDecision started = OperationPlanner.Decide(Resume with { Replicas = 3 }, observation);
         Assert.Equal(3, started.Step!.State!.TargetReplicas);
-        OperationDecision next = OperationPlanner.Decide(Resume with { Replicas = 3 }, observation with { State = started.Step.State });
+        OperationDecision next = OperationPlanner.Decide(
+            Resume with
+            {
+                Replicas = 3,
+            },
+            observation with
+            {
+                State = started.Step.State,
+            }
+        );
         Assert.Equal((OperationStepKind.SetReplicas, 3), (next.Step!.Kind, next.Step.Number));
     }
 
@@ -169,7 +251,9 @@ public class ResizePlannerTests
     public void A_resume_with_another_size_is_refused() =>
         Assert.Equal(
             ErrorId.SuspendedSizeDiffers,
-            OperationPlanner.Decide(Resume with { Replicas = 5 }, Unfinished(Given.Healthy(0), OperationKind.Suspend, 3, 0)).Refusal?.ErrorId
+            OperationPlanner
+                .Decide(Resume with { Replicas = 5 }, Unfinished(Given.Healthy(0), OperationKind.Suspend, 3, 0))
+                .Refusal?.ErrorId
         );
 
     [Theory]
@@ -179,7 +263,12 @@ public class ResizePlannerTests
     {
         PetSetObservation set = Given.Healthy(now) with { Claims = Given.Healthy().Claims };
         OperationObservation observation = Unfinished(set, OperationKind.Resume, 0, 3) with { TemplateHash = "edited" };
-        Assert.Equal(3, OperationPlanner.Decide(Resume with { Waivers = new() { ForeignChanges = true } }, observation).Step!.State!.TargetReplicas);
+        Assert.Equal(
+            3,
+            OperationPlanner
+                .Decide(Resume with { Waivers = new() { ForeignChanges = true } }, observation)
+                .Step!.State!.TargetReplicas
+        );
     }
 
     [Theory]
@@ -188,7 +277,11 @@ public class ResizePlannerTests
     public void Suspend_and_resume_record_whether_servers_leave_Raft(bool leaves)
     {
         PetSetObservation none = Given.Healthy(0).NoConsul() with { Claims = Given.Healthy().Claims };
-        OperationObservation observation = Unfinished(none, OperationKind.Suspend, 3, 0, leaves: leaves) with { LeavesOnTerminate = null, Autopilot = null };
+        OperationObservation observation = Unfinished(none, OperationKind.Suspend, 3, 0, leaves: leaves) with
+        {
+            LeavesOnTerminate = null,
+            Autopilot = null,
+        };
         OperationState resumed = OperationPlanner.Decide(Resume, observation).Step!.State!;
         OperationState suspended = OperationPlanner.Decide(Suspend, observation with { State = resumed }).Step!.State!;
         Assert.Equal((leaves, 3), (resumed.LeavesOnTerminate, resumed.TargetReplicas));
@@ -198,7 +291,11 @@ public class ResizePlannerTests
     [Theory]
     [InlineData(OperationKind.Resume, 5, "Resize-ConsulPetSet consul -Replicas 5")]
     [InlineData(OperationKind.Restart, 3, null)]
-    public void An_update_reports_the_servers_that_a_replaced_command_has_not_started(OperationKind kind, int target, string? command)
+    public void An_update_reports_the_servers_that_a_replaced_command_has_not_started(
+        OperationKind kind,
+        int target,
+        string? command
+    )
     {
         string? warning = ResizeGoal.Forgotten(Update, Unfinished(Given.Healthy(), kind, 1, target));
         Assert.Equal(command is not null, warning?.EndsWith(command!, StringComparison.Ordinal) == true);
@@ -207,8 +304,13 @@ public class ResizePlannerTests
     [Fact]
     public void A_suspend_records_the_servers_that_another_client_started()
     {
-        OperationObservation observation = Unfinished(Given.Healthy(), OperationKind.Suspend, 1, 0, leaves: false) with { TemplateHash = "edited" };
-        OperationState state = OperationPlanner.Decide(Suspend with { Waivers = new() { ForeignChanges = true } }, observation).Step!.State!;
+        OperationObservation observation = Unfinished(Given.Healthy(), OperationKind.Suspend, 1, 0, leaves: false) with
+        {
+            TemplateHash = "edited",
+        };
+        OperationState state = OperationPlanner
+            .Decide(Suspend with { Waivers = new() { ForeignChanges = true } }, observation)
+            .Step!.State!;
         Assert.Equal((3, true), (state.FromReplicas, state.LeavesOnTerminate));
     }
 
@@ -216,29 +318,49 @@ public class ResizePlannerTests
     public void A_suspend_is_refused_if_leave_on_terminate_is_unknown() =>
         Assert.Equal(
             ErrorId.LeaveOnTerminateUnknown,
-            OperationPlanner.Decide(Suspend, Observe(Given.Healthy()) with { LeavesOnTerminate = null }).Refusal?.ErrorId
+            OperationPlanner
+                .Decide(Suspend, Observe(Given.Healthy()) with { LeavesOnTerminate = null })
+                .Refusal?.ErrorId
         );
 
     [Fact]
     public void A_refused_suspend_names_the_edited_ConfigMap_first()
     {
-        OperationObservation observation = Observe(Given.Healthy()) with { LeavesOnTerminate = null, ReloadedConfigMap = "settings" };
-        Assert.StartsWith("The ConfigMap 'settings'", OperationPlanner.Decide(Suspend, observation).Refusal!.Message, StringComparison.Ordinal);
+        OperationObservation observation = Observe(Given.Healthy()) with
+        {
+            LeavesOnTerminate = null,
+            ReloadedConfigMap = "settings",
+        };
+        Assert.StartsWith(
+            "The ConfigMap 'settings'",
+            OperationPlanner.Decide(Suspend, observation).Refusal!.Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void A_set_without_volumes_is_not_suspended() =>
         Assert.Equal(
             ErrorId.PetSetHasNoVolumes,
-            OperationPlanner.Decide(Suspend, Observe(Given.Healthy().Workload(static workload => workload with { ClaimTemplates = [] }))).Refusal?.ErrorId
+            OperationPlanner
+                .Decide(
+                    Suspend,
+                    Observe(Given.Healthy().Workload(static workload => workload with { ClaimTemplates = [] }))
+                )
+                .Refusal?.ErrorId
         );
 
     [Fact]
     public void A_resize_is_refused_if_Kubernetes_would_delete_the_volumes()
     {
-        OperationObservation observation = Observe(Given.Healthy(5).Workload(static workload => workload with { DeletesClaimsWhenScaled = true }));
+        OperationObservation observation = Observe(
+            Given.Healthy(5).Workload(static workload => workload with { DeletesClaimsWhenScaled = true })
+        );
         Assert.Equal(ErrorId.VolumesDeletedWhenScaled, OperationPlanner.Decide(Suspend, observation).Refusal?.ErrorId);
-        Assert.Equal(ErrorId.VolumesDeletedWhenScaled, OperationPlanner.Decide(Resize(3), observation).Refusal?.ErrorId);
+        Assert.Equal(
+            ErrorId.VolumesDeletedWhenScaled,
+            OperationPlanner.Decide(Resize(3), observation).Refusal?.ErrorId
+        );
         Assert.Null(OperationPlanner.Decide(Resize(3, VolumePolicy.Delete), observation).Refusal);
         Assert.Null(OperationPlanner.Decide(Resize(7), observation).Refusal);
     }
@@ -248,7 +370,12 @@ public class ResizePlannerTests
     {
         PetSetObservation alone = Given
             .Healthy(1)
-            .Consul(static consul => consul with { Members = [.. consul.Members.Select(static member => member.Tagged("bootstrap", "1"))] });
+            .Consul(static consul =>
+                consul with
+                {
+                    Members = [.. consul.Members.Select(static member => member.Tagged("bootstrap", "1"))],
+                }
+            );
         PlanRefusal? refusal = OperationPlanner.Decide(Resize(3), Observe(alone)).Refusal;
         Assert.Equal(ErrorId.BootstrapExpectNotManaged, refusal?.ErrorId);
         Assert.Contains("set bootstrap_expect to 3", refusal!.RecommendedAction, StringComparison.Ordinal);
@@ -261,7 +388,13 @@ public class ResizePlannerTests
     [InlineData(5, 3, 5, OperationStepKind.SetReplicas, 4)]
     [InlineData(3, 3, 5, OperationStepKind.SetBootstrapExpect, 3)]
     [InlineData(3, 3, 3, OperationStepKind.ReleaseOperation, null)]
-    public void Bootstrap_expect_is_raised_before_growth_and_lowered_after_shrinking(int now, int target, int expected, OperationStepKind step, int? number)
+    public void Bootstrap_expect_is_raised_before_growth_and_lowered_after_shrinking(
+        int now,
+        int target,
+        int expected,
+        OperationStepKind step,
+        int? number
+    )
     {
         OperationObservation observation = Unfinished(Given.Healthy(now), OperationKind.Resize, 4, target) with
         {
@@ -276,7 +409,10 @@ public class ResizePlannerTests
     public void A_set_does_not_grow_beyond_a_fixed_bootstrap_expect()
     {
         OperationObservation observation = Observe(Given.Healthy()) with { Bootstrap = new([], 3) };
-        Assert.Equal(ErrorId.BootstrapExpectNotManaged, OperationPlanner.Decide(Resize(5), observation).Refusal?.ErrorId);
+        Assert.Equal(
+            ErrorId.BootstrapExpectNotManaged,
+            OperationPlanner.Decide(Resize(5), observation).Refusal?.ErrorId
+        );
         Assert.Null(OperationPlanner.Decide(Resize(5), observation with { Bootstrap = new([], 5) }).Refusal);
     }
 
@@ -284,7 +420,9 @@ public class ResizePlannerTests
     public void Servers_of_other_sets_count_for_bootstrap_expect()
     {
         // Three sets of one server each, one in each zone.
-        OperationObservation observation = Observe(Given.Healthy().Workload(static workload => workload with { Replicas = 1 })) with
+        OperationObservation observation = Observe(
+            Given.Healthy().Workload(static workload => workload with { Replicas = 1 })
+        ) with
         {
             Bootstrap = new([3], null),
         };
@@ -298,7 +436,10 @@ public class ResizePlannerTests
             OperationStepKind.AnnotateOperation,
             OperationPlanner.Decide(Resize(3), Observe(Given.Healthy()) with { Bootstrap = new([5], null) }).Step?.Kind
         );
-        Assert.Equal(OperationDecisionKind.Done, OperationPlanner.Decide(Resize(3), Observe(Given.Healthy()) with { Bootstrap = new([3], null) }).Kind);
+        Assert.Equal(
+            OperationDecisionKind.Done,
+            OperationPlanner.Decide(Resize(3), Observe(Given.Healthy()) with { Bootstrap = new([3], null) }).Kind
+        );
     }
 
     [Theory]
@@ -316,17 +457,33 @@ public class ResizePlannerTests
         };
         Assert.Equal(
             OperationDecisionKind.Hold,
-            OperationPlanner.Decide(Resize(3, VolumePolicy.Delete), Unfinished(set, OperationKind.Resize, 5, 3, VolumePolicy.Delete)).Kind
+            OperationPlanner
+                .Decide(
+                    Resize(3, VolumePolicy.Delete),
+                    Unfinished(set, OperationKind.Resize, 5, 3, VolumePolicy.Delete)
+                )
+                .Kind
         );
     }
 
     [Fact]
     public void Only_confirmed_volumes_are_deleted()
     {
-        PetSetObservation set = Given.Healthy() with { Claims = [Given.Claim("data-consul-3", 3), Given.Claim("data-consul-4", 4)] };
+        PetSetObservation set = Given.Healthy() with
+        {
+            Claims = [Given.Claim("data-consul-3", 3), Given.Claim("data-consul-4", 4)],
+        };
         OperationRequest agreed = Resize(3, VolumePolicy.Delete) with { ConfirmedClaims = ["data-consul-4"] };
-        Assert.Equal("data-consul-4", OperationPlanner.Decide(agreed, Unfinished(set, OperationKind.Resize, 5, 3, VolumePolicy.Delete)).Step?.Target);
-        Assert.Equal(ErrorId.SizeChanged, OperationPlanner.Decide(agreed, Unfinished(set, OperationKind.Resize, 5, 3)).Refusal?.ErrorId);
+        Assert.Equal(
+            "data-consul-4",
+            OperationPlanner
+                .Decide(agreed, Unfinished(set, OperationKind.Resize, 5, 3, VolumePolicy.Delete))
+                .Step?.Target
+        );
+        Assert.Equal(
+            ErrorId.SizeChanged,
+            OperationPlanner.Decide(agreed, Unfinished(set, OperationKind.Resize, 5, 3)).Refusal?.ErrorId
+        );
     }
 
     [Fact]
@@ -334,8 +491,14 @@ public class ResizePlannerTests
     {
         PetSetObservation set = Given.Healthy() with { Claims = [Given.Claim("data-consul-0", 0)] };
         OperationObservation observation = Unfinished(set, OperationKind.Resize, 5, 3, VolumePolicy.Delete);
-        observation = observation with { Set = observation.Set.Workload(static workload => workload with { FirstOrdinal = 2 }) };
-        Assert.Equal(ErrorId.PetSetChanged, OperationPlanner.Decide(Resize(3, VolumePolicy.Delete), observation).Refusal?.ErrorId);
+        observation = observation with
+        {
+            Set = observation.Set.Workload(static workload => workload with { FirstOrdinal = 2 }),
+        };
+        Assert.Equal(
+            ErrorId.PetSetChanged,
+            OperationPlanner.Decide(Resize(3, VolumePolicy.Delete), observation).Refusal?.ErrorId
+        );
     }
 
     [Theory]
@@ -343,7 +506,9 @@ public class ResizePlannerTests
     [InlineData(VolumePolicy.Delete, VolumePolicy.Retain)]
     public void The_volume_policy_can_change_in_the_next_run(VolumePolicy first, VolumePolicy second)
     {
-        OperationState state = OperationPlanner.Decide(Resize(3, second), Unfinished(Given.Healthy(4), OperationKind.Resize, 5, 3, first)).Step!.State!;
+        OperationState state = OperationPlanner
+            .Decide(Resize(3, second), Unfinished(Given.Healthy(4), OperationKind.Resize, 5, 3, first))
+            .Step!.State!;
         Assert.Equal((5, 3, second), (state.FromReplicas, state.TargetReplicas, state.Volumes));
     }
 
@@ -367,5 +532,6 @@ public class ResizePlannerTests
         );
     }
 
-    private static (OperationDecisionKind Kind, OperationGate? Gate) Gate(OperationDecision decision) => (decision.Kind, decision.Gate);
+    private static (OperationDecisionKind Kind, OperationGate? Gate) Gate(OperationDecision decision) =>
+        (decision.Kind, decision.Gate);
 }

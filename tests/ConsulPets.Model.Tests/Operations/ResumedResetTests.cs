@@ -6,7 +6,11 @@ namespace ConsulPets.Model.Tests.Operations;
 /// <summary>Between two runs of a reset, Kubernetes can start another Pod on the previous volume.</summary>
 public class ResumedResetTests
 {
-    private static readonly OperationRequest Reset = Given.Request(OperationKind.Reset) with { Pets = ["consul-1", "consul-2"], Run = "later" };
+    private static readonly OperationRequest Reset = Given.Request(OperationKind.Reset) with
+    {
+        Pets = ["consul-1", "consul-2"],
+        Run = "later",
+    };
 
     // consul-1 is complete. consul-2 has another Pod on the volume that is marked for deletion.
     private static OperationObservation Resumed(Func<ObservedPod, ObservedPod>? change = null)
@@ -35,7 +39,9 @@ public class ResumedResetTests
     [InlineData(false)]
     public void A_Pod_that_keeps_the_previous_volume_is_replaced(bool runs)
     {
-        OperationStep? step = OperationPlanner.Decide(Reset, Resumed(pod => pod with { Running = runs, Ready = runs })).Step;
+        OperationStep? step = OperationPlanner
+            .Decide(Reset, Resumed(pod => pod with { Running = runs, Ready = runs }))
+            .Step;
         Assert.Equal((OperationStepKind.DeletePod, "new pod-consul-2"), (step?.Kind, step?.Uid));
     }
 
@@ -43,7 +49,9 @@ public class ResumedResetTests
     public void A_Pod_without_a_node_waits_for_its_new_volume() =>
         Assert.Equal(
             OperationDecisionKind.Hold,
-            OperationPlanner.Decide(Reset, Resumed(static pod => pod with { Running = false, Ready = false, Node = null })).Kind
+            OperationPlanner
+                .Decide(Reset, Resumed(static pod => pod with { Running = false, Ready = false, Node = null }))
+                .Kind
         );
 
     [Theory]
@@ -52,10 +60,18 @@ public class ResumedResetTests
     public void The_plan_shows_the_remaining_restart_once(bool isMarked, string plan)
     {
         OperationObservation resumed = Resumed();
-        PetSetObservation set = resumed.Set with { Claims = [.. resumed.Set.Claims.Select(claim => claim with { Deleting = claim.Deleting && isMarked })] };
+        PetSetObservation set = resumed.Set with
+        {
+            Claims = [.. resumed.Set.Claims.Select(claim => claim with { Deleting = claim.Deleting && isMarked })],
+        };
         Assert.Equal(
             plan,
-            string.Join(", ", OperationPreview.Of(Reset, resumed with { Set = set }).Steps.Select(static step => $"{step.Action} {step.Target}"))
+            string.Join(
+                ", ",
+                OperationPreview
+                    .Of(Reset, resumed with { Set = set })
+                    .Steps.Select(static step => $"{step.Action} {step.Target}")
+            )
         );
     }
 

@@ -5,7 +5,8 @@ namespace ConsulPets.Model.Tests.Operations;
 
 public sealed class RevisionHistoryTests
 {
-    // Each letter is a template, in the order in which the set got them. A question mark is a place that the stored revisions cannot show.
+    // Each letter is a template, in the order in which the set got them. A question mark is a place that the stored
+    // revisions cannot show.
     [Theory]
     [InlineData("abc", "abc")]
     [InlineData("aba", "aba")]
@@ -18,13 +19,21 @@ public sealed class RevisionHistoryTests
     {
         var history = new RevisionHistory(Stored(templates));
 
-        Assert.Equal(shown, string.Concat(Enumerable.Range(1, templates.Length).Select(number => history.At(number)?.Revision.Name ?? "?")));
+        Assert.Equal(
+            shown,
+            string.Concat(
+                Enumerable.Range(1, templates.Length).Select(number => history.At(number)?.Revision.Name ?? "?")
+            )
+        );
     }
 
     [Fact]
     public void Adoption_by_a_new_StatefulSet_is_no_return()
     {
-        StoredRevision[] stored = [.. Stored("abc").Skip(1).Select(static one => one with { Written = Given.Now.AddDays(1) })];
+        StoredRevision[] stored =
+        [
+            .. Stored("abc").Skip(1).Select(static one => one with { Written = Given.Now.AddDays(1) }),
+        ];
 
         Assert.Equal(stored[1].Created, new RevisionHistory(stored).TimeOf(stored[1]));
     }
@@ -33,12 +42,22 @@ public sealed class RevisionHistoryTests
     [InlineData(false, "old", "earlier,new")]
     [InlineData(false, "new", "earlier")]
     [InlineData(true, "old", "earlier")]
-    public void Revision_is_recorded_if_it_is_replaced_before_all_servers_run_it(bool isRolledOut, string revision, string recorded)
+    public void Revision_is_recorded_if_it_is_replaced_before_all_servers_run_it(
+        bool isRolledOut,
+        string revision,
+        string recorded
+    )
     {
         PetSetObservation set = Given
             .Healthy()
             .Pod("consul-0", pod => pod with { Revision = revision })
-            .Workload(workload => workload with { IsRolledOut = isRolledOut, IncompleteRevisions = ["new", "earlier"] });
+            .Workload(workload =>
+                workload with
+                {
+                    IsRolledOut = isRolledOut,
+                    IncompleteRevisions = ["new", "earlier"],
+                }
+            );
 
         Assert.Equal(recorded, string.Join(',', RevisionHistory.IncompleteAfterChange(set)));
     }
@@ -72,7 +91,9 @@ public sealed class RevisionHistoryTests
             Written = new(3, 3, false, "hash"),
             Borrowed = new(OnDelete: true),
         };
-        PetSetObservation set = Given.Healthy().Workload(workload => workload with { IsRolledOut = false, Operation = paused });
+        PetSetObservation set = Given
+            .Healthy()
+            .Workload(workload => workload with { IsRolledOut = false, Operation = paused });
 
         Assert.Empty(RevisionHistory.IncompleteAfterChange(set with { Pods = [.. set.Pods.Skip(1)] }));
     }
@@ -82,14 +103,29 @@ public sealed class RevisionHistoryTests
     [InlineData(10, false)]
     public void Server_that_is_older_than_a_revision_proves_that_it_was_never_completed(int minutes, bool isProven)
     {
-        ObservedPod pod = Given.Pod("consul-0") with { Containers = [new("consul", true, Given.Now.AddMinutes(minutes), 0, null, null)] };
+        ObservedPod pod = Given.Pod("consul-0") with
+        {
+            Containers = [new("consul", true, Given.Now.AddMinutes(minutes), 0, null, null)],
+        };
 
-        Assert.Equal(isProven, new RevisionHistory(Stored("ab")).NeverCompleted(Stored("ab")[1], Given.StatefulSet(), [pod]));
+        Assert.Equal(
+            isProven,
+            new RevisionHistory(Stored("ab")).NeverCompleted(Stored("ab")[1], Given.StatefulSet(), [pod])
+        );
     }
 
     [Fact]
     public void Revision_after_the_last_complete_rollout_was_never_completed() =>
-        Assert.True(new RevisionHistory(Stored("abc")).NeverCompleted(Stored("abc")[1], Given.StatefulSet() with { CompletedRevision = "a" }, []));
+        Assert.True(
+            new RevisionHistory(Stored("abc")).NeverCompleted(
+                Stored("abc")[1],
+                Given.StatefulSet() with
+                {
+                    CompletedRevision = "a",
+                },
+                []
+            )
+        );
 
     private static StoredRevision[] Stored(string templates) =>
         [

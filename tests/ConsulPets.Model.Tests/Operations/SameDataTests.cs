@@ -18,14 +18,19 @@ public class SameDataTests
     public void Servers_are_compared_if_a_version_can_drop_writes(string build, string? image, bool isNeeded)
     {
         PetSetObservation set = Given.Healthy().Member("consul-1", member => member.Tagged("build", build));
-        Assert.Equal(isNeeded, SameData.IsNeeded(new OperationView(Restart with { Image = image }, Given.Observation(set))));
+        Assert.Equal(
+            isNeeded,
+            SameData.IsNeeded(new OperationView(Restart with { Image = image }, Given.Observation(set)))
+        );
     }
 
     [Fact]
-    public void Server_takes_a_snapshot_before_it_restarts_in_place() => Assert.Equal(["consul-2"], Decide(Started(Equal)).Step!.SnapshotsFirst);
+    public void Server_takes_a_snapshot_before_it_restarts_in_place() =>
+        Assert.Equal(["consul-2"], Decide(Started(Equal)).Step!.SnapshotsFirst);
 
     [Fact]
-    public void Servers_without_mesh_data_take_no_snapshot() => Assert.Empty(Decide(Started(Equal with { HasMeshData = false })).Step!.SnapshotsFirst);
+    public void Servers_without_mesh_data_take_no_snapshot() =>
+        Assert.Empty(Decide(Started(Equal with { HasMeshData = false })).Step!.SnapshotsFirst);
 
     [Theory]
     [InlineData(true, 0)]
@@ -33,7 +38,13 @@ public class SameDataTests
     public void Guarded_server_takes_a_snapshot_only_if_it_loses_its_guard(bool keepsGuard, int snapshots)
     {
         OperationRequest request = Given.Request(OperationKind.Restart) with { HasGuard = keepsGuard };
-        Assert.Equal(snapshots, Decide(Started(Equal with { Guarded = Names }, Given.Healthy(1), request), request).Step!.SnapshotsFirst.Count);
+        Assert.Equal(
+            snapshots,
+            Decide(
+                Started(Equal with { Guarded = Names }, Given.Healthy(1), request),
+                request
+            ).Step!.SnapshotsFirst.Count
+        );
     }
 
     [Fact]
@@ -56,23 +67,39 @@ public class SameDataTests
     [InlineData(true, true, true)]
     [InlineData(true, false, false)]
     [InlineData(false, true, false)]
-    public void Unguarded_server_leaves_first_if_its_mesh_is_changing(bool isChanging, bool leavesOnTerminate, bool getsNewPod)
+    public void Unguarded_server_leaves_first_if_its_mesh_is_changing(
+        bool isChanging,
+        bool leavesOnTerminate,
+        bool getsNewPod
+    )
     {
-        OperationObservation observation = Started(Equal with { MeshIsChanging = isChanging }) with { LeavesOnTerminate = leavesOnTerminate };
-        Assert.Equal(getsNewPod ? OperationStepKind.DeletePod : OperationStepKind.RestartInPlace, Decide(observation).Step!.Kind);
+        OperationObservation observation = Started(Equal with { MeshIsChanging = isChanging }) with
+        {
+            LeavesOnTerminate = leavesOnTerminate,
+        };
+        Assert.Equal(
+            getsNewPod ? OperationStepKind.DeletePod : OperationStepKind.RestartInPlace,
+            Decide(observation).Step!.Kind
+        );
     }
 
     [Theory]
     [InlineData(1, true)]
     [InlineData(5, false)]
     public void Sample_is_not_enough_before_a_set_gets_smaller(int size, bool endsCopy) =>
-        Assert.Equal(endsCopy, GuardRules.EndsCopy(Given.Request(OperationKind.Resize) with { Replicas = size }, Given.StatefulSet()));
+        Assert.Equal(
+            endsCopy,
+            GuardRules.EndsCopy(Given.Request(OperationKind.Resize) with { Replicas = size }, Given.StatefulSet())
+        );
 
     [Fact]
     public void Repair_whose_guard_has_failed_is_not_a_success_without_a_comparison_either()
     {
         PetSetObservation set = Given.Healthy() with { Servers = [GivenServers.Survivor("consul-0")] };
-        Assert.Equal(ErrorId.ServerDataDiffers, QuorumRepairPlanner.AfterRepair(set, new() { Obstacle = "no memory" }, "consul-0").Refusal?.ErrorId);
+        Assert.Equal(
+            ErrorId.ServerDataDiffers,
+            QuorumRepairPlanner.AfterRepair(set, new() { Obstacle = "no memory" }, "consul-0").Refusal?.ErrorId
+        );
     }
 
     [Fact]
@@ -98,11 +125,15 @@ public class SameDataTests
     }
 
     [Fact]
-    public void Next_server_waits_for_the_comparison() => Assert.Equal(OperationGate.Data, Decide(AfterFirst(Equal with { Waiting = "not yet" })).Gate);
+    public void Next_server_waits_for_the_comparison() =>
+        Assert.Equal(OperationGate.Data, Decide(AfterFirst(Equal with { Waiting = "not yet" })).Gate);
 
     [Fact]
     public void Server_that_lacks_data_rejoins_before_the_next_one_stops() =>
-        Assert.Equal(["reload the Raft log of consul-2", "restart Consul inside consul-1"], Plan(AfterFirst(Lacking("consul-2")))[..2]);
+        Assert.Equal(
+            ["reload the Raft log of consul-2", "restart Consul inside consul-1"],
+            Plan(AfterFirst(Lacking("consul-2")))[..2]
+        );
 
     [Fact]
     public void Leader_that_lacks_data_hands_over_to_a_server_that_has_it() =>
@@ -116,9 +147,16 @@ public class SameDataTests
     {
         PlanRefusal refusal = Decide(Rejoined(Lacking("consul-2"), "consul-2")).Refusal!;
         Assert.Equal(ErrorId.ServerDataDiffers, refusal.ErrorId);
-        Assert.StartsWith("consul-2 lacks the current version of service-intentions 'db'.", refusal.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "consul-2 lacks the current version of service-intentions 'db'.",
+            refusal.Message,
+            StringComparison.Ordinal
+        );
 
-        OperationRequest reset = Given.Request(OperationKind.Reset) with { Pets = Assert.IsType<Suggestion.Reset>(refusal.Suggestions.Single()).Servers };
+        OperationRequest reset = Given.Request(OperationKind.Reset) with
+        {
+            Pets = Assert.IsType<Suggestion.Reset>(refusal.Suggestions.Single()).Servers,
+        };
         Assert.Equal(OperationKind.Reset, Decide(Rejoined(Lacking("consul-2"), "consul-2"), reset).Step!.State!.Kind);
     }
 
@@ -130,8 +168,20 @@ public class SameDataTests
         OperationObservation observation = Rejoined(Equal, "consul-2");
         PetSetObservation set = observation
             .Set.Peer("consul-2", static _ => null)
-            .Pod("consul-2", pod => pod with { Restarts = 0, Ready = false, ReadyChanged = Given.Now.AddSeconds(-seconds) });
-        Assert.Equal(deleted, Decide(observation with { Set = set }).Step is { Kind: OperationStepKind.DeletePod } step ? step.Target : null);
+            .Pod("consul-2", pod =>
+                pod with
+                {
+                    Restarts = 0,
+                    Ready = false,
+                    ReadyChanged = Given.Now.AddSeconds(-seconds),
+                }
+            );
+        Assert.Equal(
+            deleted,
+            Decide(observation with { Set = set }).Step is { Kind: OperationStepKind.DeletePod } step
+                ? step.Target
+                : null
+        );
     }
 
     [Fact]
@@ -140,7 +190,15 @@ public class SameDataTests
         OperationObservation observation = Rejoined(Equal, "consul-2");
         PetSetObservation set = observation
             .Set.Member("consul-2", static _ => null)
-            .Pod("consul-2", static pod => pod with { Restarts = 0, Ready = false, ReadyChanged = Given.Now.AddMinutes(-2), AgentNodeId = string.Empty });
+            .Pod("consul-2", static pod =>
+                pod with
+                {
+                    Restarts = 0,
+                    Ready = false,
+                    ReadyChanged = Given.Now.AddMinutes(-2),
+                    AgentNodeId = string.Empty,
+                }
+            );
         Assert.Null(Decide(observation with { Set = set }).Step);
     }
 
@@ -152,7 +210,9 @@ public class SameDataTests
         OperationRequest undo = Given.Request(OperationKind.Undo) with { TemplateHash = "previous" };
         Assert.Equal(
             ErrorId.ServerDataDiffers,
-            OperationPreview.Of(undo, started with { State = state, Data = Equal with { EntriesIndex = 5 } }).Refusal?.ErrorId
+            OperationPreview
+                .Of(undo, started with { State = state, Data = Equal with { EntriesIndex = 5 } })
+                .Refusal?.ErrorId
         );
     }
 
@@ -162,14 +222,20 @@ public class SameDataTests
 
     [Fact]
     public void Other_virtual_addresses_alone_stop_no_rollout() =>
-        Assert.Equal("consul-1", Decide(Rejoined(Lacking(DataItem.VirtualAddress, "consul-2"), "consul-2")).Step!.Target);
+        Assert.Equal(
+            "consul-1",
+            Decide(Rejoined(Lacking(DataItem.VirtualAddress, "consul-2"), "consul-2")).Step!.Target
+        );
 
     [Fact]
     public void Forced_rollout_continues_with_a_warning_and_never_gives_leadership_to_the_server()
     {
         OperationObservation observation = Rejoined(Lacking("consul-2"), "consul-2");
         string[] plan = Plan(observation, Restart with { Waivers = new() { DifferentData = true } });
-        Assert.Equal(["restart Consul inside consul-1", "transfer leadership to consul-1", "restart Consul inside consul-0"], plan);
+        Assert.Equal(
+            ["restart Consul inside consul-1", "transfer leadership to consul-1", "restart Consul inside consul-0"],
+            plan
+        );
         Assert.StartsWith("consul-2 lacks", SameData.Warning(observation), StringComparison.Ordinal);
     }
 
@@ -187,10 +253,19 @@ public class SameDataTests
     [Theory]
     [InlineData(true, 0)]
     [InlineData(false, 3)]
-    public void Without_room_for_the_comparison_each_server_leaves_before_its_last_start(bool leavesOnTerminate, int rejoins)
+    public void Without_room_for_the_comparison_each_server_leaves_before_its_last_start(
+        bool leavesOnTerminate,
+        int rejoins
+    )
     {
-        OperationObservation observation = Started(new() { Obstacle = "no memory", LacksMemory = true }) with { LeavesOnTerminate = leavesOnTerminate };
-        Assert.Equal(rejoins, Plan(observation).Count(static step => step.StartsWith("reload the Raft log", StringComparison.Ordinal)));
+        OperationObservation observation = Started(new() { Obstacle = "no memory", LacksMemory = true }) with
+        {
+            LeavesOnTerminate = leavesOnTerminate,
+        };
+        Assert.Equal(
+            rejoins,
+            Plan(observation).Count(static step => step.StartsWith("reload the Raft log", StringComparison.Ordinal))
+        );
     }
 
     [Fact]
@@ -198,16 +273,25 @@ public class SameDataTests
     {
         PetSetObservation set = Given.Healthy().Pod("consul-2", pod => pod with { Revision = "canary" });
         OperationObservation observation = Observe(set, new() { Obstacle = "no memory", LacksMemory = true });
-        OperationRequest undo = Given.Request(OperationKind.Undo) with { TemplateHash = observation.Shape.TemplateHash };
+        OperationRequest undo = Given.Request(OperationKind.Undo) with
+        {
+            TemplateHash = observation.Shape.TemplateHash,
+        };
 
-        string[] rejoins = [.. Plan(observation, undo).Where(step => step.StartsWith("reload", StringComparison.Ordinal))];
+        string[] rejoins =
+        [
+            .. Plan(observation, undo).Where(step => step.StartsWith("reload", StringComparison.Ordinal)),
+        ];
 
         Assert.Equal(["reload the Raft log of consul-2"], rejoins);
     }
 
     [Fact]
     public void Server_that_was_verified_before_an_obstacle_does_not_restart_again() =>
-        Assert.DoesNotContain("reload the Raft log of consul-2", Plan(AfterFirst(Equal with { Obstacle = "no memory" })));
+        Assert.DoesNotContain(
+            "reload the Raft log of consul-2",
+            Plan(AfterFirst(Equal with { Obstacle = "no memory" }))
+        );
 
     [Fact]
     public void Restarted_server_that_can_have_missed_a_deletion_rejoins_before_the_majority() =>
@@ -227,7 +311,10 @@ public class SameDataTests
     [Fact]
     public void Server_that_can_have_missed_a_deletion_is_not_suggested_as_the_leader()
     {
-        RolloutFinding finding = SameData.Finding(new(Restart, Started(Lacking("consul-0", "consul-1"))), savesSnapshot: true);
+        RolloutFinding finding = SameData.Finding(
+            new(Restart, Started(Lacking("consul-0", "consul-1"))),
+            savesSnapshot: true
+        );
         Assert.DoesNotContain("Move-ConsulLeader", finding.Refusal!.RecommendedAction, StringComparison.Ordinal);
     }
 
@@ -235,7 +322,10 @@ public class SameDataTests
     public void Suspension_that_cannot_compare_the_servers_still_takes_snapshots()
     {
         OperationRequest suspend = Given.Request(OperationKind.Suspend);
-        Assert.Equal(Names, Decide(Started(new() { Obstacle = "no response" }, request: suspend), suspend).Step!.SnapshotsFirst.Order());
+        Assert.Equal(
+            Names,
+            Decide(Started(new() { Obstacle = "no response" }, request: suspend), suspend).Step!.SnapshotsFirst.Order()
+        );
     }
 
     [Fact]
@@ -256,7 +346,10 @@ public class SameDataTests
     {
         OperationRequest suspend = Given.Request(OperationKind.Suspend);
         OperationObservation observation = Rejoined(Lacking("consul-2"), "consul-2");
-        observation = observation with { State = Started(Equal, request: suspend).State! with { Rejoins = observation.State!.Rejoins } };
+        observation = observation with
+        {
+            State = Started(Equal, request: suspend).State! with { Rejoins = observation.State!.Rejoins },
+        };
         Assert.IsType<Suggestion.Resume>(Decide(observation, suspend).Refusal!.Suggestions[0]);
         Assert.Null(OperationPreview.Of(Given.Request(OperationKind.Resume), observation).Refusal);
     }
@@ -265,11 +358,23 @@ public class SameDataTests
     [InlineData("consul-0", ErrorId.ServerDataDiffers)]
     [InlineData("consul-1", null)]
     public void Snapshot_before_an_update_is_refused_if_the_leader_lacks_data(string server, ErrorId? refusal) =>
-        Assert.Equal(refusal, SameData.Finding(new(Restart, Observe(Given.Healthy(), Lacking(server))), savesSnapshot: true).Refusal?.ErrorId);
+        Assert.Equal(
+            refusal,
+            SameData
+                .Finding(new(Restart, Observe(Given.Healthy(), Lacking(server))), savesSnapshot: true)
+                .Refusal?.ErrorId
+        );
 
     [Fact]
     public void Plan_says_if_the_servers_were_not_compared() =>
-        Assert.Single(SameData.Finding(new(Restart, Observe(Given.Healthy(), new() { Waiting = "no response" })), savesSnapshot: false).Notes);
+        Assert.Single(
+            SameData
+                .Finding(
+                    new(Restart, Observe(Given.Healthy(), new() { Waiting = "no response" })),
+                    savesSnapshot: false
+                )
+                .Notes
+        );
 
     [Fact]
     public void Restart_by_name_leaves_other_servers_alone()
@@ -282,28 +387,41 @@ public class SameDataTests
     public void Reset_of_a_server_that_has_more_than_the_leader_is_refused()
     {
         OperationRequest reset = Given.Request(OperationKind.Reset) with { Pets = ["consul-2"] };
-        Assert.Equal(ErrorId.ServerDataDiffers, OperationPreview.Of(reset, Observe(Given.Healthy(), Lacking("consul-0", "consul-1"))).Refusal?.ErrorId);
+        Assert.Equal(
+            ErrorId.ServerDataDiffers,
+            OperationPreview.Of(reset, Observe(Given.Healthy(), Lacking("consul-0", "consul-1"))).Refusal?.ErrorId
+        );
     }
 
     [Fact]
     public void Repair_that_leaves_a_gap_is_not_a_success()
     {
         Assert.True(QuorumRepairPlanner.AfterRepair(Given.Healthy(), Equal).IsDone);
-        Assert.Equal(ErrorId.ServerDataDiffers, QuorumRepairPlanner.AfterRepair(Given.Healthy(), Lacking("consul-0")).Refusal?.ErrorId);
+        Assert.Equal(
+            ErrorId.ServerDataDiffers,
+            QuorumRepairPlanner.AfterRepair(Given.Healthy(), Lacking("consul-0")).Refusal?.ErrorId
+        );
     }
 
     // The first word can be a kind of item.
     private static DataComparison Lacking(params string[] words)
     {
         var item = new DataItem(Names.Contains(words[0]) ? "service-intentions" : words[0], "db");
-        return Equal with { Gaps = [.. words.Intersect(Names).Select(server => new DataGap(server, item, null, default))] };
+        return Equal with
+        {
+            Gaps = [.. words.Intersect(Names).Select(server => new DataGap(server, item, null, default))],
+        };
     }
 
     private static OperationDecision Decide(OperationObservation observation, OperationRequest? request = null) =>
         OperationPlanner.Decide(request ?? Restart, observation);
 
     private static string[] Plan(OperationObservation observation, OperationRequest? request = null) =>
-        [.. OperationPreview.Of(request ?? Restart, observation).Steps.Select(static step => $"{step.Action} {step.Target}")];
+        [
+            .. OperationPreview
+                .Of(request ?? Restart, observation)
+                .Steps.Select(static step => $"{step.Action} {step.Target}"),
+        ];
 
     private static OperationObservation Observe(PetSetObservation set, DataComparison data) =>
         Given.Observation(set) with
@@ -312,10 +430,17 @@ public class SameDataTests
             Following = Names,
             LeavesOnTerminate = false,
             Autopilot = new AutopilotSettings(2, TimeSpan.FromSeconds(10)) { CleanupDeadServers = false },
-            Updates = set.Pods.ToDictionary(static pod => pod.Uid, static _ => ServerUpdate.Of(ChangeWay.Restart, "the command restarts it")),
+            Updates = set.Pods.ToDictionary(
+                static pod => pod.Uid,
+                static _ => ServerUpdate.Of(ChangeWay.Restart, "the command restarts it")
+            ),
         };
 
-    private static OperationObservation Started(DataComparison data, PetSetObservation? set = null, OperationRequest? request = null)
+    private static OperationObservation Started(
+        DataComparison data,
+        PetSetObservation? set = null,
+        OperationRequest? request = null
+    )
     {
         OperationObservation observation = Observe(set ?? Given.Healthy(), data);
         return observation with { State = Decide(observation, request).Step!.State };
@@ -339,8 +464,12 @@ public class SameDataTests
     private static OperationObservation Rejoined(DataComparison data, params string[] servers)
     {
         OperationObservation observation = AfterFirst(data);
-        Dictionary<string, int> rejoins = observation.Set.Pods.Where(pod => servers.Contains(pod.Name)).ToDictionary(static pod => pod.Uid, static _ => 0);
-        PetSetObservation set = servers.Aggregate(observation.Set, static (set, server) => set.Pod(server, static pod => pod with { Restarts = 1 }));
+        Dictionary<string, int> rejoins = observation
+            .Set.Pods.Where(pod => servers.Contains(pod.Name))
+            .ToDictionary(static pod => pod.Uid, static _ => 0);
+        PetSetObservation set = servers.Aggregate(observation.Set, static (set, server) =>
+            set.Pod(server, static pod => pod with { Restarts = 1 })
+        );
         return observation with { Set = set, State = observation.State! with { Rejoins = rejoins } };
     }
 }

@@ -8,7 +8,11 @@ public class ServerRestartTests
 {
     private static readonly string[] Two = ["consul-1", "consul-2"];
 
-    private static OperationRequest Restart(params string[] pets) => Given.Request(OperationKind.Restart) with { Pets = pets };
+    private static OperationRequest Restart(params string[] pets) =>
+        Given.Request(OperationKind.Restart) with
+        {
+            Pets = pets,
+        };
 
     private static OperationObservation Observe(PetSetObservation? set = null) => Given.Observation(set);
 
@@ -20,15 +24,16 @@ public class ServerRestartTests
         return observation with { State = decision.Step!.State };
     }
 
-    private static OperationObservation Change(OperationObservation observation, Func<PetSetObservation, PetSetObservation> change) =>
-        observation with
-        {
-            Set = change(observation.Set),
-        };
+    private static OperationObservation Change(
+        OperationObservation observation,
+        Func<PetSetObservation, PetSetObservation> change
+    ) => observation with { Set = change(observation.Set) };
 
-    private static PetSetObservation Replaced(PetSetObservation set, string pet) => set.Pod(pet, static pod => pod with { Uid = "another" });
+    private static PetSetObservation Replaced(PetSetObservation set, string pet) =>
+        set.Pod(pet, static pod => pod with { Uid = "another" });
 
-    private static PetSetObservation Stopping(PetSetObservation set, string pet) => set.Pod(pet, static pod => pod with { Deleting = true, Ready = false });
+    private static PetSetObservation Stopping(PetSetObservation set, string pet) =>
+        set.Pod(pet, static pod => pod with { Deleting = true, Ready = false });
 
     [Fact]
     public void A_restart_stops_only_the_named_servers()
@@ -37,8 +42,15 @@ public class ServerRestartTests
         Assert.Equal(["consul-1"], started.State!.Pets);
         Assert.Equal(["pod-consul-1"], started.State.InitialPods);
         OperationStep step = OperationPlanner.Decide(Restart("consul-1"), started).Step!;
-        Assert.Equal((OperationStepKind.DeletePod, "consul-1", "pod-consul-1", false), (step.Kind, step.Target, step.Uid, step.IgnoresDisruptionBudget));
-        Assert.True(OperationPlanner.Decide(Restart("consul-1") with { Waivers = new() { Limits = true } }, started).Step!.IgnoresDisruptionBudget);
+        Assert.Equal(
+            (OperationStepKind.DeletePod, "consul-1", "pod-consul-1", false),
+            (step.Kind, step.Target, step.Uid, step.IgnoresDisruptionBudget)
+        );
+        Assert.True(
+            OperationPlanner
+                .Decide(Restart("consul-1") with { Waivers = new() { Limits = true } }, started)
+                .Step!.IgnoresDisruptionBudget
+        );
     }
 
     [Theory]
@@ -76,9 +88,14 @@ public class ServerRestartTests
             Kind = kind,
             Waivers = new() { Limits = true },
         };
-        PetSetObservation set = Given.Healthy().Pod("consul-1", pod => pod with { Running = runs, Ready = runs, PhaseDetail = runs ? null : "crashes" });
+        PetSetObservation set = Given
+            .Healthy()
+            .Pod("consul-1", pod => pod with { Running = runs, Ready = runs, PhaseDetail = runs ? null : "crashes" });
         var rejected = new PlanRefusal(ErrorId.PodRejected, "a policy", "change it");
-        Assert.Equal(ErrorId.PodRejected, OperationPlanner.Decide(operation, Observe(set) with { PodRefusal = rejected }).Refusal?.ErrorId);
+        Assert.Equal(
+            ErrorId.PodRejected,
+            OperationPlanner.Decide(operation, Observe(set) with { PodRefusal = rejected }).Refusal?.ErrorId
+        );
 
         // The policy can change after the start.
         OperationObservation started = Start(operation, Given.Healthy()) with { PodRefusal = rejected };
@@ -90,14 +107,25 @@ public class ServerRestartTests
     [InlineData(OperationKind.Reset, true, false, null)]
     [InlineData(OperationKind.Restart, true, true, null)]
     [InlineData(OperationKind.Restart, false, true, ErrorId.ConsulPermissionDenied)]
-    public void A_healthy_server_keeps_its_data_while_its_gossip_key_is_unknown(OperationKind kind, bool keepsData, bool isHealthy, ErrorId? refusal)
+    public void A_healthy_server_keeps_its_data_while_its_gossip_key_is_unknown(
+        OperationKind kind,
+        bool keepsData,
+        bool isHealthy,
+        ErrorId? refusal
+    )
     {
         PetSetObservation set = Given.Healthy().Pod("consul-1", pod => pod with { KeepsData = keepsData });
         OperationObservation observation = Observe(isHealthy ? set : set.Unhealthy("consul-1")) with
         {
-            GossipKeys = new Fact<GossipKeyUse>(null, new ObservedFailure(ErrorId.ConsulPermissionDenied, "no keyring:read", "use a token")),
+            GossipKeys = new Fact<GossipKeyUse>(
+                null,
+                new ObservedFailure(ErrorId.ConsulPermissionDenied, "no keyring:read", "use a token")
+            ),
         };
-        Assert.Equal(refusal, OperationPlanner.Decide(Restart("consul-1") with { Kind = kind }, observation).Refusal?.ErrorId);
+        Assert.Equal(
+            refusal,
+            OperationPlanner.Decide(Restart("consul-1") with { Kind = kind }, observation).Refusal?.ErrorId
+        );
     }
 
     [Theory]
@@ -115,9 +143,21 @@ public class ServerRestartTests
             "crash loop without a leader" => Given
                 .Healthy()
                 .NoLeader()
-                .Pod("consul-0", static pod => pod with { Ready = false, Running = false, PhaseDetail = "CrashLoopBackOff" }),
-            "data on an emptyDir volume" => Given.Healthy().Pod("consul-0", static pod => pod with { DataClaim = null }),
-            _ => Given.Healthy().Pod("consul-0", static pod => pod with { DataClaim = "shared" }).Plus(Given.Claim("shared", null)),
+                .Pod("consul-0", static pod =>
+                    pod with
+                    {
+                        Ready = false,
+                        Running = false,
+                        PhaseDetail = "CrashLoopBackOff",
+                    }
+                ),
+            "data on an emptyDir volume" => Given
+                .Healthy()
+                .Pod("consul-0", static pod => pod with { DataClaim = null }),
+            _ => Given
+                .Healthy()
+                .Pod("consul-0", static pod => pod with { DataClaim = "shared" })
+                .Plus(Given.Claim("shared", null)),
         };
         OperationRequest reset = Restart("consul-0") with
         {
@@ -132,9 +172,18 @@ public class ServerRestartTests
     [InlineData("consul-1", ErrorId.OperationInProgress)]
     public void A_reset_replaces_an_update_that_waits_for_the_same_server(string server, ErrorId? refusal)
     {
-        OperationObservation observation = Observe(Given.Healthy().Unhealthy("consul-2").Plus(Given.Claim("data-consul-2", 2)));
+        OperationObservation observation = Observe(
+            Given.Healthy().Unhealthy("consul-2").Plus(Given.Claim("data-consul-2", 2))
+        );
         OperationState update = OperationStart.NewState(
-            new OperationView(Given.Request(OperationKind.Update) with { Run = "earlier", TemplateHash = "template-2" }, observation),
+            new OperationView(
+                Given.Request(OperationKind.Update) with
+                {
+                    Run = "earlier",
+                    TemplateHash = "template-2",
+                },
+                observation
+            ),
             observation.Shape
         );
         OperationRequest reset = Restart(server) with { Kind = OperationKind.Reset };
@@ -160,8 +209,14 @@ public class ServerRestartTests
     public void An_unhealthy_server_can_restart_if_the_others_have_quorum()
     {
         PetSetObservation set = Given.Healthy(5).Unhealthy("consul-3", "consul-4");
-        Assert.Equal((OperationStepKind.DeletePod, "consul-3"), Step(Restart("consul-3"), Start(Restart("consul-3"), set)));
-        Assert.Equal(ErrorId.QuorumWouldBeLost, OperationPlanner.Decide(Restart("consul-2"), Observe(set)).Refusal?.ErrorId);
+        Assert.Equal(
+            (OperationStepKind.DeletePod, "consul-3"),
+            Step(Restart("consul-3"), Start(Restart("consul-3"), set))
+        );
+        Assert.Equal(
+            ErrorId.QuorumWouldBeLost,
+            OperationPlanner.Decide(Restart("consul-2"), Observe(set)).Refusal?.ErrorId
+        );
     }
 
     [Theory]
@@ -170,7 +225,10 @@ public class ServerRestartTests
     public void Leadership_is_transferred_before_a_restart_if_Consul_supports_it(bool can)
     {
         OperationObservation started = Start(Restart("consul-0")) with { CanTransferLeadership = can };
-        Assert.Equal(can ? (OperationStepKind.TransferLeadership, "consul-1") : (OperationStepKind.DeletePod, "consul-0"), Step(Restart("consul-0"), started));
+        Assert.Equal(
+            can ? (OperationStepKind.TransferLeadership, "consul-1") : (OperationStepKind.DeletePod, "consul-0"),
+            Step(Restart("consul-0"), started)
+        );
     }
 
     [Fact]
@@ -224,7 +282,12 @@ public class ServerRestartTests
                         Health =
                         [
                             .. consul.Health!.Select(static health =>
-                                health.Id == Given.Id("consul-1") ? health with { StableSince = Given.Now.AddSeconds(-9) } : health
+                                health.Id == Given.Id("consul-1")
+                                    ? health with
+                                    {
+                                        StableSince = Given.Now.AddSeconds(-9),
+                                    }
+                                    : health
                             ),
                         ],
                     }
@@ -253,8 +316,14 @@ public class ServerRestartTests
                 "not healthy" => Replaced(set, "consul-1").Unhealthy("consul-1"),
                 _ => Replaced(set, "consul-1").Unhealthy("consul-2"),
             });
-        Assert.Equal(waits ? OperationDecisionKind.Hold : OperationDecisionKind.Step, OperationPlanner.Decide(operation, observation).Kind);
-        Assert.Equal(OperationStepKind.ReleaseOperation, OperationPlanner.Decide(operation with { NoWait = true }, observation).Step?.Kind);
+        Assert.Equal(
+            waits ? OperationDecisionKind.Hold : OperationDecisionKind.Step,
+            OperationPlanner.Decide(operation, observation).Kind
+        );
+        Assert.Equal(
+            OperationStepKind.ReleaseOperation,
+            OperationPlanner.Decide(operation with { NoWait = true }, observation).Step?.Kind
+        );
     }
 
     [Fact]
@@ -271,7 +340,9 @@ public class ServerRestartTests
 
         Assert.Equal(
             ErrorId.OperationInProgress,
-            OperationPlanner.Decide(Restart("consul-1"), Observe() with { State = started.State! with { Pets = null } }).Refusal?.ErrorId
+            OperationPlanner
+                .Decide(Restart("consul-1"), Observe() with { State = started.State! with { Pets = null } })
+                .Refusal?.ErrorId
         );
     }
 
@@ -281,7 +352,14 @@ public class ServerRestartTests
         OperationObservation stuck = Change(Start(Restart(Two)), static set =>
             Replaced(Replaced(set, "consul-2"), "consul-1")
                 .Unhealthy("consul-1")
-                .Pod("consul-1", static pod => pod with { Running = false, Ready = false, PhaseDetail = "no such image" })
+                .Pod("consul-1", static pod =>
+                    pod with
+                    {
+                        Running = false,
+                        Ready = false,
+                        PhaseDetail = "no such image",
+                    }
+                )
         );
         Assert.Equal(OperationDecisionKind.Hold, OperationPlanner.Decide(Restart(Two), stuck).Kind);
         OperationStep step = OperationPlanner.Decide(Restart(Two) with { Run = "later" }, stuck).Step!;
@@ -289,10 +367,16 @@ public class ServerRestartTests
 
         // A new Pod can still start, for example when its volume exists.
         OperationObservation young = Change(stuck, set => set.Pod("consul-1", pod => pod with { Created = set.Taken }));
-        Assert.Equal(OperationDecisionKind.Hold, OperationPlanner.Decide(Restart(Two) with { Run = "later" }, young).Kind);
+        Assert.Equal(
+            OperationDecisionKind.Hold,
+            OperationPlanner.Decide(Restart(Two) with { Run = "later" }, young).Kind
+        );
     }
 
-    /// <summary>A new volume can stay pending, for example because of the StorageClass. The others would wait for its server forever.</summary>
+    /// <summary>
+    /// A new volume can stay pending, for example because of the StorageClass. The others would wait for its server
+    /// forever.
+    /// </summary>
     [Fact]
     public void A_stuck_server_restarts_again_before_the_others()
     {
@@ -300,9 +384,21 @@ public class ServerRestartTests
         OperationObservation stuck = Change(Start(reset), static set =>
             Replaced(set, "consul-1")
                 .Unhealthy("consul-1")
-                .Pod("consul-1", static pod => pod with { Running = false, Ready = false, PhaseDetail = "no volume" }) with
+                .Pod("consul-1", static pod =>
+                    pod with
+                    {
+                        Running = false,
+                        Ready = false,
+                        PhaseDetail = "no volume",
+                    }
+                ) with
             {
-                Claims = [.. set.Claims.Select(static claim => claim.Ordinal == 1 ? claim with { Uid = "another", Phase = "Pending" } : claim)],
+                Claims =
+                [
+                    .. set.Claims.Select(static claim =>
+                        claim.Ordinal == 1 ? claim with { Uid = "another", Phase = "Pending" } : claim
+                    ),
+                ],
             }
         );
         Assert.Equal(OperationDecisionKind.Hold, OperationPlanner.Decide(reset, stuck).Kind);
@@ -322,8 +418,12 @@ public class ServerRestartTests
         Assert.Null(OperationPlanner.Cancellation(operation, Observe()));
         Assert.Null(OperationPlanner.Cancellation(Restart("consul-0"), started));
         Assert.Null(OperationPlanner.Cancellation(operation, Change(started, static set => Stopping(set, "consul-1"))));
-        Assert.Null(OperationPlanner.Cancellation(operation, Change(started, static set => set.WithoutPod("consul-1"))));
-        Assert.Null(OperationPlanner.Cancellation(Restart(), started with { State = started.State! with { Pets = null } }));
+        Assert.Null(
+            OperationPlanner.Cancellation(operation, Change(started, static set => set.WithoutPod("consul-1")))
+        );
+        Assert.Null(
+            OperationPlanner.Cancellation(Restart(), started with { State = started.State! with { Pets = null } })
+        );
     }
 
     /// <summary>The other operation can be waiting for this server.</summary>
@@ -335,18 +435,38 @@ public class ServerRestartTests
     [InlineData(OperationKind.Restart)]
     public void An_unhealthy_server_can_restart_during_another_operation(OperationKind kind)
     {
-        OperationRequest operation = Restart("consul-1") with { ConfirmedPods = [.. Given.Healthy().Pods.Select(static pod => pod.Uid)] };
+        OperationRequest operation = Restart("consul-1") with
+        {
+            ConfirmedPods = [.. Given.Healthy().Pods.Select(static pod => pod.Uid)],
+        };
         OperationObservation observation = UnderWay(kind, Given.Healthy().Unhealthy("consul-1"));
         OperationStep step = OperationPlanner.Decide(operation, observation).Step!;
-        Assert.Equal((OperationStepKind.DeletePod, "consul-1", "pod-consul-1", null), (step.Kind, step.Target, step.Uid, step.State));
+        Assert.Equal(
+            (OperationStepKind.DeletePod, "consul-1", "pod-consul-1", null),
+            (step.Kind, step.Target, step.Uid, step.State)
+        );
 
-        Assert.Equal(OperationGate.Pods, OperationPlanner.Decide(operation, Change(observation, static set => Stopping(set, "consul-1"))).Gate);
-        Assert.Equal(OperationGate.Pods, OperationPlanner.Decide(operation, Change(observation, static set => set.WithoutPod("consul-1"))).Gate);
-        Assert.Equal(OperationGate.Pods, OperationPlanner.Decide(operation, Change(observation, static set => Replaced(set, "consul-1"))).Gate);
-        Assert.Equal(OperationDecisionKind.Done, OperationPlanner.Decide(operation, observation with { Set = Replaced(Given.Healthy(), "consul-1") }).Kind);
+        Assert.Equal(
+            OperationGate.Pods,
+            OperationPlanner.Decide(operation, Change(observation, static set => Stopping(set, "consul-1"))).Gate
+        );
+        Assert.Equal(
+            OperationGate.Pods,
+            OperationPlanner.Decide(operation, Change(observation, static set => set.WithoutPod("consul-1"))).Gate
+        );
+        Assert.Equal(
+            OperationGate.Pods,
+            OperationPlanner.Decide(operation, Change(observation, static set => Replaced(set, "consul-1"))).Gate
+        );
         Assert.Equal(
             OperationDecisionKind.Done,
-            OperationPlanner.Decide(operation with { NoWait = true }, Change(observation, static set => set.WithoutPod("consul-1"))).Kind
+            OperationPlanner.Decide(operation, observation with { Set = Replaced(Given.Healthy(), "consul-1") }).Kind
+        );
+        Assert.Equal(
+            OperationDecisionKind.Done,
+            OperationPlanner
+                .Decide(operation with { NoWait = true }, Change(observation, static set => set.WithoutPod("consul-1")))
+                .Kind
         );
         Assert.Null(OperationPlanner.Cancellation(operation, observation));
     }
@@ -366,15 +486,31 @@ public class ServerRestartTests
             "it votes" => Given.Healthy().Unhealthy("consul-2"),
             "it is about to vote" => Given.Healthy().Peer("consul-1", static peer => peer with { IsVoter = false }),
             "no such pet" => Given.Healthy().WithoutPod("consul-1"),
-            "too many are unhealthy" => Given.Healthy().NoLeader().Member("consul-1", static member => member with { Status = ConsulMemberStatus.Failed }),
-            "hides" => Given.Healthy().Unhealthy("consul-1").Consul(static consul => consul with { FilteredByAcls = true }),
+            "too many are unhealthy" => Given
+                .Healthy()
+                .NoLeader()
+                .Member("consul-1", static member => member with { Status = ConsulMemberStatus.Failed }),
+            "hides" => Given
+                .Healthy()
+                .Unhealthy("consul-1")
+                .Consul(static consul => consul with { FilteredByAcls = true }),
             _ => Given.Healthy().Unhealthy("consul-1"),
         };
-        OperationObservation observation = UnderWay(OperationKind.Resize, set) with { TemplateHash = state == "edited" ? "somebody's" : "template-1" };
-        Assert.Equal(refusal, OperationPlanner.Decide(state == "one of two votes" ? Restart(Two) : Restart("consul-1"), observation).Refusal?.ErrorId);
+        OperationObservation observation = UnderWay(OperationKind.Resize, set) with
+        {
+            TemplateHash = state == "edited" ? "somebody's" : "template-1",
+        };
+        Assert.Equal(
+            refusal,
+            OperationPlanner
+                .Decide(state == "one of two votes" ? Restart(Two) : Restart("consul-1"), observation)
+                .Refusal?.ErrorId
+        );
         Assert.Equal(
             state is "edited" or "one of two votes",
-            OperationPlanner.Decide(Restart("consul-1") with { Waivers = new() { ForeignChanges = true } }, observation).Step
+            OperationPlanner
+                .Decide(Restart("consul-1") with { Waivers = new() { ForeignChanges = true } }, observation)
+                .Step
                 is { Kind: OperationStepKind.DeletePod }
         );
     }
@@ -383,14 +519,22 @@ public class ServerRestartTests
     public void A_restart_during_another_operation_waits_for_stopping_servers() =>
         Assert.Equal(
             OperationGate.Pods,
-            OperationPlanner.Decide(Restart("consul-1"), UnderWay(OperationKind.Resize, Stopping(Given.Healthy(5), "consul-4").Unhealthy("consul-1"))).Gate
+            OperationPlanner
+                .Decide(
+                    Restart("consul-1"),
+                    UnderWay(OperationKind.Resize, Stopping(Given.Healthy(5), "consul-4").Unhealthy("consul-1"))
+                )
+                .Gate
         );
 
     /// <summary>The controller can be late. Then it would stop a second server.</summary>
     [Theory]
     [InlineData("consul-2", OperationStepKind.FreezePartition)]
     [InlineData("consul-1", OperationStepKind.DeletePod)]
-    public void A_restart_during_an_update_withdraws_the_order_to_replace_another_server(string ordered, OperationStepKind step)
+    public void A_restart_during_an_update_withdraws_the_order_to_replace_another_server(
+        string ordered,
+        OperationStepKind step
+    )
     {
         PetSetObservation set = Given.Healthy().Unhealthy("consul-1").Outdated(ordered);
         Assert.Equal(step, Step(Restart("consul-1"), UnderWay(OperationKind.Update, set)).Kind);
@@ -406,10 +550,16 @@ public class ServerRestartTests
     private static OperationObservation UnderWay(OperationKind kind, PetSetObservation set) =>
         Observe(set) with
         {
-            State = Given.State(kind, Observe(set).Shape, from: 5, to: 1, "before") with { TemplateHash = kind == OperationKind.Update ? "template-1" : null },
+            State = Given.State(kind, Observe(set).Shape, from: 5, to: 1, "before") with
+            {
+                TemplateHash = kind == OperationKind.Update ? "template-1" : null,
+            },
         };
 
-    private static (OperationStepKind Kind, string Target) Step(OperationRequest operation, OperationObservation observation)
+    private static (OperationStepKind Kind, string Target) Step(
+        OperationRequest operation,
+        OperationObservation observation
+    )
     {
         OperationDecision decision = OperationPlanner.Decide(operation, observation);
         Assert.True(decision.Step is not null, decision.Message);

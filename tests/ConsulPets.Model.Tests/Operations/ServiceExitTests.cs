@@ -23,7 +23,10 @@ public class ServiceExitTests
     public void Server_stops_only_after_the_nodes_have_had_time_to_notice(int seconds, OperationStepKind? next)
     {
         OperationObservation seen = Started();
-        var left = new StepOutcome(OperationPlanner.Decide(Restart, seen).Step!) { Time = seen.Set.Taken.AddSeconds(-seconds) };
+        var left = new StepOutcome(OperationPlanner.Decide(Restart, seen).Step!)
+        {
+            Time = seen.Set.Taken.AddSeconds(-seconds),
+        };
 
         Assert.Equal(next, OperationPlanner.Decide(Restart, Outside(seen) with { Outcomes = [left] }).Step?.Kind);
     }
@@ -35,16 +38,25 @@ public class ServiceExitTests
         var denied = new StepOutcome(OperationPlanner.Decide(Restart, seen).Step!, ErrorId.KubernetesForbidden);
 
         Assert.True(FailedSteps.HasAnswer(new(Restart, seen), denied));
-        Assert.Equal(OperationStepKind.RestartInPlace, OperationPlanner.Decide(Restart, seen with { Outcomes = [denied] }).Step?.Kind);
+        Assert.Equal(
+            OperationStepKind.RestartInPlace,
+            OperationPlanner.Decide(Restart, seen with { Outcomes = [denied] }).Step?.Kind
+        );
     }
 
     [Fact]
     public void Server_returns_if_another_one_fails_or_the_run_ends()
     {
         OperationObservation seen = Outside(Started());
-        PetSetObservation failing = seen.Set with { Pods = [seen.Set.Pods[0] with { Ready = false }, .. seen.Set.Pods.Skip(1)] };
+        PetSetObservation failing = seen.Set with
+        {
+            Pods = [seen.Set.Pods[0] with { Ready = false }, .. seen.Set.Pods.Skip(1)],
+        };
 
-        Assert.Equal(OperationStepKind.ReturnToService, OperationPlanner.Decide(Restart, seen with { Set = failing }).Step?.Kind);
+        Assert.Equal(
+            OperationStepKind.ReturnToService,
+            OperationPlanner.Decide(Restart, seen with { Set = failing }).Step?.Kind
+        );
         Assert.Equal(OperationStepKind.ReturnToService, OperationPlanner.Cancellation(Restart, seen)?.Kind);
     }
 
@@ -52,7 +64,15 @@ public class ServiceExitTests
     public void Leader_with_a_part_of_a_reload_stays_outside_while_it_hands_over()
     {
         OperationObservation seen = Started();
-        seen = seen with { Set = seen.Set.Pod("consul-0", static pod => pod with { Changed = new("earlier", "earlier", [ChangeWay.Reload]) }) };
+        seen = seen with
+        {
+            Set = seen.Set.Pod("consul-0", static pod =>
+                pod with
+                {
+                    Changed = new("earlier", "earlier", [ChangeWay.Reload]),
+                }
+            ),
+        };
 
         Assert.Equal(3, OperationPreview.Of(Restart, seen).RestartsInPlace.Count);
     }
@@ -62,7 +82,10 @@ public class ServiceExitTests
     {
         OperationObservation seen = Started();
         var signal = new InPlaceRestart(Restart.Run, Given.Now, "first", null, 0);
-        seen = seen with { Set = seen.Set.Pod("consul-2", pod => pod with { IsOutsideService = true, Restarted = signal }) };
+        seen = seen with
+        {
+            Set = seen.Set.Pod("consul-2", pod => pod with { IsOutsideService = true, Restarted = signal }),
+        };
 
         Assert.Equal(OperationGate.InPlace, OperationPlanner.Decide(Restart, seen).Gate);
     }
@@ -96,7 +119,11 @@ public class ServiceExitTests
         };
         seen = seen with
         {
-            Set = seen.Set with { Consul = consul, Pods = [.. seen.Set.Pods.Select(static pod => pod with { Image = "hashicorp/consul:1.21.4" })] },
+            Set = seen.Set with
+            {
+                Consul = consul,
+                Pods = [.. seen.Set.Pods.Select(static pod => pod with { Image = "hashicorp/consul:1.21.4" })],
+            },
         };
 
         Assert.All((bool[])[true, false], inPlace =>
@@ -108,16 +135,27 @@ public class ServiceExitTests
                 Image = image,
                 InPlace = inPlace,
             };
-            Assert.Equal(transfers, OperationPreview.Of(update, seen).Steps.Count(static step => step.Action == "transfer leadership to"));
+            Assert.Equal(
+                transfers,
+                OperationPreview.Of(update, seen).Steps.Count(static step => step.Action == "transfer leadership to")
+            );
         });
     }
 
     [Theory]
-    [InlineData("InPlace", "consul-2 holds the session 'Vault Lock'. It ends if the server is down for more than about 10 seconds.")]
+    [InlineData(
+        "InPlace",
+        "consul-2 holds the session 'Vault Lock'. It ends if the server is down for more than about 10 seconds."
+    )]
     [InlineData("NewPod", "consul-2 holds the sessions 'Vault Lock', 'pg-p1'. They end with its Pod.")]
     public void Plan_names_the_sessions_that_a_stop_can_end(string stop, string note)
     {
-        ObservedSession[] sessions = [new("1", "Vault\nLock", "consul-2", true), new("2", "pg-p1", "consul-2", false), new("3", "job", "agent", true)];
+        ObservedSession[] sessions =
+        [
+            new("1", "Vault\nLock", "consul-2", true),
+            new("2", "pg-p1", "consul-2", false),
+            new("3", "job", "agent", true),
+        ];
         var affected = new AffectedApplications(
             new Dictionary<string, ServerStop> { ["consul-2"] = Enum.Parse<ServerStop>(stop) },
             sessions,
@@ -133,23 +171,40 @@ public class ServiceExitTests
         seen with
         {
             State = OperationPlanner.Decide(Restart, seen).Step!.State,
-            Set = seen.Set with { Pods = [.. seen.Set.Pods.Take(2), seen.Set.Pods[2] with { IsOutsideService = true }] },
+            Set = seen.Set with
+            {
+                Pods = [.. seen.Set.Pods.Take(2), seen.Set.Pods[2] with { IsOutsideService = true }],
+            },
         };
 
     private static OperationObservation Started(bool hasLabel = true)
     {
         PetSetObservation set = Given
             .Healthy()
-            .Workload(static one => one with { TemplateLabels = new Dictionary<string, string> { [ServiceLabel.Name] = "true" } });
+            .Workload(static one =>
+                one with
+                {
+                    TemplateLabels = new Dictionary<string, string> { [ServiceLabel.Name] = "true" },
+                }
+            );
         set = set with { Pods = [.. set.Pods.Select(pod => pod with { IsLabeledInside = hasLabel ? true : null })] };
         OperationObservation seen = Given.Observation(set);
         seen = seen with
         {
-            Updates = set.Pods.ToDictionary(static pod => pod.Uid, static _ => ServerUpdate.Of(ChangeWay.Restart, "it must")),
+            Updates = set.Pods.ToDictionary(
+                static pod => pod.Uid,
+                static _ => ServerUpdate.Of(ChangeWay.Restart, "it must")
+            ),
             Services = new(["consul-client"], []),
             Autopilot = seen.Autopilot! with { CleanupDeadServers = false },
             CanTransferLeadership = true,
         };
-        return seen with { State = OperationStart.NewState(new(Restart, seen), seen.Shape) with { InitialPods = [.. set.Pods.Select(static pod => pod.Uid)] } };
+        return seen with
+        {
+            State = OperationStart.NewState(new(Restart, seen), seen.Shape) with
+            {
+                InitialPods = [.. set.Pods.Select(static pod => pod.Uid)],
+            },
+        };
     }
 }

@@ -39,8 +39,11 @@ public class SeveralSetsTests
         };
     }
 
-    private static OperationDecision Decide(OperationRequest operation, PetSetObservation set, OperationState? state = null) =>
-        OperationPlanner.Decide(operation, Given.Observation(set) with { State = state });
+    private static OperationDecision Decide(
+        OperationRequest operation,
+        PetSetObservation set,
+        OperationState? state = null
+    ) => OperationPlanner.Decide(operation, Given.Observation(set) with { State = state });
 
     [Fact]
     public void Restart_waits_while_a_server_of_the_other_set_is_missing()
@@ -48,8 +51,14 @@ public class SeveralSetsTests
         var restart = new OperationRequest { Kind = OperationKind.Restart, Run = "run" };
         OperationState state = Decide(restart, Zones()).Step!.State!;
         Assert.Equal(OperationDecisionKind.Step, Decide(restart, Zones(), state).Kind);
-        Assert.Equal(OperationGate.Pods, Decide(restart, Zones(static pod => pod with { Deleting = true }), state).Gate);
-        Assert.Equal(OperationGate.Voters, Decide(restart, Zones(static pod => pod with { Ready = false }), state).Gate);
+        Assert.Equal(
+            OperationGate.Pods,
+            Decide(restart, Zones(static pod => pod with { Deleting = true }), state).Gate
+        );
+        Assert.Equal(
+            OperationGate.Voters,
+            Decide(restart, Zones(static pod => pod with { Ready = false }), state).Gate
+        );
     }
 
     [Fact]
@@ -62,7 +71,10 @@ public class SeveralSetsTests
             Pets = ["consul-1"],
         };
         Assert.Equal(OperationDecisionKind.Step, Decide(restart, Zones()).Kind);
-        Assert.Equal(ErrorId.QuorumWouldBeLost, Decide(restart, Zones(static pod => pod with { Running = false })).Refusal?.ErrorId);
+        Assert.Equal(
+            ErrorId.QuorumWouldBeLost,
+            Decide(restart, Zones(static pod => pod with { Running = false })).Refusal?.ErrorId
+        );
     }
 
     [Fact]
@@ -71,45 +83,76 @@ public class SeveralSetsTests
         var subject = new CheckSubject(Zones(), CheckInput.Of(Zones()).Surroundings);
         Assert.Equal("3 servers in consul, other.", SizeChecks.Size(subject).Detail);
         Assert.Null(Decide(Given.Request(OperationKind.Resize) with { Replicas = 4 }, Zones()).Refusal);
-        Assert.Equal(ErrorId.EvenReplicas, Decide(Given.Request(OperationKind.Resize) with { Replicas = 3 }, Zones()).Refusal?.ErrorId);
+        Assert.Equal(
+            ErrorId.EvenReplicas,
+            Decide(Given.Request(OperationKind.Resize) with { Replicas = 3 }, Zones()).Refusal?.ErrorId
+        );
     }
 
     [Fact]
     public void One_budget_replaces_those_of_the_sets()
     {
         var own = new ObservedBudget("consul", new LabelSelector(Labels, []), null, "1");
-        CheckVerdict verdict = BudgetChecks.Budget(new CheckSubject(Zones(), CheckInput.Of(Zones()).Surroundings with { Budgets = new([own]) }));
+        CheckVerdict verdict = BudgetChecks.Budget(
+            new CheckSubject(Zones(), CheckInput.Of(Zones()).Surroundings with { Budgets = new([own]) })
+        );
         string fix = verdict.Fix!.Text(Zones().Workload);
         Assert.Contains("--selector='app=consul,zone in (a,b)'", fix, StringComparison.Ordinal);
 
-        var shared = new ObservedBudget("consul-cluster", new LabelSelector(new Dictionary<string, string> { ["app"] = "consul" }, []), null, "1");
-        verdict = BudgetChecks.Budget(new CheckSubject(Zones(), CheckInput.Of(Zones()).Surroundings with { Budgets = new([own, shared]) }));
-        Assert.Contains("kubectl delete poddisruptionbudget consul ", verdict.Fix!.Text(Zones().Workload) + " ", StringComparison.Ordinal);
+        var shared = new ObservedBudget(
+            "consul-cluster",
+            new LabelSelector(new Dictionary<string, string> { ["app"] = "consul" }, []),
+            null,
+            "1"
+        );
+        verdict = BudgetChecks.Budget(
+            new CheckSubject(Zones(), CheckInput.Of(Zones()).Surroundings with { Budgets = new([own, shared]) })
+        );
+        Assert.Contains(
+            "kubectl delete poddisruptionbudget consul ",
+            verdict.Fix!.Text(Zones().Workload) + " ",
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void Removal_names_the_servers_that_lose_quorum()
     {
         Assert.Null(RemovalRules.Consequence(Given.Healthy()));
-        Assert.Contains("lose quorum: 1 of 3 voters remain", RemovalRules.Consequence(Zones()), StringComparison.Ordinal);
+        Assert.Contains(
+            "lose quorum: 1 of 3 voters remain",
+            RemovalRules.Consequence(Zones()),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void Peer_of_the_other_set_is_not_removed_while_it_is_down() =>
         Assert.Equal(
             ErrorId.RaftPeerHasPod,
-            RemoveRaftPeerPlanner.Plan(Given.Id("other-0"), Zones().Is("other-0", ConsulMemberStatus.Failed).Unhealthy("other-0")).Refusal?.ErrorId
+            RemoveRaftPeerPlanner
+                .Plan(Given.Id("other-0"), Zones().Is("other-0", ConsulMemberStatus.Failed).Unhealthy("other-0"))
+                .Refusal?.ErrorId
         );
 
     [Theory]
     [InlineData("192.0.2.7", false, false)]
     [InlineData("192.0.2.7", true, true)]
     [InlineData("10.244.3.7", false, true)]
-    public void Failed_server_is_stale_only_with_a_volume_or_an_address_of_the_set(string address, bool hasVolume, bool isStale)
+    public void Failed_server_is_stale_only_with_a_volume_or_an_address_of_the_set(
+        string address,
+        bool hasVolume,
+        bool isStale
+    )
     {
-        PetSetObservation set = Given.Healthy().Plus(Given.Member("consul-3", ConsulMemberStatus.Failed, address: address));
+        PetSetObservation set = Given
+            .Healthy()
+            .Plus(Given.Member("consul-3", ConsulMemberStatus.Failed, address: address));
         set = hasVolume ? set.Plus(Given.Claim("data-consul-3", 3)) : set;
         Assert.Equal(isStale, StaleRules.Find(set).Any(static stale => stale.Kind == StalePetKind.Member));
-        Assert.Equal(hasVolume, CheckInput.Of(set)["Members"].Fix!.Contains("Remove-StalePet", StringComparison.Ordinal));
+        Assert.Equal(
+            hasVolume,
+            CheckInput.Of(set)["Members"].Fix!.Contains("Remove-StalePet", StringComparison.Ordinal)
+        );
     }
 }

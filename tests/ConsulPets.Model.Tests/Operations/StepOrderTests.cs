@@ -19,7 +19,13 @@ public class StepOrderTests
             MinQuorum = (size / 2) + 1,
             CleansUpDeadServers = true,
             Adversary = [],
-            Operations = [Given.Request(kind) with { TemplateHash = kind is OperationKind.Update or OperationKind.Undo ? "rev-2" : null }],
+            Operations =
+            [
+                Given.Request(kind) with
+                {
+                    TemplateHash = kind is OperationKind.Update or OperationKind.Undo ? "rev-2" : null,
+                },
+            ],
         };
 
     private static SimScenario Asking(SimScenario scenario, Func<OperationRequest, OperationRequest> change) =>
@@ -38,9 +44,15 @@ public class StepOrderTests
                 step.Kind switch
                 {
                     OperationStepKind.AnnotateOperation => "note",
-                    OperationStepKind.FreezePartition => string.Create(CultureInfo.InvariantCulture, $"freeze-{step.Number}"),
+                    OperationStepKind.FreezePartition => string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"freeze-{step.Number}"
+                    ),
                     OperationStepKind.WriteTemplate => "template",
-                    OperationStepKind.SetPartition => string.Create(CultureInfo.InvariantCulture, $"partition-{step.Number}"),
+                    OperationStepKind.SetPartition => string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"partition-{step.Number}"
+                    ),
                     OperationStepKind.SetOnDelete => $"on-delete-{step.State!.Window}",
                     OperationStepKind.DeletePod => $"delete-{step.Target}",
                     OperationStepKind.TransferLeadership => $"lead-{step.Target}",
@@ -50,7 +62,10 @@ public class StepOrderTests
                     OperationStepKind.ForceLeave => $"forget-{step.Target}",
                     OperationStepKind.RemoveRaftPeer => $"remove-{step.Target}",
                     OperationStepKind.DeleteClaim => $"claim-{step.Target}",
-                    OperationStepKind.SetBootstrapExpect => string.Create(CultureInfo.InvariantCulture, $"expect-{step.Number}"),
+                    OperationStepKind.SetBootstrapExpect => string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"expect-{step.Number}"
+                    ),
                     _ => "release",
                 }
             )
@@ -67,9 +82,13 @@ public class StepOrderTests
     [Theory]
     [InlineData(
         2,
-        "freeze-3 template on-delete-consul-1 delete-consul-1 partition-3 on-delete-consul-0 delete-consul-0 partition-3 partition-2 partition-0 release"
+        "freeze-3 template on-delete-consul-1 delete-consul-1 partition-3 on-delete-consul-0 delete-consul-0 "
+            + "partition-3 partition-2 partition-0 release"
     )]
-    [InlineData(1, "freeze-3 template partition-2 on-delete-consul-0 delete-consul-0 partition-2 partition-1 partition-0 release")]
+    [InlineData(
+        1,
+        "freeze-3 template partition-2 on-delete-consul-0 delete-consul-0 partition-2 partition-1 partition-0 release"
+    )]
     [InlineData(0, "freeze-3 template partition-2 partition-1 partition-0 release")]
     public void The_leader_is_replaced_last_if_leadership_cannot_be_transferred(int leader, string trail) =>
         Assert.Equal(trail, Trail(Calm(OperationKind.Update, leader: leader, canTransfer: false)));
@@ -85,13 +104,30 @@ public class StepOrderTests
     [InlineData(1, true, "note lead-consul-0 claim-data-consul-1 delete-consul-1 release")]
     [InlineData(1, false, "note claim-data-consul-1 delete-consul-1 release")]
     public void A_reset_deletes_the_volume_before_the_Pod(int leader, bool canTransfer, string trail) =>
-        Assert.Equal(trail, Trail(Asking(Calm(OperationKind.Reset, leader: leader, canTransfer: canTransfer), static one => one with { Pets = ["consul-1"] })));
+        Assert.Equal(
+            trail,
+            Trail(
+                Asking(Calm(OperationKind.Reset, leader: leader, canTransfer: canTransfer), static one =>
+                    one with
+                    {
+                        Pets = ["consul-1"],
+                    }
+                )
+            )
+        );
 
     [Fact]
     public void The_same_command_continues_after_the_canary() =>
         Assert.Equal(
             "freeze-3 template partition-2 note note partition-1 partition-0 release",
-            Trail(Asking(Calm(OperationKind.Update, canTransfer: false), static one => one with { StopAfter = "consul-2" }))
+            Trail(
+                Asking(Calm(OperationKind.Update, canTransfer: false), static one =>
+                    one with
+                    {
+                        StopAfter = "consul-2",
+                    }
+                )
+            )
         );
 
     [Theory]
@@ -101,34 +137,67 @@ public class StepOrderTests
         Assert.Equal(
             "freeze-3 template partition-2 delete-consul-2 partition-0 release",
             Trail(
-                Asking(Calm(OperationKind.Undo) with { StuckPets = 1, WaitsForStuckPods = controllerWaits }, static one => one with { TemplateHash = "rev-1" })
+                Asking(
+                    Calm(OperationKind.Undo) with
+                    {
+                        StuckPets = 1,
+                        WaitsForStuckPods = controllerWaits,
+                    },
+                    static one => one with { TemplateHash = "rev-1" }
+                )
             )
         );
 
     [Theory]
     [InlineData(VolumePolicy.Retain, "note size-4 forget-consul-4 min-2 size-3 forget-consul-3 expect-3 release")]
-    [InlineData(VolumePolicy.Delete, "note size-4 forget-consul-4 claim-data-consul-4 min-2 size-3 forget-consul-3 claim-data-consul-3 expect-3 release")]
+    [InlineData(
+        VolumePolicy.Delete,
+        "note size-4 forget-consul-4 claim-data-consul-4 min-2 size-3 forget-consul-3 "
+            + "claim-data-consul-3 expect-3 release"
+    )]
     public void A_set_shrinks_one_server_at_a_time(VolumePolicy volumes, string trail) =>
-        Assert.Equal(trail, Trail(Asking(Calm(OperationKind.Resize, 5), one => one with { Replicas = 3, Volumes = volumes }) with { MinQuorum = 3 }));
+        Assert.Equal(
+            trail,
+            Trail(
+                Asking(Calm(OperationKind.Resize, 5), one => one with { Replicas = 3, Volumes = volumes }) with
+                {
+                    MinQuorum = 3,
+                }
+            )
+        );
 
     [Fact]
     public void Leadership_is_transferred_before_the_leader_is_removed() =>
         Assert.StartsWith(
             "note min-2 lead-consul-0 size-2",
-            Trail(Asking(Calm(OperationKind.Resize, leader: 2), static one => one with { Replicas = 1 }) with { MinQuorum = 3 }),
+            Trail(
+                Asking(Calm(OperationKind.Resize, leader: 2), static one => one with { Replicas = 1 }) with
+                {
+                    MinQuorum = 3,
+                }
+            ),
             StringComparison.Ordinal
         );
 
     [Fact]
     public void MinQuorum_is_raised_after_the_set_has_grown() =>
-        Assert.Equal("note expect-5 size-4 size-5 min-3 release", Trail(Asking(Calm(OperationKind.Resize), static one => one with { Replicas = 5 })));
+        Assert.Equal(
+            "note expect-5 size-4 size-5 min-3 release",
+            Trail(Asking(Calm(OperationKind.Resize), static one => one with { Replicas = 5 }))
+        );
 
     [Fact]
     public void A_suspended_set_resumes_with_its_previous_size()
     {
         SimScenario scenario = Calm(OperationKind.Suspend);
-        scenario = scenario with { Operations = [.. scenario.Operations, Given.Request(OperationKind.Resume) with { Run = "later" }] };
-        Assert.Equal("note size-2 forget-consul-2 min-1 size-1 forget-consul-1 size-0 note size-1 size-2 size-3 min-2 release", Trail(scenario));
+        scenario = scenario with
+        {
+            Operations = [.. scenario.Operations, Given.Request(OperationKind.Resume) with { Run = "later" }],
+        };
+        Assert.Equal(
+            "note size-2 forget-consul-2 min-1 size-1 forget-consul-1 size-0 note size-1 size-2 size-3 min-2 release",
+            Trail(scenario)
+        );
         Assert.Equal("note size-0 note size-3 release", Trail(scenario with { LeavesOnTerminate = false }));
     }
 
@@ -146,7 +215,11 @@ public class StepOrderTests
             )
             .Split(' ');
         Assert.Equal(3, trail.Count(static step => step.StartsWith("delete-", StringComparison.Ordinal)));
-        foreach (int at in Enumerable.Range(0, trail.Length).Where(at => trail[at].StartsWith("delete-", StringComparison.Ordinal)))
+        foreach (
+            int at in Enumerable
+                .Range(0, trail.Length)
+                .Where(at => trail[at].StartsWith("delete-", StringComparison.Ordinal))
+        )
         {
             Assert.Equal(trail[at].Replace("delete-", "forget-", StringComparison.Ordinal), trail[at + 1]);
         }

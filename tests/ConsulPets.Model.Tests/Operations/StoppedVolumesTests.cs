@@ -11,7 +11,14 @@ public class StoppedVolumesTests
         {
             Claims =
             [
-                .. Enumerable.Range(0, 6).Select(static ordinal => Given.Claim($"data-consul-{ordinal}", ordinal) with { Uid = $"claim-{ordinal}" }),
+                .. Enumerable
+                    .Range(0, 6)
+                    .Select(static ordinal =>
+                        Given.Claim($"data-consul-{ordinal}", ordinal) with
+                        {
+                            Uid = $"claim-{ordinal}",
+                        }
+                    ),
                 Given.Claim("data-consul-3b", 3) with
                 {
                     Uid = "pending",
@@ -19,7 +26,14 @@ public class StoppedVolumesTests
                 },
             ],
         };
-        set = now > 0 ? set : set.Workload(static workload => workload with { Replicas = 0 }) with { Pods = [], Consul = null };
+        set =
+            now > 0
+                ? set
+                : set.Workload(static workload => workload with { Replicas = 0 }) with
+                {
+                    Pods = [],
+                    Consul = null,
+                };
         var observation = Given.Observation(set);
         return observation with
         {
@@ -38,7 +52,13 @@ public class StoppedVolumesTests
     [InlineData(OperationKind.Resume, 0, 3, null, "data-consul-0, data-consul-1, data-consul-2")]
     [InlineData(OperationKind.Resume, 0, 3, 3.0, null)]
     [InlineData(OperationKind.Resize, 3, 5, null, "data-consul-3, data-consul-4")]
-    public void Consul_is_made_to_accept_old_volumes_once_before_its_servers_start(OperationKind kind, int now, int target, double? hours, string? claims)
+    public void Consul_is_made_to_accept_old_volumes_once_before_its_servers_start(
+        OperationKind kind,
+        int now,
+        int target,
+        double? hours,
+        string? claims
+    )
     {
         var request = Given.Request(kind) with { Replicas = target };
         OperationObservation observation = Observe(kind, now, target, hours);
@@ -84,7 +104,10 @@ public class StoppedVolumesTests
         var request = Given.Request(kind) with { Replicas = 3, Pets = observation.State!.Pets };
         OperationStep step = OperationPlanner.Decide(request, observation).Step!;
         Assert.Equal((OperationStepKind.AcceptVolumes, "data-consul-1"), (step.Kind, step.Target));
-        Assert.NotEqual(OperationStepKind.AcceptVolumes, OperationPlanner.Decide(request, observation with { State = step.State }).Step?.Kind);
+        Assert.NotEqual(
+            OperationStepKind.AcceptVolumes,
+            OperationPlanner.Decide(request, observation with { State = step.State }).Step?.Kind
+        );
     }
 
     /// <summary>The log of such a server advises to delete the data.</summary>
@@ -95,15 +118,32 @@ public class StoppedVolumesTests
     [InlineData(1, 300, "hashicorp/consul:1.22.0", false)]
     [InlineData(137, 60, "hashicorp/consul:1.22.0", false)]
     [InlineData(1, 60, "hashicorp/consul:1.15.2", false)]
-    public void A_server_that_refuses_its_data_exits_after_a_minute(int code, int seconds, string image, bool refuses) =>
-        Assert.Equal(refuses, StoppedVolumes.AreRefused(Refusing(image, code, seconds)));
+    public void A_server_that_refuses_its_data_exits_after_a_minute(
+        int code,
+        int seconds,
+        string image,
+        bool refuses
+    ) => Assert.Equal(refuses, StoppedVolumes.AreRefused(Refusing(image, code, seconds)));
 
     /// <summary>It runs for a minute at a time, and then looks like a server that others can depend on.</summary>
     [Fact]
     public void Servers_that_refuse_their_data_restart_without_a_leader()
     {
         PetSetObservation set = Given.Healthy().NoConsul();
-        set = set with { Pods = [.. set.Pods.Select(pod => Refusing(pod.Image, 1, 60) with { Name = pod.Name, Uid = pod.Uid, DataClaim = pod.DataClaim })] };
+        set = set with
+        {
+            Pods =
+            [
+                .. set.Pods.Select(pod =>
+                    Refusing(pod.Image, 1, 60) with
+                    {
+                        Name = pod.Name,
+                        Uid = pod.Uid,
+                        DataClaim = pod.DataClaim,
+                    }
+                ),
+            ],
+        };
         var request = Given.Request(OperationKind.Restart) with { Pets = ["consul-0", "consul-1", "consul-2"] };
         var observation = new OperationObservation { Set = set, TemplateHash = "template-1" };
         var steps = new List<OperationStep>();
@@ -136,7 +176,9 @@ public class StoppedVolumesTests
     public void A_suspend_records_when_the_servers_stopped_and_a_resume_keeps_it()
     {
         OperationObservation observation = Observe(OperationKind.Suspend, 3, 0, 200) with { State = null };
-        OperationState suspended = OperationPlanner.Decide(Given.Request(OperationKind.Suspend), observation).Step!.State!;
+        OperationState suspended = OperationPlanner
+            .Decide(Given.Request(OperationKind.Suspend), observation)
+            .Step!.State!;
         Assert.Equal(observation.Set.Taken, suspended.StoppedAt);
 
         OperationObservation stopped = Observe(OperationKind.Suspend, 0, 0, 200);
@@ -151,6 +193,9 @@ public class StoppedVolumesTests
         OperationObservation seen = Observe(OperationKind.Resume, 2, 3, 1);
         seen = seen with { Set = seen.Set.Pod("consul-1", static _ => Refusing("hashicorp/consul:1.22.0", 1, 60)) };
         OperationStep step = OperationPlanner.Decide(Given.Request(OperationKind.Resume), seen).Step!;
-        Assert.Equal((OperationStepKind.AcceptVolumes, "data-consul-1", null), (step.Kind, step.Target, step.State!.StoppedAt));
+        Assert.Equal(
+            (OperationStepKind.AcceptVolumes, "data-consul-1", null),
+            (step.Kind, step.Target, step.State!.StoppedAt)
+        );
     }
 }

@@ -19,7 +19,15 @@ public class UpgradeRulesTests
     [InlineData("1.21.4", "2.1.1", "2.0.4 2.1.1")]
     [InlineData("1.22.7", "2.2.0", "2.1.0 2.2.0")]
     public void Steps_are_the_fewest_that_Consul_supports(string from, string to, string steps) =>
-        Assert.Equal(steps, string.Join(' ', UpgradeSteps.Between(ConsulBuild.Parse(from)!, ConsulBuild.Parse(to)!).Select(static step => step.Number)));
+        Assert.Equal(
+            steps,
+            string.Join(
+                ' ',
+                UpgradeSteps
+                    .Between(ConsulBuild.Parse(from)!, ConsulBuild.Parse(to)!)
+                    .Select(static step => step.Number)
+            )
+        );
 
     [Theory]
     [InlineData("mirror:5000/consul:1.8.7", "1.8.7", "hashicorp/consul:1.22.7", "mirror:5000/consul:1.10.12")]
@@ -27,17 +35,38 @@ public class UpgradeRulesTests
     [InlineData("h/consul:latest", "1.18.2", "h/consul:1.22.7", "h/consul:1.20.6")]
     [InlineData("h/consul:1.21.4", "1.21.4", "h/consul:1.22.4", "h/consul:1.22.7")]
     [InlineData("h/consul:1.21.4", "1.21.4", "h/consul-enterprise:1.22.1-ent", "h/consul:1.22.1")]
-    [InlineData("h/consul-enterprise:1.21.4-ent-ubi", "1.21.4+ent", "h/consul:1.22.1", "h/consul-enterprise:1.22.1-ent-ubi")]
-    [InlineData("h/consul-enterprise-fips:1.21.4-ent", "1.21.4+ent.fips1402", "h/consul-enterprise:1.22.1-ent", "h/consul-enterprise-fips:1.22.1-ent")]
+    [InlineData(
+        "h/consul-enterprise:1.21.4-ent-ubi",
+        "1.21.4+ent",
+        "h/consul:1.22.1",
+        "h/consul-enterprise:1.22.1-ent-ubi"
+    )]
+    [InlineData(
+        "h/consul-enterprise-fips:1.21.4-ent",
+        "1.21.4+ent.fips1402",
+        "h/consul-enterprise:1.22.1-ent",
+        "h/consul-enterprise-fips:1.22.1-ent"
+    )]
     [InlineData("mirror/consul:1.21.4", "1.21.4+ent", "mirror/consul:1.22.1", null)]
     [InlineData("h/consul:1.20.1", "1.20.1", "h/consul:1.22.7", null)]
     [InlineData("h/consul:1.8.7", "1.8.7", "acme/discovery:7.0", null)]
-    public void Unsupported_step_is_refused_with_the_next_image(string present, string build, string image, string? next) =>
-        Assert.Equal(next is null ? null : [new Suggestion.Update(next)], UpgradeRules.Refusal(VersionChange.Of(Running(build, present), image)!)?.Suggestions);
+    public void Unsupported_step_is_refused_with_the_next_image(
+        string present,
+        string build,
+        string image,
+        string? next
+    ) =>
+        Assert.Equal(
+            next is null ? null : [new Suggestion.Update(next)],
+            UpgradeRules.Refusal(VersionChange.Of(Running(build, present), image)!)?.Suggestions
+        );
 
     [Fact]
     public void Version_that_the_program_reports_outweighs_the_tag() =>
-        Assert.Equal(ErrorId.UpgradeNotSupported, UpgradeRules.Refusal(VersionChange.Of(Running("1.8.7"), "consul:1.9.5", "1.22.7")!)?.ErrorId);
+        Assert.Equal(
+            ErrorId.UpgradeNotSupported,
+            UpgradeRules.Refusal(VersionChange.Of(Running("1.8.7"), "consul:1.9.5", "1.22.7")!)?.ErrorId
+        );
 
     [Fact]
     public void Version_of_a_digest_is_known_from_the_last_upgrade() =>
@@ -45,7 +74,13 @@ public class UpgradeRulesTests
             "1.8.7",
             VersionChange
                 .Of(
-                    Running("1.10.12").Workload(static set => set with { UpgradeSnapshot = new("consul@sha256:0a", "1.8.7", "a.snap", "pc") }),
+                    Running("1.10.12")
+                        .Workload(static set =>
+                            set with
+                            {
+                                UpgradeSnapshot = new("consul@sha256:0a", "1.8.7", "a.snap", "pc"),
+                            }
+                        ),
                     "consul@sha256:0a"
                 )!
                 .To?.ToString()
@@ -53,14 +88,20 @@ public class UpgradeRulesTests
 
     [Fact]
     public void Forced_step_can_be_completed_without_force() =>
-        Assert.Null(UpgradeRules.Refusal(VersionChange.Of(With(Running("1.8.7"), "consul-2", "1.22.7"), "consul:1.22.7")!));
+        Assert.Null(
+            UpgradeRules.Refusal(VersionChange.Of(With(Running("1.8.7"), "consul-2", "1.22.7"), "consul:1.22.7")!)
+        );
 
     [Theory]
     [InlineData("1.22.7", "2.2.0", "does not know Consul 2.2")]
     [InlineData("1.15.4", "1.16.2", "Vault")]
     [InlineData("1.22.7+ent", "2.0.0-ent", "license from IBM")]
     public void Risky_step_gets_a_warning(string build, string tag, string warning) =>
-        Assert.Contains(warning, Assert.Single(UpgradeRules.Warnings(VersionChange.Of(Running(build), $"consul:{tag}")!)), StringComparison.Ordinal);
+        Assert.Contains(
+            warning,
+            Assert.Single(UpgradeRules.Warnings(VersionChange.Of(Running(build), $"consul:{tag}")!)),
+            StringComparison.Ordinal
+        );
 
     [Theory]
     [InlineData("1.8.7", 31, true, true)]
@@ -69,7 +110,12 @@ public class UpgradeRulesTests
     [InlineData("2.1.0", 50, false, false)]
     [InlineData("1.22.7", 64, false, true)]
     [InlineData("1.22.7", 64, true, false)]
-    public void Rollback_is_refused_for_records_that_the_version_does_not_know(string version, byte type, bool drops, bool isRefused)
+    public void Rollback_is_refused_for_records_that_the_version_does_not_know(
+        string version,
+        byte type,
+        bool drops,
+        bool isRefused
+    )
     {
         var data = new StoredData(
             new SnapshotContent
@@ -82,7 +128,14 @@ public class UpgradeRulesTests
 
         Assert.Equal(
             isRefused,
-            RollbackRules.Refusal(VersionChange.Of(Running("2.1.1"), $"consul:{version}")!, data with { DropsEnterpriseData = drops }, force: true)
+            RollbackRules.Refusal(
+                VersionChange.Of(Running("2.1.1"), $"consul:{version}")!,
+                data with
+                {
+                    DropsEnterpriseData = drops,
+                },
+                force: true
+            )
                 is { ErrorId: ErrorId.DataNotReadable }
         );
     }
@@ -91,11 +144,23 @@ public class UpgradeRulesTests
     [InlineData("1.20.1", "1.19.2", true)]
     [InlineData("1.16.6", "1.14.11", true)]
     [InlineData("1.22.7", "1.20.1", false)]
-    public void Rollback_is_refused_for_a_log_store_that_the_version_ignores(string build, string version, bool isRefused)
+    public void Rollback_is_refused_for_a_log_store_that_the_version_ignores(
+        string build,
+        string version,
+        bool isRefused
+    )
     {
         VersionChange change = VersionChange.Of(Running(build), $"consul:{version}")!;
 
-        Assert.Equal(isRefused, RollbackRules.Refusal(change, new(null, [.. RollbackRules.NeedLogStore(change, inPlace: false)]), force: true) is not null);
+        Assert.Equal(
+            isRefused,
+            RollbackRules.Refusal(
+                change,
+                new(null, [.. RollbackRules.NeedLogStore(change, inPlace: false)]),
+                force: true
+            )
+                is not null
+        );
     }
 
     [Fact]
@@ -104,10 +169,22 @@ public class UpgradeRulesTests
         CheckInput input = CheckInput.Of(
             With(Running("1.8.7"), "consul-0", "1.22.7")
                 .Outdated("consul-0")
-                .Pod("consul-2", static pod => pod with { Running = false, Ready = false, Restarts = 4, Phase = "CrashLoopBackOff", PhaseDetail = "back-off" })
+                .Pod("consul-2", static pod =>
+                    pod with
+                    {
+                        Running = false,
+                        Ready = false,
+                        Restarts = 4,
+                        Phase = "CrashLoopBackOff",
+                        PhaseDetail = "back-off",
+                    }
+                )
         );
 
-        Assert.Equal("Update-ConsulPetSet consul -Image consul:1.22.7 -UnhealthyFirst", input.Unfinished(OperationKind.Undo, 3, 3).Run()[0].Fix);
+        Assert.Equal(
+            "Update-ConsulPetSet consul -Image consul:1.22.7 -UnhealthyFirst",
+            input.Unfinished(OperationKind.Undo, 3, 3).Run()[0].Fix
+        );
     }
 
     [Theory]
@@ -116,8 +193,15 @@ public class UpgradeRulesTests
     [InlineData("1.21.4", false, "")]
     public void Upgrade_migration_returns_to_its_value(string build, bool isDisabled, string changes)
     {
-        OperationRequest update = Given.Request(OperationKind.Update) with { TemplateHash = "template-2", Image = "consul:1.22.7" };
-        OperationObservation seen = Given.Observation(Running(build)) with { Autopilot = new(2, TimeSpan.Zero) { DisableUpgradeMigration = isDisabled } };
+        OperationRequest update = Given.Request(OperationKind.Update) with
+        {
+            TemplateHash = "template-2",
+            Image = "consul:1.22.7",
+        };
+        OperationObservation seen = Given.Observation(Running(build)) with
+        {
+            Autopilot = new(2, TimeSpan.Zero) { DisableUpgradeMigration = isDisabled },
+        };
 
         Assert.Equal(
             changes,

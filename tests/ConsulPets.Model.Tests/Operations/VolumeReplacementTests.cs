@@ -17,7 +17,13 @@ public class VolumeReplacementTests
             [
                 .. letters.Select(
                     static (letter, n) =>
-                        new DataVolume($"data-consul-{n}", $"consul-{n}", new(letter == 's' ? 1 : 2, letter == 'o' ? "slow" : "fast"), 2, true)
+                        new DataVolume(
+                            $"data-consul-{n}",
+                            $"consul-{n}",
+                            new(letter == 's' ? 1 : 2, letter == 'o' ? "slow" : "fast"),
+                            2,
+                            true
+                        )
                 ),
             ]
         );
@@ -25,9 +31,12 @@ public class VolumeReplacementTests
     private static VolumeReplacement Plan(string volumes, string state = "healthy", string? canary = null)
     {
         OperationRequest reset = Given.Request(OperationKind.Reset);
-        OperationObservation seen = Given.Observation(state == "no leader" ? Given.Healthy().NoLeader() : Given.Healthy(state == "two servers" ? 2 : 3));
+        OperationObservation seen = Given.Observation(
+            state == "no leader" ? Given.Healthy().NoLeader() : Given.Healthy(state == "two servers" ? 2 : 3)
+        );
         OperationState? stored =
-            state == "Reset" ? OperationPlanner.Decide(reset with { Pets = ["consul-2"], Run = "earlier" }, seen).Step!.State
+            state == "Reset"
+                ? OperationPlanner.Decide(reset with { Pets = ["consul-2"], Run = "earlier" }, seen).Step!.State
             : Enum.TryParse(state, out OperationKind kind) ? Given.State(kind, seen.Shape)
             : null;
         return VolumeReplacement.Plan(reset, canary, Wanted, Volumes(volumes), seen with { State = stored });
@@ -41,7 +50,12 @@ public class VolumeReplacementTests
     [InlineData("rrr", "Reset", null, "consul-2")]
     [InlineData("ror", "Reset", null, "consul-2, consul-1")]
     [InlineData("ror", "Reset", "consul-1", "consul-2")]
-    public void The_named_servers_are_those_that_lose_their_volume(string volumes, string state, string? canary, string named)
+    public void The_named_servers_are_those_that_lose_their_volume(
+        string volumes,
+        string state,
+        string? canary,
+        string named
+    )
     {
         VolumeReplacement plan = Plan(volumes, state, canary);
         Assert.Equal((named, null, false), (string.Join(", ", plan.Servers), plan.Refusal, plan.IsDone));
@@ -57,7 +71,12 @@ public class VolumeReplacementTests
     [InlineData("rrr", "Update", ErrorId.OperationInProgress, true)]
     [InlineData("rrs", "Update", null, true)]
     [InlineData("rrs", "no leader", null, false)]
-    public void A_replacement_needs_a_healthy_set_but_an_expansion_does_not(string volumes, string state, ErrorId? refusal, bool isBusy)
+    public void A_replacement_needs_a_healthy_set_but_an_expansion_does_not(
+        string volumes,
+        string state,
+        ErrorId? refusal,
+        bool isBusy
+    )
     {
         VolumeReplacement plan = Plan(volumes, state);
         Assert.Equal((refusal, isBusy), (plan.Refusal?.ErrorId, plan.Busy is not null));
@@ -70,7 +89,11 @@ public class VolumeReplacementTests
     [InlineData("rrr", "", null)]
     [InlineData("roo", "consul-1, consul-2", null)]
     [InlineData("oor", "consul-1", ErrorId.PetSetChanged)]
-    public void Only_named_volumes_are_replaced_after_an_interrupted_reset(string volumes, string replaced, ErrorId? error)
+    public void Only_named_volumes_are_replaced_after_an_interrupted_reset(
+        string volumes,
+        string replaced,
+        ErrorId? error
+    )
     {
         VolumeReplacement plan = Plan("ror", "Reset");
         (OperationRequest reset, PlanRefusal? unconfirmed) = plan.Remaining(Wanted, Volumes(volumes));

@@ -37,7 +37,11 @@ public class ConsulQuorumTestTests
         ConsulQuorumTest test = ConsulQuorumTest.Of(Given.Healthy(1), Names(1), graceful: false);
 
         Assert.Equal(
-            ["1 of 1 voter is healthy, and 1 is required.", "consul-0 is a healthy voter.", "After that, 0 of 1 voter is healthy, and 1 is required."],
+            [
+                "1 of 1 voter is healthy, and 1 is required.",
+                "consul-0 is a healthy voter.",
+                "After that, 0 of 1 voter is healthy, and 1 is required.",
+            ],
             test.Reasons
         );
     }
@@ -59,7 +63,9 @@ public class ConsulQuorumTestTests
             "no leader" => healthy.NoLeader(),
             "no health" => healthy.Consul(static consul => consul with { Health = null }),
             "unknown name" => healthy.WithoutPod("consul-1").Member("consul-1", static _ => null),
-            _ => healthy.Member("consul-1", static member => Given.Member("blue", id: member.NodeId, address: "172.18.0.9")),
+            _ => healthy.Member("consul-1", static member =>
+                Given.Member("blue", id: member.NodeId, address: "172.18.0.9")
+            ),
         };
         ConsulQuorumTest test = ConsulQuorumTest.Of(observation, ["consul-1"], graceful: false);
         Assert.Equal(QuorumAnswer.Unknown, test.Answer);
@@ -71,7 +77,10 @@ public class ConsulQuorumTestTests
     {
         PetSetObservation observation = Given.Healthy().Unhealthy("consul-1");
         Assert.Equal(QuorumAnswer.Yes, ConsulQuorumTest.Of(observation, ["consul-1"], graceful: false).Answer);
-        Assert.Equal(QuorumAnswer.No, ConsulQuorumTest.Of(observation, ["consul-1", "consul-2"], graceful: false).Answer);
+        Assert.Equal(
+            QuorumAnswer.No,
+            ConsulQuorumTest.Of(observation, ["consul-1", "consul-2"], graceful: false).Answer
+        );
         ConsulQuorumTest test = ConsulQuorumTest.Of(observation, ["consul-1"], graceful: true);
         Assert.Equal((3, 2), (test.VotersAfter, test.HealthyVotersAfter));
     }
@@ -86,23 +95,38 @@ public class ConsulQuorumTestTests
             .Plus(Given.Member("consul-3"))
             .Plus(Given.Pod("consul-3"))
             .Plus(Given.Pod("consul-4") with { Running = false, Ready = false });
-        Assert.Equal(QuorumAnswer.Yes, ConsulQuorumTest.Of(observation, ["consul-3", "consul-4"], graceful: false).Answer);
+        Assert.Equal(
+            QuorumAnswer.Yes,
+            ConsulQuorumTest.Of(observation, ["consul-3", "consul-4"], graceful: false).Answer
+        );
     }
 
     [Fact]
     public void Stopping_Pod_counts_as_an_unhealthy_voter() =>
         Assert.Equal(
             QuorumAnswer.No,
-            ConsulQuorumTest.Of(Given.Healthy().Pod("consul-2", static pod => pod with { Deleting = true }), ["consul-1"], graceful: false).Answer
+            ConsulQuorumTest
+                .Of(
+                    Given.Healthy().Pod("consul-2", static pod => pod with { Deleting = true }),
+                    ["consul-1"],
+                    graceful: false
+                )
+                .Answer
         );
 
     [Fact]
     public void Duplicate_names_count_once() =>
-        Assert.Equal(QuorumAnswer.Yes, ConsulQuorumTest.Of(Given.Healthy(), ["consul-1", "CONSUL-1"], graceful: false).Answer);
+        Assert.Equal(
+            QuorumAnswer.Yes,
+            ConsulQuorumTest.Of(Given.Healthy(), ["consul-1", "CONSUL-1"], graceful: false).Answer
+        );
 
     [Fact]
     public void Answer_is_No_if_quorum_is_lost_already() =>
-        Assert.Equal(QuorumAnswer.No, ConsulQuorumTest.Of(Given.Healthy().Unhealthy("consul-1", "consul-2"), ["consul-1"], graceful: false).Answer);
+        Assert.Equal(
+            QuorumAnswer.No,
+            ConsulQuorumTest.Of(Given.Healthy().Unhealthy("consul-1", "consul-2"), ["consul-1"], graceful: false).Answer
+        );
 
     private static string[] Names(int count) => [.. Given.Healthy(5).Pods.Take(count).Select(static pod => pod.Name)];
 }

@@ -46,13 +46,20 @@ public class QuorumRepairPlannerTests
     [InlineData("consul-1", true, QuorumRepairStep.RestartServer, "consul-1")]
     [InlineData("consul-0", true, QuorumRepairStep.RemovePeersFile, "consul-0")]
     [InlineData("consul-0", false, QuorumRepairStep.StartRepair, "consul-1")]
-    public void Only_the_survivor_with_the_newest_log_becomes_the_only_voter(string? repaired, bool file, QuorumRepairStep step, string server)
+    public void Only_the_survivor_with_the_newest_log_becomes_the_only_voter(
+        string? repaired,
+        bool file,
+        QuorumRepairStep step,
+        string server
+    )
     {
         Decision<QuorumRepairStep> decision = Decide(TwoOfFive, repaired, file);
         Assert.Equal((step, server), (decision.Step, decision.Target));
     }
 
-    /// <summary>The annotation of an earlier repair remains if a server did not return. The data is another one now.</summary>
+    /// <summary>
+    /// The annotation of an earlier repair remains if a server did not return. The data is another one now.
+    /// </summary>
     [Fact]
     public void Data_is_saved_and_confirmed_in_each_repair()
     {
@@ -64,7 +71,12 @@ public class QuorumRepairPlannerTests
     [Fact]
     public void Survivor_that_has_left_Raft_is_not_taken_for_the_only_voter()
     {
-        PetSetObservation set = Leaderless(3, Empty("consul-0"), Survivor("consul-1", voters: "consul-0"), Empty("consul-2"));
+        PetSetObservation set = Leaderless(
+            3,
+            Empty("consul-0"),
+            Survivor("consul-1", voters: "consul-0"),
+            Empty("consul-2")
+        );
         Assert.Equal(QuorumRepairStep.WritePeersFile, Decide(set, "consul-1").Step);
     }
 
@@ -72,11 +84,24 @@ public class QuorumRepairPlannerTests
     [InlineData(90, false, true)]
     [InlineData(90, true, false)]
     [InlineData(20, false, false)]
-    public void Deleting_the_Pod_of_the_survivor_is_suggested_only_if_it_is_late_and_its_data_stays(int seconds, bool isMarked, bool isSuggested)
+    public void Deleting_the_Pod_of_the_survivor_is_suggested_only_if_it_is_late_and_its_data_stays(
+        int seconds,
+        bool isMarked,
+        bool isSuggested
+    )
     {
-        PetSetObservation set = Given.Healthy().NoConsul() with { Claims = [.. Given.Healthy().Claims.Select(claim => claim with { Deleting = isMarked })] };
+        PetSetObservation set = Given.Healthy().NoConsul() with
+        {
+            Claims = [.. Given.Healthy().Claims.Select(claim => claim with { Deleting = isMarked })],
+        };
         var end = new ContainerEnd(0, "Completed", Given.Now.AddSeconds(-seconds), TimeSpan.FromHours(1));
-        set = set.Pod("consul-1", pod => pod with { Running = false, Containers = [new("consul", false, null, 1, null, end)] });
+        set = set.Pod("consul-1", pod =>
+            pod with
+            {
+                Running = false,
+                Containers = [new("consul", false, null, 1, null, end)],
+            }
+        );
         Assert.Equal(isSuggested, Decide(set, "consul-1").Waiting!.Contains("delete pod", StringComparison.Ordinal));
     }
 
@@ -85,22 +110,44 @@ public class QuorumRepairPlannerTests
     {
         PetSetObservation set = TwoOfFive with
         {
-            Servers = [Survivor("consul-0", voters: Five), Survivor("consul-1", voters: Five), .. TwoOfFive.Servers.Skip(2)],
+            Servers =
+            [
+                Survivor("consul-0", voters: Five),
+                Survivor("consul-1", voters: Five),
+                .. TwoOfFive.Servers.Skip(2),
+            ],
         };
         Assert.Equal("consul-0", Decide(set).Target);
-        Assert.Equal((QuorumRepairStep.WritePeersFile, "consul-1"), (Decide(set, "consul-1").Step, Decide(set, "consul-1").Target));
+        Assert.Equal(
+            (QuorumRepairStep.WritePeersFile, "consul-1"),
+            (Decide(set, "consul-1").Step, Decide(set, "consul-1").Target)
+        );
 
         // The log can still grow.
-        Assert.NotNull(Decide(set with { Servers = [.. set.Servers.Select(static server => server with { Leader = "10.0.0.1:8300" })] }).Waiting);
+        Assert.NotNull(
+            Decide(
+                set with
+                {
+                    Servers = [.. set.Servers.Select(static server => server with { Leader = "10.0.0.1:8300" })],
+                }
+            ).Waiting
+        );
     }
 
-    /// <summary>A restarted server needs seconds to elect itself. Until then, the others still report that the majority is lost.</summary>
+    /// <summary>
+    /// A restarted server needs seconds to elect itself. Until then, the others still report that the majority is lost.
+    /// </summary>
     [Fact]
     public void Second_survivor_is_not_repaired_before_the_first_one_leads()
     {
         PetSetObservation set = TwoOfFive with
         {
-            Servers = [Survivor("consul-0", voters: Five), Survivor("consul-1", index: 0, term: 0, "consul-1"), .. TwoOfFive.Servers.Skip(2)],
+            Servers =
+            [
+                Survivor("consul-0", voters: Five),
+                Survivor("consul-1", index: 0, term: 0, "consul-1"),
+                .. TwoOfFive.Servers.Skip(2),
+            ],
         };
         Assert.Contains("consul-1 is not the leader yet", Decide(set, "consul-1").Waiting, StringComparison.Ordinal);
     }
@@ -125,7 +172,10 @@ public class QuorumRepairPlannerTests
                     .. TwoOfFive.Servers.Select(server =>
                         server with
                         {
-                            Member = server.Member! with { Tags = new Dictionary<string, string>(server.Member.Tags) { ["expect"] = $"{servers}" } },
+                            Member = server.Member! with
+                            {
+                                Tags = new Dictionary<string, string>(server.Member.Tags) { ["expect"] = $"{servers}" },
+                            },
                         }
                     ),
                 ],
@@ -138,18 +188,32 @@ public class QuorumRepairPlannerTests
         PetSetObservation set = Leaderless(3, Survivor("consul-0", voters: Five[..3]), Empty("consul-1"));
         PlanRefusal refusal = Decide(set).Refusal!;
         Assert.Equal(ErrorId.ServersCanReturn, refusal.ErrorId);
-        Assert.StartsWith("To find out why they do not run, run: Get-ConsulPet -PetSet consul. Continue", refusal.RecommendedAction, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "To find out why they do not run, run: Get-ConsulPet -PetSet consul. Continue",
+            refusal.RecommendedAction,
+            StringComparison.Ordinal
+        );
 
         // Its new claim has no volume yet.
-        PetSetObservation lost = set with { Claims = [.. set.Claims.Select(static claim => claim.Ordinal == 2 ? claim with { Phase = "Pending" } : claim)] };
+        PetSetObservation lost = set with
+        {
+            Claims =
+            [
+                .. set.Claims.Select(static claim => claim.Ordinal == 2 ? claim with { Phase = "Pending" } : claim),
+            ],
+        };
         Assert.Equal(QuorumRepairStep.StartRepair, Decide(lost).Step);
 
         // On a lost node, the deletion of the claim does not end.
-        PetSetObservation deleting = set with { Claims = [.. set.Claims.Select(static claim => claim with { Deleting = claim.Ordinal == 2 })] };
+        PetSetObservation deleting = set with
+        {
+            Claims = [.. set.Claims.Select(static claim => claim with { Deleting = claim.Ordinal == 2 })],
+        };
         Assert.Equal(QuorumRepairStep.StartRepair, Decide(deleting).Step);
 
         // Somebody has scaled the majority away.
-        PetSetObservation scaled = Leaderless(1, Survivor("consul-0", voters: Five[..3])).Plus(Given.Claim("data-consul-2", 2));
+        PetSetObservation scaled = Leaderless(1, Survivor("consul-0", voters: Five[..3]))
+            .Plus(Given.Claim("data-consul-2", 2));
         Assert.StartsWith(
             "To start them, run: Resize-ConsulPetSet consul -Replicas 3. Continue",
             Decide(scaled).Refusal!.RecommendedAction,
@@ -168,11 +232,21 @@ public class QuorumRepairPlannerTests
     public void Repair_waits_for_a_server_that_is_starting(int age, string? problem, bool waits)
     {
         PetSetObservation set = Leaderless(3, Survivor("consul-0", voters: Five[..3]), Empty("consul-1"))
-            .Pod("consul-2", pod => pod with { Running = false, Ready = false, PhaseDetail = problem, Created = Given.Now.AddSeconds(-age) });
+            .Pod("consul-2", pod =>
+                pod with
+                {
+                    Running = false,
+                    Ready = false,
+                    PhaseDetail = problem,
+                    Created = Given.Now.AddSeconds(-age),
+                }
+            );
         Assert.Equal(waits, QuorumRepairPlanner.CanPass(Decide(set).Refusal!, set));
     }
 
-    /// <summary>A killed repair can leave a <c>peers.json</c>, which takes effect at the next start of the server.</summary>
+    /// <summary>
+    /// A killed repair can leave a <c>peers.json</c>, which takes effect at the next start of the server.
+    /// </summary>
     [Fact]
     public void Unfinished_repair_is_reported_and_its_server_is_not_restarted()
     {
@@ -185,7 +259,13 @@ public class QuorumRepairPlannerTests
 
         ErrorId? Restart(string? server) =>
             OperationPlanner
-                .Decide(Given.Request(OperationKind.Restart) with { Pets = server is null ? null : [server] }, Given.Observation(set))
+                .Decide(
+                    Given.Request(OperationKind.Restart) with
+                    {
+                        Pets = server is null ? null : [server],
+                    },
+                    Given.Observation(set)
+                )
                 .Refusal?.ErrorId;
     }
 
@@ -220,7 +300,9 @@ public class QuorumRepairPlannerTests
     public void Plan_for_a_leaving_server_names_only_that_server() =>
         Assert.Equal(
             ("join", "consul-2"),
-            new QuorumRepairOutline(new() { Set = WithLeaving() }).Steps.Select(static step => (step.Action, step.Target)).First()
+            new QuorumRepairOutline(new() { Set = WithLeaving() })
+                .Steps.Select(static step => (step.Action, step.Target))
+                .First()
         );
 
     [Theory]
@@ -242,7 +324,16 @@ public class QuorumRepairPlannerTests
         PetSetObservation set = Given.Healthy().Is("consul-2", ConsulMemberStatus.Leaving);
         return set with
         {
-            Servers = [.. set.Consul!.Members.Select(static member => Survivor(member.Name) with { Member = member, Leader = "10.0.0.1:8300" })],
+            Servers =
+            [
+                .. set.Consul!.Members.Select(static member =>
+                    Survivor(member.Name) with
+                    {
+                        Member = member,
+                        Leader = "10.0.0.1:8300",
+                    }
+                ),
+            ],
         };
     }
 
@@ -255,7 +346,9 @@ public class QuorumRepairPlannerTests
         {
             Set = TwoOfFive,
             Bootstrap = new([5], null),
-            GossipKeys = new Fact<GossipKeyUse>(new GossipKeyUse("new", [new GossipPool(false, "dc1", 1, other, other, null)])),
+            GossipKeys = new Fact<GossipKeyUse>(
+                new GossipKeyUse("new", [new GossipPool(false, "dc1", 1, other, other, null)])
+            ),
         };
         Assert.Equal(ErrorId.GossipKeyDiffers, QuorumRepairPlanner.Decide(observation).Refusal?.ErrorId);
     }
@@ -273,12 +366,21 @@ public class QuorumRepairPlannerTests
     [Fact]
     public void Data_of_two_clusters_is_not_mixed()
     {
-        PetSetObservation set = Leaderless(3, Survivor("consul-0", 90, voters: ["consul-0"]), Survivor("consul-1", voters: ["consul-1", "consul-2"]));
+        PetSetObservation set = Leaderless(
+            3,
+            Survivor("consul-0", 90, voters: ["consul-0"]),
+            Survivor("consul-1", voters: ["consul-1", "consul-2"])
+        );
         PlanRefusal refusal = Decide(set).Refusal!;
         Assert.Equal(ErrorId.TwoClusters, refusal.ErrorId);
 
-        // The newest log can belong to the wrong cluster, so the message suggests to save everything and to delete nothing.
-        Assert.Contains("kubectl exec consul-0 -- tar -czf - -C /consul/data raft > consul-0.tar.gz; ", refusal.RecommendedAction, StringComparison.Ordinal);
+        // The newest log can belong to the wrong cluster, so the message suggests to save everything and to delete
+        // nothing.
+        Assert.Contains(
+            "kubectl exec consul-0 -- tar -czf - -C /consul/data raft > consul-0.tar.gz; ",
+            refusal.RecommendedAction,
+            StringComparison.Ordinal
+        );
         Assert.EndsWith(" > consul-1.tar.gz", refusal.RecommendedAction, StringComparison.Ordinal);
         Assert.DoesNotContain("delete", refusal.RecommendedAction, StringComparison.Ordinal);
     }
@@ -286,7 +388,10 @@ public class QuorumRepairPlannerTests
     [Fact]
     public void Log_that_the_token_cannot_read_is_a_reason_to_refuse()
     {
-        PetSetObservation set = TwoOfFive with { Servers = [.. TwoOfFive.Servers.Select(static server => server with { Log = null })] };
+        PetSetObservation set = TwoOfFive with
+        {
+            Servers = [.. TwoOfFive.Servers.Select(static server => server with { Log = null })],
+        };
         PlanRefusal refusal = Decide(set).Refusal!;
         Assert.Equal(ErrorId.ConsulPermissionDenied, refusal.ErrorId);
         Assert.Contains("acl.tokens.agent_recovery", refusal.RecommendedAction, StringComparison.Ordinal);

@@ -6,8 +6,8 @@ using ConsulPets.Quorum;
 namespace ConsulPets.Model.Tests.Quorum;
 
 /// <summary>
-/// Simulates the repair of a set that has lost its majority, second by second. Servers return with or without their data, and crash again. The operator can be
-/// killed after each write.
+/// Simulates the repair of a set that has lost its majority, second by second. Servers return with or without their
+/// data, and crash again. The operator can be killed after each write.
 /// </summary>
 /// <param name="lostServers">The servers that will never return, according to the user.</param>
 internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> lostServers)
@@ -83,7 +83,10 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
     {
         int size = random.Percent(50) ? 3 : 5;
         bootstrapExpect = random.Percent(50) ? 3 : size;
-        string[] ids = [.. Enumerable.Range(0, size).Select(static n => string.Create(CultureInfo.InvariantCulture, $"id-{n}"))];
+        string[] ids =
+        [
+            .. Enumerable.Range(0, size).Select(static n => string.Create(CultureInfo.InvariantCulture, $"id-{n}")),
+        ];
         foreach (int n in Enumerable.Range(0, size))
         {
             servers.Add(
@@ -98,7 +101,12 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
             );
         }
 
-        foreach (Server server in servers.OrderBy(_ => random.Next(100)).Take(random.Between((size / 2) + 1, size - 1)).ToArray())
+        foreach (
+            Server server in servers
+                .OrderBy(_ => random.Next(100))
+                .Take(random.Between((size / 2) + 1, size - 1))
+                .ToArray()
+        )
         {
             bool keepsData = random.Percent(20);
             Say($"{server.Name} stops{(keepsData ? string.Empty : " and loses its volume")}");
@@ -159,10 +167,13 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
     }
 
     private bool CanLead(Server server) =>
-        server is { IsRunning: true, HasData: true } && Voting(server).Count(other => other.Log.CompareTo(server.Log) <= 0) * 2 > server.Voters.Count;
+        server is { IsRunning: true, HasData: true }
+        && Voting(server).Count(other => other.Log.CompareTo(server.Log) <= 0) * 2 > server.Voters.Count;
 
     private IEnumerable<Server> Voting(Server candidate) =>
-        servers.Where(server => server.IsRunning && candidate.Voters.Contains(server.Id) && server.Voters.Contains(candidate.Id));
+        servers.Where(server =>
+            server.IsRunning && candidate.Voters.Contains(server.Id) && server.Voters.Contains(candidate.Id)
+        );
 
     // Empty servers elect a leader among themselves if they have not met a server with data.
     private void Bootstrap()
@@ -259,13 +270,32 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
         string[] alive = [.. servers.Where(static server => server.IsRunning).Select(static server => server.Id)];
         ObservedMember[] members =
         [
-            .. servers.Select(static server => Member(server.Name, server.Id, server.IsRunning ? ConsulMemberStatus.Alive : ConsulMemberStatus.Failed)),
+            .. servers.Select(static server =>
+                Member(server.Name, server.Id, server.IsRunning ? ConsulMemberStatus.Alive : ConsulMemberStatus.Failed)
+            ),
         ];
         set = set with
         {
             LostServers = lostServers,
-            Pods = [.. set.Pods.Zip(servers, static (pod, server) => pod with { Running = server.IsRunning, Ready = server.IsRunning })],
-            Claims = [.. set.Claims.Zip(servers, static (claim, server) => claim with { Phase = server.HasData || server.IsRunning ? "Bound" : "Pending" })],
+            Pods =
+            [
+                .. set.Pods.Zip(servers, static (pod, server) =>
+                    pod with
+                    {
+                        Running = server.IsRunning,
+                        Ready = server.IsRunning,
+                    }
+                ),
+            ],
+            Claims =
+            [
+                .. set.Claims.Zip(servers, static (claim, server) =>
+                    claim with
+                    {
+                        Phase = server.HasData || server.IsRunning ? "Bound" : "Pending",
+                    }
+                ),
+            ],
             Servers =
             [
                 .. servers
@@ -290,15 +320,38 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
                         AnsweredBy = "consul",
                         Members = members,
                         PeersAreStale = leader is null,
-                        Peers = [.. (leader?.Voters ?? []).Select(id => new ObservedPeer(id, NameOf(id), string.Empty, id == leader?.Id, true, "3", 1))],
-                        Health = leader is null ? null : [.. alive.Select(static id => new ObservedServerHealth(id, true, true, Given.Now.AddMinutes(-1)))],
+                        Peers =
+                        [
+                            .. (leader?.Voters ?? []).Select(id => new ObservedPeer(
+                                id,
+                                NameOf(id),
+                                string.Empty,
+                                id == leader?.Id,
+                                true,
+                                "3",
+                                1
+                            )),
+                        ],
+                        Health = leader is null
+                            ? null
+                            :
+                            [
+                                .. alive.Select(static id => new ObservedServerHealth(
+                                    id,
+                                    true,
+                                    true,
+                                    Given.Now.AddMinutes(-1)
+                                )),
+                            ],
                     },
         };
         return new QuorumRepairObservation
         {
             Set = set,
             Repaired = repaired,
-            HasPeersFile = servers.Exists(server => server.Name == repaired && server is { IsRunning: true, HasPeersFile: true }),
+            HasPeersFile = servers.Exists(server =>
+                server.Name == repaired && server is { IsRunning: true, HasPeersFile: true }
+            ),
             IsSaved = isSaved,
             Bootstrap = new([bootstrapExpect], null),
             IsStarted = true,

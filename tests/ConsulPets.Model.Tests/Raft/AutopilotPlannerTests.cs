@@ -19,7 +19,8 @@ public class AutopilotPlannerTests
         ServerStabilizationTime = TimeSpan.FromSeconds(20),
     };
 
-    private static string[] Lines(ConsulPetPlan plan) => [.. plan.Steps.Select(static step => $"{step.Action} {step.Target} ({step.Reason})")];
+    private static string[] Lines(ConsulPetPlan plan) =>
+        [.. plan.Steps.Select(static step => $"{step.Action} {step.Target} ({step.Reason})")];
 
     [Fact]
     public void Each_changed_setting_is_a_step_with_both_values() =>
@@ -50,15 +51,27 @@ public class AutopilotPlannerTests
     [InlineData(4, 3, true, null)]
     [InlineData(0, 0, false, null)]
     [InlineData(1, 0, false, ErrorId.MinQuorumTooLarge)]
-    public void MinQuorum_above_the_number_of_servers_requires_Force(int minimum, int servers, bool force, ErrorId? refusal) =>
-        Assert.Equal(refusal, AutopilotPlanner.Plan("t", new AutopilotChange { MinQuorum = minimum }, Settings, servers, force).Refusal?.ErrorId);
+    public void MinQuorum_above_the_number_of_servers_requires_Force(
+        int minimum,
+        int servers,
+        bool force,
+        ErrorId? refusal
+    ) =>
+        Assert.Equal(
+            refusal,
+            AutopilotPlanner
+                .Plan("t", new AutopilotChange { MinQuorum = minimum }, Settings, servers, force)
+                .Refusal?.ErrorId
+        );
 
     [Fact]
     public void An_existing_MinQuorum_that_is_too_large_does_not_block_other_changes()
     {
         AutopilotConfiguration settings = Settings with { MinQuorum = 7 };
         Assert.Null(AutopilotPlanner.Plan("t", new AutopilotChange { MaxTrailingLogs = 1 }, settings, 3).Refusal);
-        Assert.Null(AutopilotPlanner.Plan("t", new AutopilotChange { MaxTrailingLogs = 1, MinQuorum = 7 }, settings, 3).Refusal);
+        Assert.Null(
+            AutopilotPlanner.Plan("t", new AutopilotChange { MaxTrailingLogs = 1, MinQuorum = 7 }, settings, 3).Refusal
+        );
     }
 
     public static TheoryData<AutopilotChange, bool> Values =>
@@ -139,19 +152,46 @@ public class AutopilotPlannerTests
                 IsVoter = voter,
                 Healthy = healthy,
             };
-        var verdict = new AutopilotVerdict(false, 0, [server("consul-10", voter: false), server("consul-2", healthy: false), server("consul-1", leader: true)]);
-        ConsulAutopilot autopilot = AutopilotProjection.ToAutopilot(Settings with { DisableUpgradeMigration = true }, verdict, Given.Healthy());
+        var verdict = new AutopilotVerdict(
+            false,
+            0,
+            [server("consul-10", voter: false), server("consul-2", healthy: false), server("consul-1", leader: true)]
+        );
+        ConsulAutopilot autopilot = AutopilotProjection.ToAutopilot(
+            Settings with
+            {
+                DisableUpgradeMigration = true,
+            },
+            verdict,
+            Given.Healthy()
+        );
         Assert.Equal(("consul", "default", "kind"), (autopilot.PetSet, autopilot.Namespace, autopilot.Context));
-        Assert.Equal((false, 0, 2, 1), (autopilot.Healthy, autopilot.FailureTolerance, autopilot.Voters, autopilot.HealthyVoters));
-        Assert.Equal(["consul-1 (leader)", "consul-2 (voter, unhealthy)", "consul-10 (non-voter)"], autopilot.Servers.Select(static one => one.ToString()));
-        Assert.Equal(("zone", true, null), (autopilot.RedundancyZoneTag, autopilot.DisableUpgradeMigration, autopilot.UpgradeVersionTag));
+        Assert.Equal(
+            (false, 0, 2, 1),
+            (autopilot.Healthy, autopilot.FailureTolerance, autopilot.Voters, autopilot.HealthyVoters)
+        );
+        Assert.Equal(
+            ["consul-1 (leader)", "consul-2 (voter, unhealthy)", "consul-10 (non-voter)"],
+            autopilot.Servers.Select(static one => one.ToString())
+        );
+        Assert.Equal(
+            ("zone", true, null),
+            (autopilot.RedundancyZoneTag, autopilot.DisableUpgradeMigration, autopilot.UpgradeVersionTag)
+        );
 
         // Autopilot does not report a single server with a new address as the leader.
-        ConsulAutopilot lone = AutopilotProjection.ToAutopilot(Settings, new AutopilotVerdict(true, 0, [server("consul-0")]), Given.Healthy(1));
+        ConsulAutopilot lone = AutopilotProjection.ToAutopilot(
+            Settings,
+            new AutopilotVerdict(true, 0, [server("consul-0")]),
+            Given.Healthy(1)
+        );
         Assert.Equal("consul-0 (leader)", Assert.Single(lone.Servers).ToString());
 
         ConsulAutopilot unjudged = AutopilotProjection.ToAutopilot(Settings, null, null);
-        Assert.Equal((null, null, null, null, null), (unjudged.PetSet, unjudged.Healthy, unjudged.FailureTolerance, unjudged.Voters, unjudged.HealthyVoters));
+        Assert.Equal(
+            (null, null, null, null, null),
+            (unjudged.PetSet, unjudged.Healthy, unjudged.FailureTolerance, unjudged.Voters, unjudged.HealthyVoters)
+        );
         Assert.Empty(unjudged.Servers);
     }
 }

@@ -20,11 +20,23 @@ public sealed class CatalogRulesTests
                 Status = ConsulMemberStatus.Failed,
             },
         ];
-        CatalogNode[] nodes = [.. catalog.Split(", ").Select(static entry => new CatalogNode(entry.Split(' ')[0], entry.Split(' ')[1], "dc1"))];
+        CatalogNode[] nodes =
+        [
+            .. catalog
+                .Split(", ")
+                .Select(static entry => new CatalogNode(entry.Split(' ')[0], entry.Split(' ')[1], "dc1")),
+        ];
         CatalogRules.Decision decision = CatalogRules.Decide(members, nodes);
         Assert.Equal((outdated, missing), (decision.Outdated?.Name, decision.Missing));
     }
 
     private static ObservedMember Server(string name, string id) =>
-        new(name, "10.0.0.1", 8301, ConsulMemberStatus.Alive, new Dictionary<string, string> { ["role"] = "consul", ["id"] = id }, 2);
+        new(
+            name,
+            "10.0.0.1",
+            8301,
+            ConsulMemberStatus.Alive,
+            new Dictionary<string, string> { ["role"] = "consul", ["id"] = id },
+            2
+        );
 }

@@ -31,9 +31,17 @@ public class LeaderDataTests
     {
         LeaderTransfer move = Plan("12", "consul-1");
         Assert.Single(move.Plan.Steps);
-        Assert.StartsWith("consul-1 lacks the current version of service-intentions 'db'.", move.Warning, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "consul-1 lacks the current version of service-intentions 'db'.",
+            move.Warning,
+            StringComparison.Ordinal
+        );
     }
 
     private static LeaderTransfer Plan(string lacking, string? to) =>
-        LeaderTransferPlanner.Plan(to, Given.Healthy(), DataCheckTests.Survey(3, 0, [.. lacking.Select(static digit => $"consul-{digit}")]).Comparison);
+        LeaderTransferPlanner.Plan(
+            to,
+            Given.Healthy(),
+            DataCheckTests.Survey(3, 0, [.. lacking.Select(static digit => $"consul-{digit}")]).Comparison
+        );
 }

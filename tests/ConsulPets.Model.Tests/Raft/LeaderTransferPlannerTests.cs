@@ -12,7 +12,10 @@ public class LeaderTransferPlannerTests
     {
         LeaderTransfer move = LeaderTransferPlanner.Plan("CONSUL-2", Given.Healthy());
         ConsulPetStep step = Assert.Single(move.Plan.Steps);
-        Assert.Equal(("transfer leadership from consul-0 to", "consul-2", "as requested"), (step.Action, step.Target, step.Reason));
+        Assert.Equal(
+            ("transfer leadership from consul-0 to", "consul-2", "as requested"),
+            (step.Action, step.Target, step.Reason)
+        );
         Assert.Equal((3, 3, 1, 1), (step.VotersBefore, step.VotersAfter, step.ToleranceBefore, step.ToleranceAfter));
         Assert.Equal((Given.Id("consul-0"), Given.Id("consul-2")), (move.From?.Id, move.To?.Id));
     }
@@ -21,14 +24,24 @@ public class LeaderTransferPlannerTests
     public void The_healthy_voter_with_the_latest_log_entry_is_the_default()
     {
         Assert.Equal("consul-1", LeaderTransferPlanner.Plan(null, Given.Healthy(5)).To?.Name);
-        Assert.Equal("consul-3", LeaderTransferPlanner.Plan(null, Given.Healthy(5).Peer("consul-3", static peer => peer with { LastIndex = 101 })).To?.Name);
+        Assert.Equal(
+            "consul-3",
+            LeaderTransferPlanner
+                .Plan(null, Given.Healthy(5).Peer("consul-3", static peer => peer with { LastIndex = 101 }))
+                .To?.Name
+        );
         PetSetObservation unhealthy = Given
             .Healthy(5)
             .Unhealthy("consul-1")
             .Is("consul-2", ConsulMemberStatus.Failed)
             .Peer("consul-3", static peer => peer with { IsVoter = false });
         Assert.Equal("consul-4", LeaderTransferPlanner.Plan(null, unhealthy).To?.Name);
-        Assert.Equal("consul-2", LeaderTransferPlanner.Plan(null, Given.Healthy(5).Pod("consul-1", static pod => pod with { Deleting = true })).To?.Name);
+        Assert.Equal(
+            "consul-2",
+            LeaderTransferPlanner
+                .Plan(null, Given.Healthy(5).Pod("consul-1", static pod => pod with { Deleting = true }))
+                .To?.Name
+        );
     }
 
     [Fact]
@@ -89,10 +102,19 @@ public class LeaderTransferPlannerTests
     {
         PetSetObservation old = Given
             .Healthy()
-            .Consul(static consul => consul with { Members = [.. consul.Members.Select(static member => Runs(member, "1.8.7:abc"))] });
+            .Consul(static consul =>
+                consul with
+                {
+                    Members = [.. consul.Members.Select(static member => Runs(member, "1.8.7:abc"))],
+                }
+            );
         PlanRefusal refusal = LeaderTransferPlanner.Plan(null, old).Plan.Refusal!;
         Assert.Contains("Consul 1.8.7", refusal.Message, StringComparison.Ordinal);
-        Assert.Contains("Restart-ConsulPet consul-0 -PetSet consul", refusal.RecommendedAction, StringComparison.Ordinal);
+        Assert.Contains(
+            "Restart-ConsulPet consul-0 -PetSet consul",
+            refusal.RecommendedAction,
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -102,7 +124,13 @@ public class LeaderTransferPlannerTests
     [InlineData("", true)] // Consul decides if the version is unknown.
     [InlineData("1.9.0:abc", false)]
     public void Only_the_numbers_of_a_version_are_compared(string build, bool isOpen) =>
-        Assert.Equal(isOpen, LeaderTransferPlanner.Plan("consul-2", Given.Healthy().Member("consul-1", member => Runs(member, build))).Plan.Refusal is null);
+        Assert.Equal(
+            isOpen,
+            LeaderTransferPlanner
+                .Plan("consul-2", Given.Healthy().Member("consul-1", member => Runs(member, build)))
+                .Plan.Refusal
+                is null
+        );
 
     [Theory]
     [InlineData(ConsulMemberStatus.Left)]
@@ -112,7 +140,12 @@ public class LeaderTransferPlannerTests
         ObservedMember client = Runs(Given.Member("web-1"), "1.8.7:abc");
         client = client.Tagged("role", "node");
         Assert.Null(
-            LeaderTransferPlanner.Plan("consul-2", Given.Healthy().Plus(Runs(Given.Member("consul-9", status), "1.8.7:abc")).Plus(client)).Plan.Refusal
+            LeaderTransferPlanner
+                .Plan(
+                    "consul-2",
+                    Given.Healthy().Plus(Runs(Given.Member("consul-9", status), "1.8.7:abc")).Plus(client)
+                )
+                .Plan.Refusal
         );
     }
 
@@ -125,7 +158,10 @@ public class LeaderTransferPlannerTests
             LeaderTransferPlanner
                 .Plan(
                     null,
-                    Given.Healthy(3).Pod("consul-1", static pod => pod with { Deleting = true }).Pod("consul-2", static pod => pod with { Running = false })
+                    Given
+                        .Healthy(3)
+                        .Pod("consul-1", static pod => pod with { Deleting = true })
+                        .Pod("consul-2", static pod => pod with { Running = false })
                 )
                 .Plan.Refusal?.ErrorId
         );
@@ -143,8 +179,16 @@ public class LeaderTransferPlannerTests
             if (move.To is { } to)
             {
                 moved++;
-                Assert.True(to.IsVoter && !to.IsLeader && observation.Consul!.IsHealthy(to.Id) && observation.Consul.Quorum!.HasQuorum, $"seed {seed}");
-                Assert.Contains(observation.Consul!.Members, member => member.NodeId == to.Id && member.Status == ConsulMemberStatus.Alive);
+                Assert.True(
+                    to.IsVoter
+                        && !to.IsLeader
+                        && observation.Consul!.IsHealthy(to.Id)
+                        && observation.Consul.Quorum!.HasQuorum,
+                    $"seed {seed}"
+                );
+                Assert.Contains(observation.Consul!.Members, member =>
+                    member.NodeId == to.Id && member.Status == ConsulMemberStatus.Alive
+                );
             }
         }
 

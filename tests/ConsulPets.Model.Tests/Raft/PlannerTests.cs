@@ -60,12 +60,20 @@ public class PlannerTests
     [InlineData(true, "remove the gossip member,remove the Raft peer")]
     public void A_stale_member_is_removed_from_gossip_and_then_from_Raft(bool isPeer, string actions)
     {
-        ConsulPetPlan plan = RemoveStalePlanner.Plan(Stale(StalePetKind.Member, "consul-3", Given.Id("consul-3")), WithStale(isPeer));
+        ConsulPetPlan plan = RemoveStalePlanner.Plan(
+            Stale(StalePetKind.Member, "consul-3", Given.Id("consul-3")),
+            WithStale(isPeer)
+        );
         Assert.Null(plan.Refusal);
         Assert.Equal(actions, string.Join(',', plan.Steps.Select(static step => step.Action)));
         Assert.Equal(
             isPeer ? (4, 3, 0, 1) : (3, 3, 1, 1),
-            (plan.Steps[0].VotersBefore, plan.Steps[0].VotersAfter, plan.Steps[0].ToleranceBefore, plan.Steps[0].ToleranceAfter)
+            (
+                plan.Steps[0].VotersBefore,
+                plan.Steps[0].VotersAfter,
+                plan.Steps[0].ToleranceBefore,
+                plan.Steps[0].ToleranceAfter
+            )
         );
     }
 
@@ -84,7 +92,9 @@ public class PlannerTests
         PetSetObservation observation = state switch
         {
             "alive again" => stale.Is("consul-3", ConsulMemberStatus.Alive),
-            "another ID" => stale.Member("consul-3", static _ => Given.Member("consul-3", ConsulMemberStatus.Failed, id: "two")),
+            "another ID" => stale.Member("consul-3", static _ =>
+                Given.Member("consul-3", ConsulMemberStatus.Failed, id: "two")
+            ),
             "wanted again" => stale.Workload(static workload => workload with { Replicas = 4 }),
             "no quorum" => stale.Unhealthy("consul-1"),
             "no leader" => stale.NoLeader(),
@@ -93,12 +103,17 @@ public class PlannerTests
             "gone" => Given.Healthy(),
             _ => throw new ArgumentException(state, nameof(state)),
         };
-        ConsulPetPlan plan = RemoveStalePlanner.Plan(Stale(StalePetKind.Member, "consul-3", Given.Id("consul-3")), observation);
+        ConsulPetPlan plan = RemoveStalePlanner.Plan(
+            Stale(StalePetKind.Member, "consul-3", Given.Id("consul-3")),
+            observation
+        );
         Assert.Equal(refusal, plan.Refusal?.ErrorId);
         Assert.Empty(plan.Steps);
     }
 
-    /// <summary>A server has lost its volume and returned with a new ID, and an update waits until Raft forgets the old one.</summary>
+    /// <summary>
+    /// A server has lost its volume and returned with a new ID, and an update waits until Raft forgets the old one.
+    /// </summary>
     [Theory]
     [InlineData(true, null)]
     [InlineData(false, ErrorId.PetSetIsUpdating)]
@@ -108,22 +123,37 @@ public class PlannerTests
             .Healthy()
             .Plus(Given.Peer("(unknown)", id: "old"))
             .Pod("consul-0", pod => pod with { Revision = "old", Running = allRun });
-        Assert.Equal(refusal, RemoveStalePlanner.Plan(Stale(StalePetKind.RaftPeer, "old", "old"), observation).Refusal?.ErrorId);
+        Assert.Equal(
+            refusal,
+            RemoveStalePlanner.Plan(Stale(StalePetKind.RaftPeer, "old", "old"), observation).Refusal?.ErrorId
+        );
     }
 
-    /// <summary>Somebody can have scaled voters away. Their volumes can be the only ones with the newest data.</summary>
+    /// <summary>
+    /// Somebody can have scaled voters away. Their volumes can be the only ones with the newest data.
+    /// </summary>
     [Fact]
     public void Only_a_volume_that_no_voter_can_need_is_deleted()
     {
         PetSetObservation unused = Given.Healthy().Plus(Given.Claim("data-consul-3", 3));
-        PetSetObservation scaled = Given.Healthy(5).Workload(static workload => workload with { Replicas = 3 }).WithoutPod("consul-3").WithoutPod("consul-4");
+        PetSetObservation scaled = Given
+            .Healthy(5)
+            .Workload(static workload => workload with { Replicas = 3 })
+            .WithoutPod("consul-3")
+            .WithoutPod("consul-4");
         Assert.Null(Refusal("data-consul-3", unused));
         Assert.Equal(ErrorId.MemberNotStale, Refusal("data-consul-2", unused));
         Assert.Equal(ErrorId.MemberNotStale, Refusal("data-consul-3", scaled));
-        Assert.Equal(ErrorId.MemberNotStale, Refusal("data-consul-3", unused.Plus(Given.Peer("(unknown)", id: "consul-3 or another one"))));
+        Assert.Equal(
+            ErrorId.MemberNotStale,
+            Refusal("data-consul-3", unused.Plus(Given.Peer("(unknown)", id: "consul-3 or another one")))
+        );
         Assert.Equal(ErrorId.NoConsulLeader, Refusal("data-consul-3", unused.NoLeader()));
         Assert.Equal(ErrorId.ConsulUnreachable, Refusal("data-consul-3", unused.NoConsul("unavailable")));
-        Assert.Equal(ErrorId.ConsulResultsFiltered, Refusal("data-consul-3", unused.Consul(static consul => consul with { FilteredByAcls = true })));
+        Assert.Equal(
+            ErrorId.ConsulResultsFiltered,
+            Refusal("data-consul-3", unused.Consul(static consul => consul with { FilteredByAcls = true }))
+        );
 
         static ErrorId? Refusal(string volume, PetSetObservation observation) =>
             RemoveStalePlanner.Plan(Stale(StalePetKind.Volume, volume), observation).Refusal?.ErrorId;
@@ -137,7 +167,10 @@ public class PlannerTests
             .HealthyDaemonSet("cattle-bcdfg", "cattle-hjklm", "cattle-npqrs")
             .Plus(Given.Member("cattle-wkhkr", ConsulMemberStatus.Left, id: Given.Id("cattle-hjklm")));
         StalePet stale = Assert.Single(StaleRules.Find(observation));
-        Assert.Equal(["remove the gossip member"], RemoveStalePlanner.Plan(stale, observation).Steps.Select(static step => step.Action));
+        Assert.Equal(
+            ["remove the gossip member"],
+            RemoveStalePlanner.Plan(stale, observation).Steps.Select(static step => step.Action)
+        );
         Assert.True(RemoveStalePlanner.IsGone(stale, observation.Member("cattle-wkhkr", static _ => null)));
     }
 
@@ -155,9 +188,12 @@ public class PlannerTests
                     Assert.NotNull(observation.Consul!.Leader);
                     Assert.True(quorum is { HasQuorum: true });
                     Assert.False(
-                        PetSetHealth.IsUpdating(observation) && (stale.Kind != StalePetKind.Member || observation.Workload.Kind == PetSetKind.DaemonSet)
+                        PetSetHealth.IsUpdating(observation)
+                            && (stale.Kind != StalePetKind.Member || observation.Workload.Kind == PetSetKind.DaemonSet)
                     );
-                    Assert.All(plan.Steps, static step => Assert.True(step.ToleranceAfter >= 0 && step.VotersAfter > 0));
+                    Assert.All(plan.Steps, static step =>
+                        Assert.True(step.ToleranceAfter >= 0 && step.VotersAfter > 0)
+                    );
                 }
             }
         });
@@ -177,21 +213,39 @@ public class PlannerTests
     [InlineData("scaled to zero", false)]
     public void Only_a_set_that_never_held_data_has_nothing_to_lose(string state, bool expected)
     {
-        PetSetObservation fresh = Given.Healthy().NoConsul().Workload(static workload => workload with { Created = Given.Now.AddHours(-1) });
+        PetSetObservation fresh = Given
+            .Healthy()
+            .NoConsul()
+            .Workload(static workload => workload with { Created = Given.Now.AddHours(-1) });
         fresh = fresh with { Pods = [.. fresh.Pods.Select(static pod => pod with { Running = false, Ready = false })] };
         PetSetObservation observation = state switch
         {
             "first pods that never ran" => fresh,
-            "no pods yet" => (fresh with { Pods = [] }).Workload(static workload => workload with { Created = Given.Now.AddSeconds(-5) }),
+            "no pods yet" => (fresh with { Pods = [] }).Workload(static workload =>
+                workload with
+                {
+                    Created = Given.Now.AddSeconds(-5),
+                }
+            ),
             "no pods, long ago" => fresh with { Pods = [] },
             "it ran" => fresh.Pod("consul-1", static pod => pod with { Running = true }),
             "it restarted" => fresh.Pod("consul-1", static pod => pod with { Restarts = 1 }),
-            "a later pod on an old volume" => fresh.Pod("consul-1", static pod => pod with { Created = Given.Now.AddMinutes(-5) }),
-            "an empty raft configuration" => Given.Healthy().NoLeader().Consul(static consul => consul with { Peers = [] }),
+            "a later pod on an old volume" => fresh.Pod("consul-1", static pod =>
+                pod with
+                {
+                    Created = Given.Now.AddMinutes(-5),
+                }
+            ),
+            "an empty raft configuration" => Given
+                .Healthy()
+                .NoLeader()
+                .Consul(static consul => consul with { Peers = [] }),
             "an empty raft configuration, and a leader all the same" => Given
                 .Healthy()
                 .Consul(static consul => consul with { Peers = [], LeaderAddress = "10.0.0.1:8300" }),
-            "raft may not be read" => Given.Healthy().Consul(static consul => consul with { Peers = null, IsDenied = true }),
+            "raft may not be read" => Given
+                .Healthy()
+                .Consul(static consul => consul with { Peers = null, IsDenied = true }),
             "no leader" => Given.Healthy().NoLeader(),
             "healthy" => Given.Healthy(),
             _ => (fresh with { Pods = [] }).Workload(static workload => workload with { Replicas = 0 }),
@@ -230,9 +284,17 @@ public class PlannerTests
                 .Healthy()
                 .Peer("consul-1", static peer => peer with { IsVoter = false })
                 .Pod("consul-1", static pod => pod with { Created = Given.Now.AddSeconds(-20) }),
-            "it has been joining for long" => Given.Healthy().Peer("consul-1", static peer => peer with { IsVoter = false }),
-            "it never ran" => Given.Healthy().NoConsul().Pod("consul-1", static pod => pod with { Running = false, Ready = false }),
-            "it is the only one" => Given.Healthy(1).Pod("consul-0", static pod => pod with { Name = "consul-1" }).NoConsul(),
+            "it has been joining for long" => Given
+                .Healthy()
+                .Peer("consul-1", static peer => peer with { IsVoter = false }),
+            "it never ran" => Given
+                .Healthy()
+                .NoConsul()
+                .Pod("consul-1", static pod => pod with { Running = false, Ready = false }),
+            "it is the only one" => Given
+                .Healthy(1)
+                .Pod("consul-0", static pod => pod with { Name = "consul-1" })
+                .NoConsul(),
             "no such pet" => Given.Healthy().WithoutPod("consul-1"),
             _ => throw new ArgumentException(state, nameof(state)),
         };
@@ -251,11 +313,17 @@ public class PlannerTests
                     && new ServerMatcher(observation).Member(pod) is { NodeId: { } id }
                 )
                 {
-                    string[] healthy = [.. (consul.Peers ?? []).Where(peer => peer.IsVoter && consul.IsHealthy(peer.Id)).Select(static peer => peer.Id)];
+                    string[] healthy =
+                    [
+                        .. (consul.Peers ?? [])
+                            .Where(peer => peer.IsVoter && consul.IsHealthy(peer.Id))
+                            .Select(static peer => peer.Id),
+                    ];
                     int quorum = RaftQuorum.Majority((consul.Peers ?? []).Count(static peer => peer.IsVoter));
                     Assert.True(
                         !healthy.Contains(id) || healthy.Length - 1 >= quorum,
-                        $"{pod.Name}, running {pod.Running}: {healthy.Length - 1} healthy voters would remain, {quorum} must"
+                        $"{pod.Name}, running {pod.Running}: {healthy.Length - 1} healthy voters would remain, "
+                            + $"{quorum} must"
                     );
                 }
             }
@@ -266,7 +334,9 @@ public class PlannerTests
     [InlineData(false, false)]
     public void A_stopping_server_does_not_count_for_the_quorum(bool deleting, bool running)
     {
-        PetSetObservation observation = Given.Healthy().Pod("consul-2", pod => pod with { Deleting = deleting, Running = running, Ready = false });
+        PetSetObservation observation = Given
+            .Healthy()
+            .Pod("consul-2", pod => pod with { Deleting = deleting, Running = running, Ready = false });
         Assert.Equal(ErrorId.QuorumWouldBeLost, Restart("consul-1", observation, force: true)?.ErrorId);
     }
 
@@ -286,7 +356,16 @@ public class PlannerTests
         Assert.NotNull(
             Restart(
                 "consul-1",
-                Given.Healthy().Consul(static consul => consul with { PeersAreStale = true, Health = null, Problem = "limits the rate of requests" })
+                Given
+                    .Healthy()
+                    .Consul(static consul =>
+                        consul with
+                        {
+                            PeersAreStale = true,
+                            Health = null,
+                            Problem = "limits the rate of requests",
+                        }
+                    )
             )
         );
 }

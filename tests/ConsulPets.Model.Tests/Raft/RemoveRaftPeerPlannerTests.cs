@@ -7,14 +7,22 @@ public class RemoveRaftPeerPlannerTests
 {
     private const string Lost = "lost";
 
-    private static ObservedPeer LostPeer(bool voter = true) => new(Lost, "(unknown)", "10.9.9.9:8300", false, voter, "unknown", null);
+    private static ObservedPeer LostPeer(bool voter = true) =>
+        new(Lost, "(unknown)", "10.9.9.9:8300", false, voter, "unknown", null);
 
-    private static PetSetObservation WithLost(int replicas = 3, bool voter = true) => Given.Healthy(replicas).Plus(LostPeer(voter));
+    private static PetSetObservation WithLost(int replicas = 3, bool voter = true) =>
+        Given.Healthy(replicas).Plus(LostPeer(voter));
 
     [Theory]
     [InlineData(true, 4, 3, 0, 1)]
     [InlineData(false, 3, 3, 1, 1)]
-    public void An_unknown_peer_is_removed_in_one_step(bool voter, int votersBefore, int votersAfter, int toleranceBefore, int toleranceAfter)
+    public void An_unknown_peer_is_removed_in_one_step(
+        bool voter,
+        int votersBefore,
+        int votersAfter,
+        int toleranceBefore,
+        int toleranceAfter
+    )
     {
         ConsulPetPlan plan = RemoveRaftPeerPlanner.Plan(Lost, WithLost(voter: voter));
         Assert.Null(plan.Refusal);
@@ -39,7 +47,8 @@ public class RemoveRaftPeerPlannerTests
     [InlineData(ConsulMemberStatus.Left)]
     public void A_dead_member_without_a_Pod_can_be_removed(ConsulMemberStatus status)
     {
-        PetSetObservation observation = WithLost().Plus(Given.Member("consul-7", status, id: Lost, address: "10.9.9.9"));
+        PetSetObservation observation = WithLost()
+            .Plus(Given.Member("consul-7", status, id: Lost, address: "10.9.9.9"));
         ConsulPetStep step = Assert.Single(RemoveRaftPeerPlanner.Plan(Lost, observation).Steps);
         Assert.Equal($"consul-7 has {status.ToString().ToLowerInvariant()} and has no Pod", step.Reason);
     }
@@ -80,24 +89,46 @@ public class RemoveRaftPeerPlannerTests
             "no leader" => (observation.NoLeader(), Lost),
             "no health" => (observation.Consul(static consul => consul with { Health = null }), Lost),
             "the leader" => (
-                observation.Peer("consul-0", static peer => peer with { IsLeader = false }).Peer("(unknown)", static peer => peer with { IsLeader = true }),
+                observation
+                    .Peer("consul-0", static peer => peer with { IsLeader = false })
+                    .Peer("(unknown)", static peer => peer with { IsLeader = true }),
                 Lost
             ),
             "healthy to autopilot alone" => (
-                observation.Consul(static consul => consul with { Health = [.. consul.Health!, new(Lost, true, true, null)] }),
+                observation.Consul(static consul =>
+                    consul with
+                    {
+                        Health = [.. consul.Health!, new(Lost, true, true, null)],
+                    }
+                ),
                 Lost
             ),
             "alive" => (observation.Unhealthy("consul-1"), Given.Id("consul-1")),
             "leaving" => (observation.Plus(Given.Member("consul-7", ConsulMemberStatus.Leaving, id: Lost)), Lost),
-            "alive under another name" => (observation.Plus(Given.Member("somebody", id: Lost, address: "10.1.1.1")), Lost),
-            "alive without an ID at its address" => (observation.Plus(WithoutId(Given.Member("vm-1", address: "10.9.9.9"))), Lost),
-            "alive at its address, with an ID that raft does not have" => (observation.Plus(Given.Member("vm-1", address: "10.9.9.9")), Lost),
-            "failed with a pod" => (observation.Unhealthy("consul-1").Is("consul-1", ConsulMemberStatus.Failed), Given.Id("consul-1")),
+            "alive under another name" => (
+                observation.Plus(Given.Member("somebody", id: Lost, address: "10.1.1.1")),
+                Lost
+            ),
+            "alive without an ID at its address" => (
+                observation.Plus(WithoutId(Given.Member("vm-1", address: "10.9.9.9"))),
+                Lost
+            ),
+            "alive at its address, with an ID that raft does not have" => (
+                observation.Plus(Given.Member("vm-1", address: "10.9.9.9")),
+                Lost
+            ),
+            "failed with a pod" => (
+                observation.Unhealthy("consul-1").Is("consul-1", ConsulMemberStatus.Failed),
+                Given.Id("consul-1")
+            ),
             "failed, wanted, the pod not yet made again" => (
                 observation.Unhealthy("consul-1").Is("consul-1", ConsulMemberStatus.Failed).WithoutPod("consul-1"),
                 Given.Id("consul-1")
             ),
-            "the pod's own agent has the ID" => (observation.Pod("consul-1", static pod => pod with { AgentNodeId = Lost }), Lost),
+            "the pod's own agent has the ID" => (
+                observation.Pod("consul-1", static pod => pod with { AgentNodeId = Lost }),
+                Lost
+            ),
             "a pod that nobody can identify" => (observation.Member("consul-1", static _ => null), Lost),
             "updating" => (observation.Pod("consul-1", static pod => pod with { Revision = "old" }), Lost),
             "quorum gone" => (observation.Unhealthy("consul-1"), Lost),
@@ -111,7 +142,8 @@ public class RemoveRaftPeerPlannerTests
     [Fact]
     public void A_dead_peer_can_be_removed_if_a_new_server_has_its_address()
     {
-        PetSetObservation observation = WithLost().Member("consul-1", static member => member with { Address = "10.9.9.9" });
+        PetSetObservation observation = WithLost()
+            .Member("consul-1", static member => member with { Address = "10.9.9.9" });
         Assert.Null(RemoveRaftPeerPlanner.Plan(Lost, observation).Refusal);
     }
 
@@ -147,7 +179,8 @@ public class RemoveRaftPeerPlannerTests
                 );
                 var matcher = new ServerMatcher(observation);
                 Assert.DoesNotContain(observation.Pods, pod =>
-                    matcher.Member(pod)?.NodeId == peer.Id || observation.Consul.Members.Any(member => member.NodeId == peer.Id && member.Name == pod.Name)
+                    matcher.Member(pod)?.NodeId == peer.Id
+                    || observation.Consul.Members.Any(member => member.NodeId == peer.Id && member.Name == pod.Name)
                 );
                 Assert.True(observation.Consul.Quorum!.HasQuorum, $"seed {seed}");
                 Assert.True(plan.Steps[0].ToleranceAfter >= 0, $"seed {seed}");
@@ -160,6 +193,8 @@ public class RemoveRaftPeerPlannerTests
     private static ObservedMember WithoutId(ObservedMember member) =>
         member with
         {
-            Tags = member.Tags.Where(static tag => tag.Key != "id").ToDictionary(static tag => tag.Key, static tag => tag.Value),
+            Tags = member
+                .Tags.Where(static tag => tag.Key != "id")
+                .ToDictionary(static tag => tag.Key, static tag => tag.Value),
         };
 }

@@ -5,7 +5,9 @@ namespace ConsulPets.Model.Tests.Reports;
 
 public sealed class ReportTests
 {
-    private const string Markup = "<img src=x> [a](https://a) `b` |c\r\n::stop-commands::d ###vso[e] ##[f] [[ATTACHMENT|g]] %0A \u001b\0\uffff\ud800";
+    private const string Markup =
+        "<img src=x> [a](https://a) `b` |c\r\n"
+        + "::stop-commands::d ###vso[e] ##[f] [[ATTACHMENT|g]] %0A \u001b\0\uffff\ud800";
 
     [Fact]
     public void Text_from_the_cluster_is_neither_markup_nor_a_command()
@@ -50,11 +52,23 @@ public sealed class ReportTests
     public void Annotations_stay_within_the_limits_and_name_each_set()
     {
         Report report = Of(
-            new ReportedSet("first", [.. Enumerable.Repeat(Check(CheckResult.Failed), 12), .. Enumerable.Repeat(Check(CheckResult.Warning), 12)], null),
+            new ReportedSet(
+                "first",
+                [
+                    .. Enumerable.Repeat(Check(CheckResult.Failed), 12),
+                    .. Enumerable.Repeat(Check(CheckResult.Warning), 12),
+                ],
+                null
+            ),
             new ReportedSet("last", [Check(CheckResult.Failed) with { Detail = new string('x', 5000) }], null)
         );
-        ILookup<string, string> lines = JobLog.Lines(report, CISystem.GitHub).ToLookup(static line => line.Split(' ')[0]);
-        Assert.Equal((9, 9, 6, 4), (lines["::error"].Count(), lines["::warning"].Count(), lines["Failed:"].Count(), lines["Warning:"].Count()));
+        ILookup<string, string> lines = JobLog
+            .Lines(report, CISystem.GitHub)
+            .ToLookup(static line => line.Split(' ')[0]);
+        Assert.Equal(
+            (9, 9, 6, 4),
+            (lines["::error"].Count(), lines["::warning"].Count(), lines["Failed:"].Count(), lines["Warning:"].Count())
+        );
         Assert.Matches("of last: See the log.*5 more findings", string.Concat(lines["::error"]));
     }
 
@@ -62,12 +76,20 @@ public sealed class ReportTests
     [Fact]
     public void JUnit_file_follows_the_schema()
     {
-        string[] results = [CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning, CheckResult.Passed, CheckResult.Skipped];
+        string[] results =
+        [
+            CheckResult.Failed,
+            CheckResult.Unknown,
+            CheckResult.Warning,
+            CheckResult.Passed,
+            CheckResult.Skipped,
+        ];
         var root = XElement.Parse(JUnitReport.Render(Of(new ReportedSet("a/b", [.. results.Select(Check)], null))));
         const string Case = "testcase(classname name time)";
         Assert.Equal(
-            "testsuites()[testsuite(id package name hostname timestamp time tests failures errors skipped)[properties()[] "
-                + $"{Case}[failure(message type)[]] {Case}[error(message type)[]] {Case}[] {Case}[] {Case}[skipped(message)[]] system-out()[] system-err()[]]]",
+            "testsuites()[testsuite(id package name hostname timestamp time tests failures errors "
+                + $"skipped)[properties()[] {Case}[failure(message type)[]] {Case}[error(message type)[]] {Case}[] "
+                + $"{Case}[] {Case}[skipped(message)[]] system-out()[] system-err()[]]]",
             Shape(root)
         );
         Assert.Equal(
@@ -79,7 +101,8 @@ public sealed class ReportTests
             $"{element.Name}({string.Join(' ', element.Attributes().Select(static item => item.Name))})[{string.Join(' ', element.Elements().Select(Shape))}]";
     }
 
-    private static Report Of(params ReportedSet[] sets) => new(sets, DateTimeOffset.UnixEpoch, TimeSpan.FromSeconds(1.5), false);
+    private static Report Of(params ReportedSet[] sets) =>
+        new(sets, DateTimeOffset.UnixEpoch, TimeSpan.FromSeconds(1.5), false);
 
     private static ConsulPetSetCheck Check(string result) =>
         new()

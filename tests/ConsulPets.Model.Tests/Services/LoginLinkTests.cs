@@ -11,7 +11,12 @@ public class LoginLinkTests
     [InlineData(false, "")]
     public void Pod_that_has_lost_its_token_restarts_only_if_there_is_an_injector(bool hasInjector, string fix)
     {
-        var sidecar = new MeshPod(new("shop", "web-1", "uid"), new("shop", "Deployment", "web"), MeshRole.Sidecar, "consul")
+        var sidecar = new MeshPod(
+            new("shop", "web-1", "uid"),
+            new("shop", "Deployment", "web"),
+            MeshRole.Sidecar,
+            "consul"
+        )
         {
             AuthMethod = "k8s",
             Started = Given.Now,

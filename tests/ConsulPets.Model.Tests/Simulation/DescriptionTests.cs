@@ -2,7 +2,9 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Model.Tests.Simulation;
 
-/// <summary>Interrupts commands, runs different ones, and compares what happens to each server with what the user confirmed.</summary>
+/// <summary>
+/// Interrupts commands, runs different ones, and compares what happens to each server with what the user confirmed.
+/// </summary>
 public sealed class DescriptionTests
 {
     private static readonly int Histories = Tier.Cases(1000);
@@ -11,10 +13,24 @@ public sealed class DescriptionTests
     [Fact]
     public void Servers_end_with_what_the_confirmed_descriptions_said()
     {
-        History[] histories = [.. Enumerable.Range(1, Histories).AsParallel().Select(static seed => new History(seed, readsServers: true).Run())];
+        History[] histories =
+        [
+            .. Enumerable
+                .Range(1, Histories)
+                .AsParallel()
+                .Select(static seed => new History(seed, readsServers: true).Run()),
+        ];
         Assert.Null(histories.FirstOrDefault(static history => history.Breach is not null)?.Breach);
         Assert.Superset(
-            new HashSet<string> { "Update refused", "Restart refused", "Resize refused", "Update completed", "Undo completed", "Restart completed" },
+            new HashSet<string>
+            {
+                "Update refused",
+                "Restart refused",
+                "Resize refused",
+                "Update completed",
+                "Undo completed",
+                "Restart completed",
+            },
             histories.SelectMany(static history => history.Ends).ToHashSet()
         );
     }
@@ -23,7 +39,9 @@ public sealed class DescriptionTests
     [Fact]
     public void Some_history_carries_a_paused_upgrade_along_if_the_description_ignores_the_servers() =>
         Assert.Contains(Enumerable.Range(1, Histories), static seed =>
-            new History(seed, readsServers: false).Run().Breach?.EndsWith("Update label team: image changes unannounced", StringComparison.Ordinal) == true
+            new History(seed, readsServers: false)
+                .Run()
+                .Breach?.EndsWith("Update label team: image changes unannounced", StringComparison.Ordinal) == true
         );
 
     // The name of a template consists of its values.
@@ -59,12 +77,19 @@ public sealed class DescriptionTests
                 string[] values = cluster.Template.Split('-');
                 int[] named = [.. Enumerable.Range(0, Keys.Length).Where(_ => random.Next(2) == 0)];
                 Array.ForEach(named, index => values[index] = $"{random.Next(3)}");
-                OperationRequest update = Request(OperationKind.Update) with { TemplateHash = string.Join('-', values), InPlace = cluster.Scenario.InPlace };
+                OperationRequest update = Request(OperationKind.Update) with
+                {
+                    TemplateHash = string.Join('-', values),
+                    InPlace = cluster.Scenario.InPlace,
+                };
                 switch (random.Next(8))
                 {
                     case 0 when cluster.State is null:
                         // Another tool applies a template, and keeps Kubernetes from rolling it out.
-                        (cluster.Template, cluster.Partition) = (update.TemplateHash, cluster.OnDelete ? 0 : cluster.Replicas);
+                        (cluster.Template, cluster.Partition) = (
+                            update.TemplateHash,
+                            cluster.OnDelete ? 0 : cluster.Replicas
+                        );
                         cluster.Generation++;
                         Settle();
                         break;
@@ -78,7 +103,13 @@ public sealed class DescriptionTests
                         Run(Request(OperationKind.Resize) with { Replicas = 5 }, []);
                         break;
                     default:
-                        Run(update with { StopAfter = random.Next(3) == 0 ? "consul-2" : null }, [.. named.Select(static index => Keys[index])]);
+                        Run(
+                            update with
+                            {
+                                StopAfter = random.Next(3) == 0 ? "consul-2" : null,
+                            },
+                            [.. named.Select(static index => Keys[index])]
+                        );
                         break;
                 }
             }
@@ -88,7 +119,8 @@ public sealed class DescriptionTests
 
         private static OperationRequest Request(OperationKind kind) => new() { Kind = kind };
 
-        private Dictionary<string, ServerSetup> Servers() => cluster.Pods.ToDictionary(static pod => pod.Name, static pod => SetupOf(pod.Revision));
+        private Dictionary<string, ServerSetup> Servers() =>
+            cluster.Pods.ToDictionary(static pod => pod.Name, static pod => SetupOf(pod.Revision));
 
         private void Run(OperationRequest operation, SetupKey[] named)
         {
@@ -116,15 +148,21 @@ public sealed class DescriptionTests
             {
                 foreach (SetupKey key in Keys)
                 {
-                    SetupDifference? said = change.Differences.FirstOrDefault(one => one.Key == key && one.Servers.Contains(server));
+                    SetupDifference? said = change.Differences.FirstOrDefault(one =>
+                        one.Key == key && one.Servers.Contains(server)
+                    );
                     bool isSame = before.TryGetValue(server, out ServerSetup? earlier)
                         ? earlier[key] == now[key]
                         : before.Values.Any(other => other[key] == now[key]);
                     string? problem =
                         !isSame && said?.After != now[key] ? "changes unannounced"
-                        : isComplete && earlier is not null && said is not null && said.After != now[key] ? "does not change"
+                        : isComplete && earlier is not null && said is not null && said.After != now[key]
+                            ? "does not change"
                         : null;
-                    Breach ??= problem is null ? null : $"seed {seed}, {server}, {operation.Kind} {string.Join(", ", named.AsEnumerable())}: {key} {problem}";
+                    Breach ??= problem is null
+                        ? null
+                        : $"seed {seed}, {server}, {operation.Kind} {string.Join(", ", named.AsEnumerable())}: "
+                            + $"{key} {problem}";
                 }
             }
         }
@@ -140,7 +178,10 @@ public sealed class DescriptionTests
                     steps++;
                 }
 
-                if (decision.Kind is OperationDecisionKind.Done or OperationDecisionKind.Refused || decision.Step?.Kind == OperationStepKind.ReleaseOperation)
+                if (
+                    decision.Kind is OperationDecisionKind.Done or OperationDecisionKind.Refused
+                    || decision.Step?.Kind == OperationStepKind.ReleaseOperation
+                )
                 {
                     return decision is { Refusal: null, PausedAfter: null };
                 }

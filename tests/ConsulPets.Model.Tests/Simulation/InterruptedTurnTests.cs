@@ -12,7 +12,15 @@ public class InterruptedTurnTests
             .Range(1, 100_000)
             .Select(static seed => SimScenario.From((ulong)seed))
             .Where(static one =>
-                one is { InPlace: true, Size: > 2, Harm: SimHarm.None, RejectsPods: false, GossipKeyDiffers: false, Operations: [{ TemplateHash: "rev-2" }] }
+                one
+                    is {
+                        InPlace: true,
+                        Size: > 2,
+                        Harm: SimHarm.None,
+                        RejectsPods: false,
+                        GossipKeyDiffers: false,
+                        Operations: [{ TemplateHash: "rev-2" }]
+                    }
             )
             .Take(100),
     ];
@@ -23,16 +31,29 @@ public class InterruptedTurnTests
         from rollsBack in (bool[])[false, true]
         select new object[] { phase, losesPod, rollsBack };
 
-    /// <summary>At the end of an operation, the rules check that the selector, Autopilot's setting, and the update strategy are as before.</summary>
+    /// <summary>
+    /// At the end of an operation, the rules check that the selector, Autopilot's setting, and the update strategy are
+    /// as before.
+    /// </summary>
     [Theory]
     [MemberData(nameof(Cases))]
-    internal void Command_that_is_killed_in_a_phase_leaves_nothing_borrowed_after_the_next_one(TurnPhase phase, bool losesPod, bool rollsBack)
+    internal void Command_that_is_killed_in_a_phase_leaves_nothing_borrowed_after_the_next_one(
+        TurnPhase phase,
+        bool losesPod,
+        bool rollsBack
+    )
     {
         int interrupted = 0;
         foreach (SimScenario calm in Updates)
         {
             OperationRequest update = calm.Operations[0];
-            OperationRequest undo = update with { Kind = OperationKind.Undo, TemplateHash = "rev-1", StopAfter = null, Canary = false };
+            OperationRequest undo = update with
+            {
+                Kind = OperationKind.Undo,
+                TemplateHash = "rev-1",
+                StopAfter = null,
+                Canary = false,
+            };
             SimScenario scenario = calm with
             {
                 Adversary = [],
@@ -43,7 +64,9 @@ public class InterruptedTurnTests
             SimOutcome outcome = SimHistory.Run(scenario);
 
             // A lower memory limit needs a spare voter.
-            bool isRightlyRefused = outcome.End == "refused CanaryIsLeader" || (outcome.End == "refused QuorumWouldBeLost" && calm.LimitsMemory);
+            bool isRightlyRefused =
+                outcome.End == "refused CanaryIsLeader"
+                || (outcome.End == "refused QuorumWouldBeLost" && calm.LimitsMemory);
             if (outcome.WasInterrupted && outcome.End != "released" && !isRightlyRefused)
             {
                 Assert.Fail(ModelCheck.Tell(scenario));

@@ -8,7 +8,9 @@ namespace ConsulPets.Model.Tests.Simulation;
 internal static class ModelCheck
 {
     /// <summary>Runs histories in parallel. The result does not depend on the number of processors.</summary>
-    /// <returns>The shortened scenario with the lowest seed that breaks a rule, and the number of histories for each result.</returns>
+    /// <returns>
+    /// The shortened scenario with the lowest seed that breaks a rule, and the number of histories for each result.
+    /// </returns>
     public static (SimScenario? Broken, IReadOnlyDictionary<string, int> Ends) Run(
         ulong firstSeed,
         int count,
@@ -24,7 +26,9 @@ internal static class ModelCheck
         {
             ulong seed = firstSeed + (ulong)n;
             SimOutcome outcome = SimHistory.Run(Scenario(seed), open);
-            string end = outcome.Breach is null ? outcome.End : string.Create(CultureInfo.InvariantCulture, $"BREACH {seed}: {outcome.Breach}");
+            string end = outcome.Breach is null
+                ? outcome.End
+                : string.Create(CultureInfo.InvariantCulture, $"BREACH {seed}: {outcome.Breach}");
             ends.AddOrUpdate(end, 1, static (_, so) => so + 1);
             if (outcome.Breach is not null)
             {
@@ -64,7 +68,8 @@ internal static class ModelCheck
         log.Add(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"ended: {outcome.Breach ?? outcome.End} (last words: {outcome.LastWords}) after {outcome.Steps.Count} steps, {outcome.Seconds} s"
+                $"ended: {outcome.Breach ?? outcome.End} (last words: "
+                    + $"{outcome.LastWords}) after {outcome.Steps.Count} steps, {outcome.Seconds} s"
             )
         );
         return string.Join(Environment.NewLine, log);

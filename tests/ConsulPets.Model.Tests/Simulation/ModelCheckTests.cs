@@ -6,8 +6,8 @@ using Xunit.Abstractions;
 namespace ConsulPets.Model.Tests.Simulation;
 
 /// <summary>
-/// Runs the planner on simulated clusters with failures. CONSULPETS_MODEL_SEED repeats one history, or sets the first seed. CONSULPETS_MODEL_HISTORIES sets the
-/// number of histories. Otherwise, the tier decides.
+/// Runs the planner on simulated clusters with failures. CONSULPETS_MODEL_SEED repeats one history, or sets the first
+/// seed. CONSULPETS_MODEL_HISTORIES sets the number of histories. Otherwise, the tier decides.
 /// </summary>
 public class ModelCheckTests(ITestOutputHelper output)
 {
@@ -33,7 +33,12 @@ public class ModelCheckTests(ITestOutputHelper output)
             : Tier.Cases(30_000);
         var watch = Stopwatch.StartNew();
         (SimScenario? broken, IReadOnlyDictionary<string, int> ends) = ModelCheck.Run(seed, count);
-        output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{count} histories from seed {seed} in {watch.Elapsed.TotalSeconds:0.0} s"));
+        output.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{count} histories from seed {seed} in {watch.Elapsed.TotalSeconds:0.0} s"
+            )
+        );
         foreach ((string end, int number) in ends.OrderByDescending(static one => one.Value))
         {
             output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{number, 8} {end}"));
@@ -54,7 +59,12 @@ public class ModelCheckTests(ITestOutputHelper output)
     public void Some_history_breaks_a_rule_without_a_gate(OperationGate gate)
     {
         var watch = Stopwatch.StartNew();
-        (SimScenario? broken, _) = ModelCheck.Run(FirstSeeds.GetValueOrDefault(gate, 1UL), 100_000, gate, stopAtFirst: true);
+        (SimScenario? broken, _) = ModelCheck.Run(
+            FirstSeeds.GetValueOrDefault(gate, 1UL),
+            100_000,
+            gate,
+            stopAtFirst: true
+        );
         Assert.True(broken is not null, $"the model check does not need the gate {gate}");
         Assert.Null(SimHistory.Run(broken).Breach);
         output.WriteLine(string.Create(CultureInfo.InvariantCulture, $"found in {watch.Elapsed.TotalSeconds:0.0} s"));
@@ -78,21 +88,39 @@ public class ModelCheckTests(ITestOutputHelper output)
     [Trait(Tier.Trait, Tier.CI)]
     public void The_histories_cover_all_steps_and_most_results()
     {
-        SimOutcome[] outcomes = [.. Enumerable.Range(1, 3000).Select(static seed => SimHistory.Run(SimScenario.From((ulong)seed)))];
+        SimOutcome[] outcomes =
+        [
+            .. Enumerable.Range(1, 3000).Select(static seed => SimHistory.Run(SimScenario.From((ulong)seed))),
+        ];
         // The simulation has no Consul Enterprise.
         Assert.Equal(
             [OperationStepKind.SetUpgradeMigration],
-            Enum.GetValues<OperationStepKind>().Except(outcomes.SelectMany(static outcome => outcome.Steps).Select(static step => step.Kind))
+            Enum.GetValues<OperationStepKind>()
+                .Except(outcomes.SelectMany(static outcome => outcome.Steps).Select(static step => step.Kind))
         );
         Assert.Superset(
-            new HashSet<string> { "released", "done", "held", "refused QuorumWouldBeLost", "refused PetSetChanged", "taken back", "refused ServerNotServing" },
+            new HashSet<string>
+            {
+                "released",
+                "done",
+                "held",
+                "refused QuorumWouldBeLost",
+                "refused PetSetChanged",
+                "taken back",
+                "refused ServerNotServing",
+            },
             outcomes.Select(static outcome => outcome.End).ToHashSet()
         );
         Assert.Contains(outcomes, static outcome =>
             outcome.End is "released" or "done"
-            && outcome.Steps.Any(static step => step.Description.StartsWith(ServerRestart.OfUnhealthyServer, StringComparison.Ordinal))
+            && outcome.Steps.Any(static step =>
+                step.Description.StartsWith(ServerRestart.OfUnhealthyServer, StringComparison.Ordinal)
+            )
         );
-        Assert.Equal(Enum.GetValues<ChangeWay>(), Enumerable.Range(1, 3000).Select(static seed => SimScenario.From((ulong)seed).Way).Distinct().Order());
+        Assert.Equal(
+            Enum.GetValues<ChangeWay>(),
+            Enumerable.Range(1, 3000).Select(static seed => SimScenario.From((ulong)seed).Way).Distinct().Order()
+        );
         Assert.True(outcomes.Count(static outcome => outcome.End is "released" or "done") > 2000);
     }
 }

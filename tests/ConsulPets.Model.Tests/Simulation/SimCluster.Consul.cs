@@ -9,7 +9,11 @@ internal sealed partial class SimCluster
     public bool TransferLeadership(string id)
     {
         SimServer? to = Servers.Find(server => server.Id == id);
-        if (Leader is null || to is not { Answers: true, IsInRaft: true, IsVoter: true } || (scenario.Adversary.Count > 0 && random.Percent(10)))
+        if (
+            Leader is null
+            || to is not { Answers: true, IsInRaft: true, IsVoter: true }
+            || (scenario.Adversary.Count > 0 && random.Percent(10))
+        )
         {
             return false;
         }
@@ -36,10 +40,15 @@ internal sealed partial class SimCluster
         }
     }
 
-    /// <summary>Returns a server's status as reported by another agent. A running agent never reports itself as leaving.</summary>
+    /// <summary>
+    /// Returns a server's status as reported by another agent. A running agent never reports itself as leaving.
+    /// </summary>
     public ConsulMemberStatus? Seen(SimServer server) =>
         server is { Serf: ConsulMemberStatus.Leaving, IsAlive: true }
-        && (ReferenceEquals(server, Leader) || !Servers.Exists(other => !ReferenceEquals(other, server) && other.Answers))
+        && (
+            ReferenceEquals(server, Leader)
+            || !Servers.Exists(other => !ReferenceEquals(other, server) && other.Answers)
+        )
             ? ConsulMemberStatus.Alive
             : server.Serf;
 
@@ -67,11 +76,17 @@ internal sealed partial class SimCluster
             if (
                 server.IsAlive
                 && !isDoubted
-                && (server.Serf is not (ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving) || server.Address != server.OwnAddress)
+                && (
+                    server.Serf is not (ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving)
+                    || server.Address != server.OwnAddress
+                )
                 && Now >= server.SerfNotices
             )
             {
-                server.Serf = scenario.StaysLeaving && server.Serf == ConsulMemberStatus.Left ? ConsulMemberStatus.Leaving : ConsulMemberStatus.Alive;
+                server.Serf =
+                    scenario.StaysLeaving && server.Serf == ConsulMemberStatus.Left
+                        ? ConsulMemberStatus.Leaving
+                        : ConsulMemberStatus.Alive;
                 ForgetServerWithSameName(server);
                 server.Address = server.OwnAddress;
                 server.JoinedAt = Now;
@@ -128,7 +143,9 @@ internal sealed partial class SimCluster
             }
 
             int nth = random.Next(answering);
-            Leader = Servers.Where(static server => server is { IsInRaft: true, IsVoter: true, Answers: true }).ElementAt(nth);
+            Leader = Servers
+                .Where(static server => server is { IsInRaft: true, IsVoter: true, Answers: true })
+                .ElementAt(nth);
             LeaderSince = Now;
         }
 
@@ -156,7 +173,8 @@ internal sealed partial class SimCluster
             {
                 if (!server.IsInRaft || server.IsNewAddress)
                 {
-                    // The leader removes a server with a new address ("removed server with duplicate ID") and adds it as a non-voter.
+                    // The leader removes a server with a new address ("removed server with duplicate ID") and adds it
+                    // as a non-voter.
                     server.IsInRaft = true;
                     server.IsVoter = false;
                     server.IsNewAddress = false;
@@ -200,7 +218,8 @@ internal sealed partial class SimCluster
             int most = (voters - 1) / 2;
             foreach (SimServer server in Servers)
             {
-                bool isDead = server is { IsInRaft: true, IsAlive: false } && server.Serf is ConsulMemberStatus.Failed or null;
+                bool isDead =
+                    server is { IsInRaft: true, IsAlive: false } && server.Serf is ConsulMemberStatus.Failed or null;
                 if (isDead && !server.IsVoter)
                 {
                     server.IsInRaft = false;

@@ -16,7 +16,8 @@ internal sealed partial class SimCluster
 
         pod.IsDeleting = true;
         pod.DeletedAt = Now;
-        pod.GoneAt = Now + (scenario.LeavesOnTerminate && pod.Server.IsAlive ? random.Between(3, 7) : random.Between(1, 3));
+        pod.GoneAt =
+            Now + (scenario.LeavesOnTerminate && pod.Server.IsAlive ? random.Between(3, 7) : random.Between(1, 3));
     }
 
     public void Kill(SimServer server, int back)
@@ -60,7 +61,8 @@ internal sealed partial class SimCluster
         {
             if (PodAt(place) is null)
             {
-                // newVersionedStatefulSetPod: Pods below the partition get the current revision. OnDelete has no partition.
+                // newVersionedStatefulSetPod: Pods below the partition get the current revision. OnDelete has no
+                // partition.
                 AddPod(place, !OnDelete && place < Partition ? CurrentRevision : UpdateRevision);
                 isWhole = false;
             }
@@ -119,7 +121,12 @@ internal sealed partial class SimCluster
         {
             AddPod(0, UpdateRevision);
         }
-        else if (!OnDelete && allReady && staying == scenario.Size && Pods.Find(pod => pod.Revision != UpdateRevision) is { } outdated)
+        else if (
+            !OnDelete
+            && allReady
+            && staying == scenario.Size
+            && Pods.Find(pod => pod.Revision != UpdateRevision) is { } outdated
+        )
         {
             OnOrderedReplacement?.Invoke(outdated);
             DeletePod(outdated);
@@ -150,7 +157,8 @@ internal sealed partial class SimCluster
                 server.IsAlive = pod.IsRunning = true;
                 pod.Starts++;
                 (pod.Loaded, pod.LoadedAt) = (pod.Files, Now);
-                server.IsNewAddress = server.IsInRaft && !ReferenceEquals(server, Leader) && server.OwnAddress != pod.Address;
+                server.IsNewAddress =
+                    server.IsInRaft && !ReferenceEquals(server, Leader) && server.OwnAddress != pod.Address;
                 server.LacksData = scenario.DropsWrites && pod.WasSignaled && (Now + pod.Place) % 2 == 0;
                 pod.WasSignaled = false;
                 server.UpSince = Now;
@@ -160,7 +168,11 @@ internal sealed partial class SimCluster
             }
 
             // The probe checks only that there is a leader.
-            pod.IsReady = pod.IsRunning && server.Answers && Leader is not null && server.Serf is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving;
+            pod.IsReady =
+                pod.IsRunning
+                && server.Answers
+                && Leader is not null
+                && server.Serf is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving;
         }
     }
 

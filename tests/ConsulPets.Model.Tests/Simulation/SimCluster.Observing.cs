@@ -32,13 +32,22 @@ internal sealed partial class SimCluster
 
     private static readonly Dictionary<string, int> Keys = new() { ["old"] = 3 };
 
-    private static readonly string[][] MountedClaims = [.. KnownClaims.Select(static claims => new[] { claims[0].Name })];
+    private static readonly string[][] MountedClaims =
+    [
+        .. KnownClaims.Select(static claims => new[] { claims[0].Name }),
+    ];
 
     private static readonly ObservedServices ClientService = new(["consul-client"], []);
 
-    private static readonly PlanRefusal Rejection = new(ErrorId.PodRejected, "a policy rejects the pod", "change the policy");
+    private static readonly PlanRefusal Rejection = new(
+        ErrorId.PodRejected,
+        "a policy rejects the pod",
+        "change the policy"
+    );
 
-    private static readonly Fact<GossipKeyUse> OtherKey = new(new GossipKeyUse("new", [new GossipPool(false, "dc1", 3, Keys, Keys, null)]));
+    private static readonly Fact<GossipKeyUse> OtherKey = new(
+        new GossipKeyUse("new", [new GossipPool(false, "dc1", 3, Keys, Keys, null)])
+    );
 
     public int FilteredUntil { get; set; }
 
@@ -70,7 +79,9 @@ internal sealed partial class SimCluster
         ObservedPod[] pods = [.. Pods.OrderBy(static pod => pod.Place).Select(ToObserved)];
         ObservedClaim[] claims =
         [
-            .. Claims.Where(static claim => claim.Value).Select(claim => KnownClaims[claim.Key][ClaimVersions.GetValueOrDefault(claim.Key)]),
+            .. Claims
+                .Where(static claim => claim.Value)
+                .Select(claim => KnownClaims[claim.Key][ClaimVersions.GetValueOrDefault(claim.Key)]),
         ];
         (string template, bool onDelete, OperationState? state) = (Template, OnDelete, State);
         inBetween?.Invoke();
@@ -91,16 +102,26 @@ internal sealed partial class SimCluster
             OnDelete = onDelete,
             Autopilot = consul?.Health is null
                 ? null
-                : new AutopilotSettings(MinQuorum, TimeSpan.FromSeconds(StabilizationSeconds)) { CleanupDeadServers = CleansUp },
+                : new AutopilotSettings(MinQuorum, TimeSpan.FromSeconds(StabilizationSeconds))
+                {
+                    CleanupDeadServers = CleansUp,
+                },
             Bootstrap = new([BootstrapExpect], null),
             State = state,
             Updates = scenario.InPlace ? Pods.Where(HasResponded).ToDictionary(static pod => pod.Uid, UpdateOf) : null,
-            Reads = scenario.Harm != SimHarm.None || scenario.Seed % 4 == 1 ? Pods.ToDictionary(static pod => pod.Uid, ReadsOf) : null,
+            Reads =
+                scenario.Harm != SimHarm.None || scenario.Seed % 4 == 1
+                    ? Pods.ToDictionary(static pod => pod.Uid, ReadsOf)
+                    : null,
             Services = scenario.HasService ? ClientService : null,
             Selector = Service.Selector,
             Following =
                 scenario.InPlace && Leader is not null
-                    ? [.. Pods.Where(pod => pod.Server.Answers && Now > Math.Max(pod.Server.UpSince, LeaderSince)).Select(static pod => pod.Name)]
+                    ?
+                    [
+                        .. Pods.Where(pod => pod.Server.Answers && Now > Math.Max(pod.Server.UpSince, LeaderSince))
+                            .Select(static pod => pod.Name),
+                    ]
                     : [],
             Data = scenario.DropsWrites ? Compare(pods) : null,
             PodRefusal = scenario.RejectsPods ? Rejection : null,
@@ -115,7 +136,9 @@ internal sealed partial class SimCluster
         new()
         {
             Compared = [.. pods.Select(static pod => pod.Name)],
-            Waiting = Pods.Exists(pod => pod.Server.IsAlive && pod.Server.UpSince == Now) ? "a server has just started" : null,
+            Waiting = Pods.Exists(pod => pod.Server.IsAlive && pod.Server.UpSince == Now)
+                ? "a server has just started"
+                : null,
             Gaps =
             [
                 .. Pods.Where(static pod => pod.Server is { LacksData: true, IsAlive: true })
@@ -147,7 +170,8 @@ internal sealed partial class SimCluster
     private ObservedPod ToObserved(SimPod pod)
     {
         SimServer server = pod.Server;
-        bool mustAsk = server.Serf is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving && server.Address != pod.Address;
+        bool mustAsk =
+            server.Serf is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving && server.Address != pod.Address;
         string? detail =
             pod.IsRunning ? null
             : pod.IsStuck ? "Back-off pulling image"
@@ -174,7 +198,9 @@ internal sealed partial class SimCluster
             Revision = pod.Revision,
             IsOutsideService = pod.IsOutside,
             IsLabeledInside = scenario.HasServiceLabel ? !pod.IsOutside : null,
-            Waiting = pod.IsStuck ? [new ObservedWaiting("consul", pod.Revision, "ImagePullBackOff", "Back-off pulling image")] : [],
+            Waiting = pod.IsStuck
+                ? [new ObservedWaiting("consul", pod.Revision, "ImagePullBackOff", "Back-off pulling image")]
+                : [],
             Claims = scenario.IsDaemonSet ? [] : MountedClaims[scenario.FirstOrdinal + pod.Place],
             DataClaim = scenario.IsDaemonSet ? null : ClaimName(scenario.FirstOrdinal + pod.Place),
             ConsulPort = new ConsulPort("http", 8500),
@@ -218,7 +244,14 @@ internal sealed partial class SimCluster
                         1
                     )
                 );
-                health?.Add(new ObservedServerHealth(server.Id, server.AutopilotHealthy, server.IsVoter, At(server.AutopilotSince)));
+                health?.Add(
+                    new ObservedServerHealth(
+                        server.Id,
+                        server.AutopilotHealthy,
+                        server.IsVoter,
+                        At(server.AutopilotSince)
+                    )
+                );
             }
         }
 

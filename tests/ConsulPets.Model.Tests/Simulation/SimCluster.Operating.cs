@@ -36,7 +36,8 @@ internal sealed partial class SimCluster
             case OperationStepKind.DeletePod when PodNamed(step.Target) is { } pod && pod.Uid == step.Uid:
                 DeletePod(pod);
                 break;
-            case OperationStepKind.RestartInPlace when PodNamed(step.Target) is { IsRunning: true } pod && pod.Uid == step.Uid:
+            case OperationStepKind.RestartInPlace
+                when PodNamed(step.Target) is { IsRunning: true } pod && pod.Uid == step.Uid:
                 Kill(pod.Server, random.Between(2, 4));
                 pod.Restarted = new InPlaceRestart(State!.Run, At(Now), $"{pod.Starts}", null, pod.Starts);
                 pod.LooksWellUntil = pod.StartsAt;
@@ -46,7 +47,8 @@ internal sealed partial class SimCluster
                 pod.Changed = step.Change! with { IsComplete = true };
                 pod.Files = scenario.ChangesFiles ? pod.Files : pod.Revision;
                 break;
-            case OperationStepKind.Rejoin when PodNamed(step.Target) is { Server.Answers: true } pod && pod.Uid == step.Uid:
+            case OperationStepKind.Rejoin
+                when PodNamed(step.Target) is { Server.Answers: true } pod && pod.Uid == step.Uid:
                 Kill(pod.Server, random.Between(2, 4));
                 Leave(pod.Server);
                 break;
@@ -129,7 +131,9 @@ internal sealed partial class SimCluster
         if (error is null)
         {
             (pod.Loaded, pod.LoadedAt) = (pod.Files, Now);
-            (pod.Revision, pod.Changed) = random.Percent(85) ? (pod.Files, change with { IsComplete = true }) : (pod.Revision, change);
+            (pod.Revision, pod.Changed) = random.Percent(85)
+                ? (pod.Files, change with { IsComplete = true })
+                : (pod.Revision, change);
         }
 
         return error;

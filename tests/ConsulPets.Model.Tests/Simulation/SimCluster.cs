@@ -3,8 +3,8 @@ using System.Globalization;
 namespace ConsulPets.Model.Tests.Simulation;
 
 /// <summary>
-/// Simulates a cluster with one set, second by second: the controller, Pods, gossip, Raft, and Autopilot, each with its delays. It follows the behavior of
-/// Kubernetes and Consul, and uses no code of the planner.
+/// Simulates a cluster with one set, second by second: the controller, Pods, gossip, Raft, and Autopilot, each with its
+/// delays. It follows the behavior of Kubernetes and Consul, and uses no code of the planner.
 /// </summary>
 internal sealed partial class SimCluster
 {
@@ -113,8 +113,8 @@ internal sealed partial class SimCluster
     public void Say(string text) => log?.Add(string.Create(CultureInfo.InvariantCulture, $"{Now, 4} s  {text}"));
 
     public string Describe(SimServer server) =>
-        $"{server.Name} {server.Id}: alive {server.IsAlive}, gossip {server.Serf}, in raft {server.IsInRaft}, voter {server.IsVoter}, leader "
-        + $"{ReferenceEquals(server, Leader)}";
+        $"{server.Name} {server.Id}: alive {server.IsAlive}, gossip {server.Serf}, in raft {server.IsInRaft}, "
+        + $"voter {server.IsVoter}, leader {ReferenceEquals(server, Leader)}";
 
     public void Tick()
     {
@@ -127,7 +127,11 @@ internal sealed partial class SimCluster
         foreach (SimPod pod in Pods)
         {
             SimServer server = pod.Server;
-            if (server is { IsInRaft: true, IsVoter: true, Answers: true } && Seen(server) == ConsulMemberStatus.Alive && !pod.IsDeleting)
+            if (
+                server is { IsInRaft: true, IsVoter: true, Answers: true }
+                && Seen(server) == ConsulMemberStatus.Alive
+                && !pod.IsDeleting
+            )
             {
                 server.GoodSince = server.LastGood < Now - 1 ? Now : server.GoodSince;
                 server.LastGood = Now;

@@ -54,7 +54,10 @@ internal sealed partial class SimHistory
                 when cluster.State is { } state
                     && state.Kind == operation.Kind
                     && state.TemplateHash == operation.TemplateHash
-                    && (state.Kind != OperationKind.Resize || (state.TargetReplicas == operation.Replicas && state.Volumes == operation.Volumes)):
+                    && (
+                        state.Kind != OperationKind.Resize
+                        || (state.TargetReplicas == operation.Replicas && state.Volumes == operation.Volumes)
+                    ):
                 Edit(happening.Which);
                 break;
             default:
@@ -64,7 +67,11 @@ internal sealed partial class SimHistory
 
     // Returns the current turn if the scenario interrupts it now.
     private ServerTurn? IsMoment(OperationState? state) =>
-        state is { Turns: [.., var turn] } && turn.Phase == scenario.Interruption?.Phase && moments++ == scenario.Interruption.Moment ? turn : null;
+        state is { Turns: [.., var turn] }
+        && turn.Phase == scenario.Interruption?.Phase
+        && moments++ == scenario.Interruption.Moment
+            ? turn
+            : null;
 
     private void Interrupt(ServerTurn turn)
     {
@@ -102,7 +109,10 @@ internal sealed partial class SimHistory
         WorkloadShape written = cluster.State!.Written;
         bool isAsWritten =
             (cluster.Template, cluster.OnDelete) == (written.TemplateHash, written.OnDelete)
-            && (scenario.IsDaemonSet || (cluster.Replicas, cluster.OnDelete ? 0 : cluster.Partition) == (written.Replicas, written.Partition));
+            && (
+                scenario.IsDaemonSet
+                || (cluster.Replicas, cluster.OnDelete ? 0 : cluster.Partition) == (written.Replicas, written.Partition)
+            );
         rules.EditedAt = isAsWritten ? 1_000_000 : Math.Min(rules.EditedAt, cluster.Now);
     }
 }

@@ -3,10 +3,18 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Model.Tests.Simulation;
 
-internal sealed record SimOutcome(string? Breach, string End, int Seconds, IReadOnlyList<OperationStep> Steps, string LastWords, bool WasInterrupted);
+internal sealed record SimOutcome(
+    string? Breach,
+    string End,
+    int Seconds,
+    IReadOnlyList<OperationStep> Steps,
+    string LastWords,
+    bool WasInterrupted
+);
 
 /// <summary>
-/// Simulates one history. The operator observes, asks the planner, and carries out one step, until it is done. Meanwhile, the scenario's failures happen.
+/// Simulates one history. The operator observes, asks the planner, and carries out one step, until it is done.
+/// Meanwhile, the scenario's failures happen.
 /// </summary>
 internal sealed partial class SimHistory
 {
@@ -14,7 +22,13 @@ internal sealed partial class SimHistory
     private const int Quiet = 190;
     private const int WithoutProgress = 120;
 
-    private static readonly ErrorId[] Passing = [ErrorId.NoConsulLeader, ErrorId.ConsulUnreachable, ErrorId.ConsulResultsFiltered, ErrorId.ConsulHealthUnknown];
+    private static readonly ErrorId[] Passing =
+    [
+        ErrorId.NoConsulLeader,
+        ErrorId.ConsulUnreachable,
+        ErrorId.ConsulResultsFiltered,
+        ErrorId.ConsulHealthUnknown,
+    ];
 
     private readonly SimScenario scenario;
     private readonly OperationGate? open;
@@ -46,15 +60,27 @@ internal sealed partial class SimHistory
         cluster.OnOrderedReplacement = rules.OnOrdered;
         random = new SimRandom((scenario.Seed * 1299709) + 2);
         operation = scenario.Operations[0];
-        foreach (OperationRequest named in scenario.Operations.Where(static one => one is { Kind: OperationKind.Resize, Volumes: VolumePolicy.Delete }))
+        foreach (
+            OperationRequest named in scenario.Operations.Where(static one =>
+                one is { Kind: OperationKind.Resize, Volumes: VolumePolicy.Delete }
+            )
+        )
         {
-            for (int place = named.Replicas!.Value; place < Math.Max(scenario.Size, scenario.Operations.Max(static one => one.Replicas ?? 0)); place++)
+            for (
+                int place = named.Replicas!.Value;
+                place < Math.Max(scenario.Size, scenario.Operations.Max(static one => one.Replicas ?? 0));
+                place++
+            )
             {
                 rules.NamedClaims.Add(scenario.FirstOrdinal + place);
             }
         }
 
-        foreach (string server in scenario.Operations.Where(static one => one.Kind == OperationKind.Reset).SelectMany(static one => one.Pets!))
+        foreach (
+            string server in scenario
+                .Operations.Where(static one => one.Kind == OperationKind.Reset)
+                .SelectMany(static one => one.Pets!)
+        )
         {
             rules.NamedClaims.Add(PetName.Ordinal(server, "consul")!.Value);
         }
@@ -74,7 +100,8 @@ internal sealed partial class SimHistory
         }
     }
 
-    private SimOutcome Outcome(string? breach, string end) => new(breach, end, cluster.Now, steps, lastWords, moments > scenario.Interruption?.Moment);
+    private SimOutcome Outcome(string? breach, string end) =>
+        new(breach, end, cluster.Now, steps, lastWords, moments > scenario.Interruption?.Moment);
 
     private string Live()
     {
@@ -125,7 +152,10 @@ internal sealed partial class SimHistory
     private string? Look()
     {
         int version = cluster.ResourceVersion;
-        OperationObservation observation = cluster.Observe(former, random.Percent(30) ? Second : null) with { Outcomes = outcomes };
+        OperationObservation observation = cluster.Observe(former, random.Percent(30) ? Second : null) with
+        {
+            Outcomes = outcomes,
+        };
         former = latest is not null && (observation.Set.Taken - latest.Taken).TotalSeconds >= 3 ? latest : former;
         latest = latest is null || (observation.Set.Taken - latest.Taken).TotalSeconds >= 3 ? observation.Set : latest;
         if (operation is { Pets: not null, ConfirmedPods: null })
@@ -133,7 +163,11 @@ internal sealed partial class SimHistory
             operation = operation with { ConfirmedPods = [.. observation.Set.Pods.Select(static pod => pod.Uid)] };
         }
 
-        if (scenario.Interruption is not null && observation.State is not null && IsMoment(new OperationView(operation, observation).State) is { } turn)
+        if (
+            scenario.Interruption is not null
+            && observation.State is not null
+            && IsMoment(new OperationView(operation, observation).State) is { } turn
+        )
         {
             Interrupt(turn);
             return null;
@@ -142,7 +176,8 @@ internal sealed partial class SimHistory
         OperationDecision decision = OperationPlanner.Decide(operation, observation, open);
         rules.LookedAt = cluster.Now;
         takeBack = decision.TakeBack;
-        looksAt = cluster.Now + (decision.Kind == OperationDecisionKind.Hold ? random.Between(2, 5) : random.Between(1, 3));
+        looksAt =
+            cluster.Now + (decision.Kind == OperationDecisionKind.Hold ? random.Between(2, 5) : random.Between(1, 3));
         if (cluster.IsLogging && decision.Message != lastWords)
         {
             cluster.Say($"{decision.Kind} {decision.Gate}{decision.Step?.Kind}: {decision.Message}");
@@ -169,7 +204,10 @@ internal sealed partial class SimHistory
                 // If a server cannot be repaired, the user continues the previous operation.
                 return Next("refused");
             case OperationDecisionKind.Refused:
-                if (OperationPlanner.Cancellation(operation, observation) is { } withdrawal && cluster.ResourceVersion == version)
+                if (
+                    OperationPlanner.Cancellation(operation, observation) is { } withdrawal
+                    && cluster.ResourceVersion == version
+                )
                 {
                     cluster.Write(withdrawal);
                 }
@@ -216,9 +254,19 @@ internal sealed partial class SimHistory
             return null;
         }
 
-        var outcome = new StepOutcome(step, cluster.Write(step, isKilledBetween: diesAfter && scenario.Seed % 2 == 0)) { Time = SimCluster.At(cluster.Now) };
-        SimBreach.Unless(outcome.Error is null || FailedSteps.HasAnswer(view, outcome), $"the planner has no answer to {outcome.Error}");
-        outcomes.AddRange(outcome.Error is not null || step.Kind is OperationStepKind.PrepareRestart or OperationStepKind.LeaveService ? [outcome] : []);
+        var outcome = new StepOutcome(step, cluster.Write(step, isKilledBetween: diesAfter && scenario.Seed % 2 == 0))
+        {
+            Time = SimCluster.At(cluster.Now),
+        };
+        SimBreach.Unless(
+            outcome.Error is null || FailedSteps.HasAnswer(view, outcome),
+            $"the planner has no answer to {outcome.Error}"
+        );
+        outcomes.AddRange(
+            outcome.Error is not null || step.Kind is OperationStepKind.PrepareRestart or OperationStepKind.LeaveService
+                ? [outcome]
+                : []
+        );
         rules.After(outcome);
         steps.Add(step);
         SimBreach.Unless(steps.Count < MostSteps, "it writes in a circle");
@@ -251,7 +299,11 @@ internal sealed partial class SimHistory
     private void TakeBack()
     {
         cluster.Say($"the run takes the change of {takeBack!.Server} back");
-        operation = takeBack.Request() with { TemplateHash = takeBack.Revision, ReplacedTemplate = operation.TemplateHash };
+        operation = takeBack.Request() with
+        {
+            TemplateHash = takeBack.Revision,
+            ReplacedTemplate = operation.TemplateHash,
+        };
         (takeBack, progressAt) = (null, cluster.Now);
         outcomes.Clear();
         rules.AcceptEdit();
@@ -270,7 +322,11 @@ internal sealed partial class SimHistory
         cluster.Say(why);
 
         // A pipeline repeats its canary once, and then continues.
-        operation = next with { Run = string.Create(CultureInfo.InvariantCulture, $"run-{++runs}"), Canary = next.Canary && pauses < 2 };
+        operation = next with
+        {
+            Run = string.Create(CultureInfo.InvariantCulture, $"run-{++runs}"),
+            Canary = next.Canary && pauses < 2,
+        };
         former = latest = null;
         takeBack = null;
         outcomes.Clear();
@@ -291,6 +347,8 @@ internal sealed partial class SimHistory
             || scenario.RejectsPods
             || cluster.Pods.Exists(static pod => pod.IsStuck)
             || cluster.Servers.Exists(static server => server is { IsInRaft: true, IsAlive: false });
-        return cannotMend && lastWords.Length > 0 ? "held" : throw new SimBreach($"it holds without a cause: {lastWords}");
+        return cannotMend && lastWords.Length > 0
+            ? "held"
+            : throw new SimBreach($"it holds without a cause: {lastWords}");
     }
 }

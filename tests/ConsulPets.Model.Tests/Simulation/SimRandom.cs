@@ -1,6 +1,8 @@
 namespace ConsulPets.Model.Tests.Simulation;
 
-/// <summary>A splitmix64 generator, so that a seed produces the same history on every machine and .NET version.</summary>
+/// <summary>
+/// A splitmix64 generator, so that a seed produces the same history on every machine and .NET version.
+/// </summary>
 internal struct SimRandom(ulong seed)
 {
     private ulong state = seed;

@@ -6,7 +6,8 @@ namespace ConsulPets.Model.Tests.Simulation;
 /// <summary>A failure. Times are in seconds from the start.</summary>
 internal sealed record SimEvent(int At, SimEventKind Kind, int Which, int Seconds)
 {
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{At, 4} s  adversary: {Kind} (which {Which}, {Seconds} s)");
+    public override string ToString() =>
+        string.Create(CultureInfo.InvariantCulture, $"{At, 4} s  adversary: {Kind} (which {Which}, {Seconds} s)");
 }
 
 internal enum SimEventKind
@@ -26,7 +27,9 @@ internal enum SimEventKind
     StuckNode,
 }
 
-/// <summary>Kills the command in a phase of a turn. The scenario's next operation follows, or the same command if there is none.</summary>
+/// <summary>
+/// Kills the command in a phase of a turn. The scenario's next operation follows, or the same command if there is none.
+/// </summary>
 /// <param name="Moment">How many moments of this phase pass before, over all turns.</param>
 internal sealed record SimInterruption(TurnPhase Phase, int Moment, bool LosesPod);
 
@@ -83,7 +86,10 @@ internal sealed record SimScenario
     /// <summary>Whether gossip reports a returning server as leaving until it joins again.</summary>
     public bool StaysLeaving { get; init; }
 
-    /// <summary>Whether the controller waits for a pod that cannot become ready (OrderedReady, and Parallel from Kubernetes 1.35 on).</summary>
+    /// <summary>
+    /// Whether the controller waits for a pod that cannot become ready (OrderedReady, and Parallel from Kubernetes 1.35
+    /// on).
+    /// </summary>
     public bool WaitsForStuckPods { get; init; }
 
     public bool CleansUpDeadServers { get; init; }
@@ -98,7 +104,9 @@ internal sealed record SimScenario
 
     public SimHarm Harm { get; init; }
 
-    /// <summary>Whether each reload is denied and each resize takes too long, although the trial has succeeded.</summary>
+    /// <summary>
+    /// Whether each reload is denied and each resize takes too long, although the trial has succeeded.
+    /// </summary>
     public bool WayFails => Harm != SimHarm.Rejected && Seed % 17 < 3;
 
     /// <summary>Whether the servers can leave a Service.</summary>
@@ -112,13 +120,18 @@ internal sealed record SimScenario
 
     public bool LimitsMemory => Way == ChangeWay.Resources && Seed % 2 == 0;
 
-    /// <summary>Whether a server drops writes if the leader reaches it while it starts. Only versions that can transfer leadership do so.</summary>
+    /// <summary>
+    /// Whether a server drops writes if the leader reaches it while it starts. Only versions that can transfer
+    /// leadership do so.
+    /// </summary>
     public bool DropsWrites => CanTransfer && Size > 1 && Seed % 5 < 2;
 
     /// <summary>Whether a policy rejects all new Pods.</summary>
     public bool RejectsPods { get; init; }
 
-    /// <summary>Whether the Secret contains another gossip key than the volumes, so that an empty server cannot join.</summary>
+    /// <summary>
+    /// Whether the Secret contains another gossip key than the volumes, so that an empty server cannot join.
+    /// </summary>
     public bool GossipKeyDiffers { get; init; }
 
     public int MinQuorum { get; init; }
@@ -152,15 +165,27 @@ internal sealed record SimScenario
         };
         size = isDaemonSet ? Math.Max(size, 3) : size;
         int firstOrdinal = random.Percent(15) && !isDaemonSet ? 2 : 0;
-        string? canary = random.Percent(20) && !isDaemonSet ? string.Create(CultureInfo.InvariantCulture, $"consul-{firstOrdinal + random.Next(size)}") : null;
+        string? canary =
+            random.Percent(20) && !isDaemonSet
+                ? string.Create(CultureInfo.InvariantCulture, $"consul-{firstOrdinal + random.Next(size)}")
+                : null;
         (OperationRequest[] operations, int stuck) = Ask(ref random, isDaemonSet, size, firstOrdinal, canary);
         var adversary = new SimEvent[random.Next(7)];
         for (int n = 0; n < adversary.Length; n++)
         {
-            adversary[n] = new SimEvent(random.Next(150), Events[random.Next(Events.Length)], random.Next(10), random.Between(6, 30));
+            adversary[n] = new SimEvent(
+                random.Next(150),
+                Events[random.Next(Events.Length)],
+                random.Next(10),
+                random.Between(6, 30)
+            );
         }
 
-        if (operations is [{ Pets: null } one, ..] && (operations.Length == 1 || one.Kind == OperationKind.Resize) && random.Percent(25))
+        if (
+            operations is [{ Pets: null } one, ..]
+            && (operations.Length == 1 || one.Kind == OperationKind.Resize)
+            && random.Percent(25)
+        )
         {
             // A server becomes unhealthy, the user restarts it, and the operation continues.
             int place = random.Next(size),
@@ -179,7 +204,12 @@ internal sealed record SimScenario
             );
             operations = [one, cure with { Pets = [cure.Pets![0]] }, one];
             SimEventKind sickness = random.Percent(50) ? SimEventKind.HangServer : SimEventKind.KillProcess;
-            adversary = [.. adversary, new SimEvent(at, sickness, place, 30), new SimEvent(at + random.Between(1, 20), SimEventKind.NextOperation, 0, 0)];
+            adversary =
+            [
+                .. adversary,
+                new SimEvent(at, sickness, place, 30),
+                new SimEvent(at + random.Between(1, 20), SimEventKind.NextOperation, 0, 0),
+            ];
         }
 
         bool inPlace = seed % 3 == 1;
@@ -187,7 +217,17 @@ internal sealed record SimScenario
         if (drawsWay && operations is [var update] && seed % 11 < 4)
         {
             // The user turns back, often in the middle of a step.
-            operations = [update, update with { Kind = OperationKind.Undo, TemplateHash = "rev-1", StopAfter = null, Canary = false }];
+            operations =
+            [
+                update,
+                update with
+                {
+                    Kind = OperationKind.Undo,
+                    TemplateHash = "rev-1",
+                    StopAfter = null,
+                    Canary = false,
+                },
+            ];
             adversary = [.. adversary, new SimEvent((int)(seed % 37), SimEventKind.NextOperation, 0, 0)];
         }
 
@@ -228,7 +268,13 @@ internal sealed record SimScenario
                 .. operations.Select(one =>
                     one with
                     {
-                        InPlace = inPlace && one is { Pets: null, Kind: OperationKind.Restart or OperationKind.Update or OperationKind.Undo },
+                        InPlace =
+                            inPlace
+                            && one
+                                is {
+                                    Pets: null,
+                                    Kind: OperationKind.Restart or OperationKind.Update or OperationKind.Undo
+                                },
                     }
                 ),
             ],
@@ -254,10 +300,21 @@ internal sealed record SimScenario
             """
         );
 
-    private static (OperationRequest[] Operations, int Stuck) Ask(ref SimRandom random, bool isDaemonSet, int size, int firstOrdinal, string? canary)
+    private static (OperationRequest[] Operations, int Stuck) Ask(
+        ref SimRandom random,
+        bool isDaemonSet,
+        int size,
+        int firstOrdinal,
+        string? canary
+    )
     {
         bool sickFirst = random.Percent(30);
-        OperationRequest Make(OperationKind kind, string? template = null, int? replicas = null, VolumePolicy volumes = VolumePolicy.Retain) =>
+        OperationRequest Make(
+            OperationKind kind,
+            string? template = null,
+            int? replicas = null,
+            VolumePolicy volumes = VolumePolicy.Retain
+        ) =>
             new()
             {
                 Kind = kind,
@@ -280,7 +337,10 @@ internal sealed record SimScenario
             }
 
             OperationRequest named = Named(ref random, all, isDaemonSet, size, firstOrdinal);
-            return ([isDaemonSet || random.Percent(50) ? named : named with { Kind = OperationKind.Reset, NoWait = false }], 0);
+            return (
+                [isDaemonSet || random.Percent(50) ? named : named with { Kind = OperationKind.Reset, NoWait = false }],
+                0
+            );
         }
 
         if (pick < 50 || isDaemonSet)
@@ -290,7 +350,13 @@ internal sealed record SimScenario
 
         if (pick < 56)
         {
-            return ([Make(OperationKind.Update, "bad-2"), Make(random.Percent(50) ? OperationKind.Undo : OperationKind.Update, "rev-1")], 0);
+            return (
+                [
+                    Make(OperationKind.Update, "bad-2"),
+                    Make(random.Percent(50) ? OperationKind.Undo : OperationKind.Update, "rev-1"),
+                ],
+                0
+            );
         }
 
         if (pick < 66)
@@ -312,11 +378,21 @@ internal sealed record SimScenario
     private static OperationRequest ToSize(ref SimRandom random, OperationRequest resize)
     {
         int[] sizes = [1, 2, 3, 5];
-        return resize with { Replicas = sizes[random.Next(4)], Volumes = random.Percent(50) ? VolumePolicy.Delete : VolumePolicy.Retain };
+        return resize with
+        {
+            Replicas = sizes[random.Next(4)],
+            Volumes = random.Percent(50) ? VolumePolicy.Delete : VolumePolicy.Retain,
+        };
     }
 
     // One or two servers.
-    private static OperationRequest Named(ref SimRandom random, OperationRequest all, bool isDaemonSet, int size, int firstOrdinal)
+    private static OperationRequest Named(
+        ref SimRandom random,
+        OperationRequest all,
+        bool isDaemonSet,
+        int size,
+        int firstOrdinal
+    )
     {
         int first = random.Next(size);
         int[] places = random.Percent(40) && size > 1 ? [first, (first + 1) % size] : [first];
@@ -325,7 +401,9 @@ internal sealed record SimScenario
             Pets =
             [
                 .. places.Select(place =>
-                    isDaemonSet ? SimCluster.CattleName(place + 1) : string.Create(CultureInfo.InvariantCulture, $"consul-{firstOrdinal + place}")
+                    isDaemonSet
+                        ? SimCluster.CattleName(place + 1)
+                        : string.Create(CultureInfo.InvariantCulture, $"consul-{firstOrdinal + place}")
                 ),
             ],
             StopAfter = null,

@@ -99,7 +99,9 @@ internal sealed class SimPod(string name, int place, string uid, string revision
     /// <summary>When the kubelet notices that a signal has stopped the process.</summary>
     public int LooksWellUntil { get; set; }
 
-    /// <summary>Whether its process has stopped for a restart in place, so that the leader knows its address when it starts.</summary>
+    /// <summary>
+    /// Whether its process has stopped for a restart in place, so that the leader knows its address when it starts.
+    /// </summary>
     public bool WasSignaled { get; set; }
 
     public SimServer Server { get; } = server;

@@ -2,12 +2,16 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Model.Tests.Simulation;
 
-/// <summary>The client Service. Its selector outlives the Pods, and each change needs one request for the Pod and one for the Service.</summary>
+/// <summary>
+/// The client Service. Its selector outlives the Pods, and each change needs one request for the Pod and one for the
+/// Service.
+/// </summary>
 internal sealed class SimService
 {
     public TemporarySelector? Selector { get; set; }
 
-    public bool Selects(SimPod pod) => Selector is null || (Selector.OnlyServer is { } only ? pod.Name == only : !pod.IsOutside);
+    public bool Selects(SimPod pod) =>
+        Selector is null || (Selector.OnlyServer is { } only ? pod.Name == only : !pod.IsOutside);
 
     public void Leave(SimPod pod, OperationStep step, bool isKilledBetween)
     {
@@ -15,7 +19,10 @@ internal sealed class SimService
         if (!isKilledBetween)
         {
             string label = step.OnlyServer is null ? ServiceLabel.Name : TemporarySelector.PodNameLabel;
-            Selector = new("consul-client", new Dictionary<string, string> { [label] = step.OnlyServer ?? ServiceLabel.Inside });
+            Selector = new(
+                "consul-client",
+                new Dictionary<string, string> { [label] = step.OnlyServer ?? ServiceLabel.Inside }
+            );
         }
     }
 

@@ -19,9 +19,16 @@ internal sealed record SimData(object Clients, int Token)
 
 /// <param name="Content">Identifies the snapshot.</param>
 /// <param name="Nodes">The node IDs by name.</param>
-internal sealed record SimFile(SnapshotContent Content, SimData Data, int MinQuorum, IReadOnlyDictionary<string, string> Nodes);
+internal sealed record SimFile(
+    SnapshotContent Content,
+    SimData Data,
+    int MinQuorum,
+    IReadOnlyDictionary<string, string> Nodes
+);
 
-/// <summary>The data of the simulated servers, and the requests that restore a snapshot. A client writes once a second.</summary>
+/// <summary>
+/// The data of the simulated servers, and the requests that restore a snapshot. A client writes once a second.
+/// </summary>
 internal sealed class SimStore(SimCluster cluster)
 {
     private readonly HashSet<string> sent = new(StringComparer.Ordinal);
@@ -37,7 +44,9 @@ internal sealed class SimStore(SimCluster cluster)
     /// <summary>Whether the clients are stopped, as the help of Restore-ConsulSnapshot says.</summary>
     public bool AreClientsStopped { get; set; }
 
-    /// <summary>Whether the leader has the restored data, and the other servers do not have it yet. Writes wait.</summary>
+    /// <summary>
+    /// Whether the leader has the restored data, and the other servers do not have it yet. Writes wait.
+    /// </summary>
     public bool IsReplacing => request is { } one && cluster.Now >= one.RestoredAt;
 
     public bool IsRestoring => request is not null;
@@ -70,11 +79,18 @@ internal sealed class SimStore(SimCluster cluster)
     public SimFile Save()
     {
         var content = new SnapshotContent { Index = ++files, Time = SimCluster.At(cluster.Now) };
-        return new SimFile(content, Seen, cluster.MinQuorum, cluster.Pods.ToDictionary(static pod => pod.Name, static pod => pod.Server.Id));
+        return new SimFile(
+            content,
+            Seen,
+            cluster.MinQuorum,
+            cluster.Pods.ToDictionary(static pod => pod.Name, static pod => pod.Server.Id)
+        );
     }
 
     /// <param name="previous">The data that the run has saved.</param>
-    /// <param name="seconds">The time until the leader has restored the snapshot, and then until the others have it.</param>
+    /// <param name="seconds">
+    /// The time until the leader has restored the snapshot, and then until the others have it.
+    /// </param>
     public void Restore(string run, SimFile file, SimFile? previous, (int Leader, int Others) seconds)
     {
         SimBreach.Unless(sent.Add(run), "a snapshot is sent twice");
@@ -88,14 +104,26 @@ internal sealed class SimStore(SimCluster cluster)
     {
         cluster.Say($"the data is replaced by {one.Run}");
         SimBreach.Unless(one.Previous?.Data.Clients == Data.Clients, "data is replaced that no file contains");
-        SimBreach.Unless(!canceled.Contains(one.Run), "data is replaced after the command has reported that it was not");
+        SimBreach.Unless(
+            !canceled.Contains(one.Run),
+            "data is replaced after the command has reported that it was not"
+        );
         Data = one.File.Data with
         {
             RestoredBy = one.Run,
-            Outdated = one.File.Nodes.Where(node => cluster.PodNamed(node.Key)?.Server.Id != node.Value).ToImmutableDictionary(),
+            Outdated = one
+                .File.Nodes.Where(node => cluster.PodNamed(node.Key)?.Server.Id != node.Value)
+                .ToImmutableDictionary(),
         };
         cluster.MinQuorum = one.File.MinQuorum;
     }
 
-    private sealed record Request(string Run, SimFile File, SimFile? Previous, SimServer Leader, int RestoredAt, int CommittedAt);
+    private sealed record Request(
+        string Run,
+        SimFile File,
+        SimFile? Previous,
+        SimServer Leader,
+        int RestoredAt,
+        int CommittedAt
+    );
 }

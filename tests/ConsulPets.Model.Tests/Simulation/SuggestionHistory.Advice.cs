@@ -17,7 +17,8 @@ internal sealed partial class SuggestionHistory
     /// <summary>Replaces a suggestion, to prove that the rules notice a wrong one.</summary>
     public Func<Suggestion, Suggestion> Advise { get; init; } = static suggestion => suggestion;
 
-    private bool HasDamage => cluster.Servers.GroupBy(static server => server.Name).Any(static same => same.Last().IsDamaged);
+    private bool HasDamage =>
+        cluster.Servers.GroupBy(static server => server.Name).Any(static same => same.Last().IsDamaged);
 
     private static string TextOf(Suggestion suggestion) => suggestion.Text(Given.StatefulSet());
 
@@ -29,13 +30,24 @@ internal sealed partial class SuggestionHistory
             // A command repeats its check for some seconds.
             if (RequestOf(suggestion) is { } request && OperationPlanner.Decide(request, now).Refusal is { } refusal)
             {
-                Rule(WaitRules.CanPassSoon(refusal, now.Set), $"a suggestion is refused: {TextOf(suggestion)}: {refusal.Message}");
+                Rule(
+                    WaitRules.CanPassSoon(refusal, now.Set),
+                    $"a suggestion is refused: {TextOf(suggestion)}: {refusal.Message}"
+                );
             }
 
-            if (cluster.Now > Quiet && store.State is null && suggestion == suggestions[0] && suggestion is not (Suggestion.Show or Suggestion.Wait))
+            if (
+                cluster.Now > Quiet
+                && store.State is null
+                && suggestion == suggestions[0]
+                && suggestion is not (Suggestion.Show or Suggestion.Wait)
+            )
             {
                 repetitions[suggestion] = repetitions.GetValueOrDefault(suggestion) + 1;
-                Rule(repetitions[suggestion] <= MostRepetitions, $"the suggestions go in a circle: {TextOf(suggestion)}");
+                Rule(
+                    repetitions[suggestion] <= MostRepetitions,
+                    $"the suggestions go in a circle: {TextOf(suggestion)}"
+                );
             }
         }
     }
@@ -43,7 +55,11 @@ internal sealed partial class SuggestionHistory
     private OperationRequest? RequestOf(Suggestion suggestion) =>
         suggestion switch
         {
-            Suggestion.Restart restart => Request(OperationKind.Restart) with { Pets = restart.Servers, NoWait = !restart.Waits },
+            Suggestion.Restart restart => Request(OperationKind.Restart) with
+            {
+                Pets = restart.Servers,
+                NoWait = !restart.Waits,
+            },
             Suggestion.Reset reset => Request(OperationKind.Reset) with { Pets = reset.Servers },
             Suggestion.Resize resize => Request(OperationKind.Resize) with
             {
@@ -52,7 +68,12 @@ internal sealed partial class SuggestionHistory
                 Waivers = new() { Limits = resize.Replicas % 2 == 0 },
             },
             Suggestion.Resume resume => Request(OperationKind.Resume) with { Replicas = resume.Replicas },
-            Suggestion.Preview preview => RequestOf(preview.Command) is { } forced ? forced with { Waivers = Waivers.Of(forced, force: true) } : null,
+            Suggestion.Preview preview => RequestOf(preview.Command) is { } forced
+                ? forced with
+                {
+                    Waivers = Waivers.Of(forced, force: true),
+                }
+                : null,
             Suggestion.Suspend => Request(OperationKind.Suspend),
             Suggestion.Update update => Request(OperationKind.Update) with
             {
@@ -83,7 +104,8 @@ internal sealed partial class SuggestionHistory
     }
 
     private bool IsCrashing(string name) =>
-        cluster.PodNamed(name) is { Server.IsDamaged: true, IsDeleting: false, IsStuck: false } pod && cluster.Now > pod.StartsAt;
+        cluster.PodNamed(name) is { Server.IsDamaged: true, IsDeleting: false, IsStuck: false } pod
+        && cluster.Now > pod.StartsAt;
 
     private ObservedPod WithCrashes(ObservedPod pod) =>
         IsCrashing(pod.Name)
@@ -92,7 +114,10 @@ internal sealed partial class SuggestionHistory
                 Phase = "CrashLoopBackOff",
                 PhaseDetail = "the container exited with code 1",
                 Restarts = 3,
-                Containers = [new("consul", false, null, 3, null, new(1, "Error", SimCluster.At(cluster.Now), TimeSpan.Zero))],
+                Containers =
+                [
+                    new("consul", false, null, 3, null, new(1, "Error", SimCluster.At(cluster.Now), TimeSpan.Zero)),
+                ],
             }
             : pod;
 
@@ -103,7 +128,11 @@ internal sealed partial class SuggestionHistory
             [
                 .. from pod in cluster.Pods
                 where IsCrashing(pod.Name)
-                select new LogEnd(pod.Name, "consul", [new(ConsulLogLevel.Error, "Failed to start Raft: invalid database")]),
+                select new LogEnd(
+                    pod.Name,
+                    "consul",
+                    [new(ConsulLogLevel.Error, "Failed to start Raft: invalid database")]
+                ),
             ],
         };
 }

@@ -15,12 +15,14 @@ internal sealed partial class SuggestionHistory
     private int token = 1;
 
     /// <summary>The planner of restores. A test can break one of its rules.</summary>
-    public Func<RestoreRequest, RestoreProgress, RestoreObservation, Decision<RestoreStep>> Planner { get; init; } = RestorePlanner.Decide;
+    public Func<RestoreRequest, RestoreProgress, RestoreObservation, Decision<RestoreStep>> Planner { get; init; } =
+        RestorePlanner.Decide;
 
     /// <summary>The steps and the results of the restores.</summary>
     public HashSet<string> Restores { get; } = new(StringComparer.Ordinal);
 
-    // Somebody saves snapshots, replaces the management token, and restores an earlier snapshot, or the data from before a restore.
+    // Somebody saves snapshots, replaces the management token, and restores an earlier snapshot, or the data from
+    // before a restore.
     private void UseSnapshots()
     {
         if (cluster.Leader is null)
@@ -31,7 +33,14 @@ internal sealed partial class SuggestionHistory
         if (random.Percent(20))
         {
             SimFile file = store.Save();
-            files.Add(random.Percent(90) ? file : file with { Content = file.Content with { ConsulVersion = new Version(1, 22, 0) } });
+            files.Add(
+                random.Percent(90)
+                    ? file
+                    : file with
+                    {
+                        Content = file.Content with { ConsulVersion = new Version(1, 22, 0) },
+                    }
+            );
         }
 
         if (random.Percent(5))
@@ -48,7 +57,13 @@ internal sealed partial class SuggestionHistory
 
     private void Restore(SimFile file, int seconds, bool isAlone = true)
     {
-        var request = new RestoreRequest($"{file.Content.Index}.snap", file.Content, "previous.snap", Force: false, SkipTest: random.Percent(50))
+        var request = new RestoreRequest(
+            $"{file.Content.Index}.snap",
+            file.Content,
+            "previous.snap",
+            Force: false,
+            SkipTest: random.Percent(50)
+        )
         {
             Run = string.Create(CultureInfo.InvariantCulture, $"restore-{++runs}"),
         };
@@ -61,8 +76,14 @@ internal sealed partial class SuggestionHistory
         }
 
         // Another command can run while the user reads the plan.
-        string agreed = observation.State is { } state && state.Snapshot == RestoreState.IdOf(file.Content) ? state.Run : request.Run;
-        cluster.Say($"{request.Run}: the user agrees to {(agreed == request.Run ? $"restore {request.File}" : $"finish {agreed}")}");
+        string agreed =
+            observation.State is { } state && state.Snapshot == RestoreState.IdOf(file.Content)
+                ? state.Run
+                : request.Run;
+        cluster.Say(
+            $"{request.Run}: "
+                + $"the user agrees to {(agreed == request.Run ? $"restore {request.File}" : $"finish {agreed}")}"
+        );
         if (isAlone && random.Percent(10))
         {
             Restore(files[random.Next(files.Count)], random.Between(1, 100), isAlone: false);
@@ -101,7 +122,12 @@ internal sealed partial class SuggestionHistory
                 }
 
                 Restores.Add(step.ToString());
-                progress = Write(step, request, observation, file, previous, agreed) ? progress with { Written = progress.Written.Add(step) } : progress;
+                progress = Write(step, request, observation, file, previous, agreed)
+                    ? progress with
+                    {
+                        Written = progress.Written.Add(step),
+                    }
+                    : progress;
                 if (random.Percent(3))
                 {
                     break;
@@ -109,7 +135,10 @@ internal sealed partial class SuggestionHistory
             }
             else if (decision.IsDone)
             {
-                Rule(store.Data.RestoredBy == agreed, $"the command reports that {agreed} is restored, and the set has other data");
+                Rule(
+                    store.Data.RestoredBy == agreed,
+                    $"the command reports that {agreed} is restored, and the set has other data"
+                );
                 Restores.Add("restored");
                 return;
             }
@@ -133,7 +162,10 @@ internal sealed partial class SuggestionHistory
         if (refusal.ErrorId == ErrorId.SnapshotNotRestored)
         {
             string run = progress.Known!.Run;
-            Rule(store.Data.RestoredBy != run, $"the command reports that {run} is not restored, and the data is replaced");
+            Rule(
+                store.Data.RestoredBy != run,
+                $"the command reports that {run} is not restored, and the data is replaced"
+            );
             store.Cancel(run);
         }
 
@@ -141,7 +173,14 @@ internal sealed partial class SuggestionHistory
     }
 
     // Returns false if the request failed.
-    private bool Write(RestoreStep step, RestoreRequest request, RestoreObservation observation, SimFile file, SimFile? previous, string agreed)
+    private bool Write(
+        RestoreStep step,
+        RestoreRequest request,
+        RestoreObservation observation,
+        SimFile file,
+        SimFile? previous,
+        string agreed
+    )
     {
         switch (step)
         {
@@ -166,7 +205,9 @@ internal sealed partial class SuggestionHistory
                 cluster.MinQuorum = RaftQuorum.Majority(observation.Set.Consul!.Quorum!.Voters);
                 return true;
             case RestoreStep.CorrectCatalog:
-                string outdated = CatalogRules.Decide(observation.Set.Consul!.Members, observation.Nodes).Outdated!.Name;
+                string outdated = CatalogRules
+                    .Decide(observation.Set.Consul!.Members, observation.Nodes)
+                    .Outdated!.Name;
                 return store.TryWrite(data => data with { Outdated = data.Outdated.Remove(outdated) });
             case RestoreStep.Finish when store.TryWrite(static data => data with { Marker = null }):
                 store.State = null;

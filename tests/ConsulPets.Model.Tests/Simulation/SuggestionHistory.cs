@@ -8,8 +8,9 @@ using ConsulPets.Raft;
 namespace ConsulPets.Model.Tests.Simulation;
 
 /// <summary>
-/// Simulates a user who follows suggestions: those of the checks, and those of refused commands, also old ones, in any order. Before and meanwhile, somebody
-/// scales the set with kubectl, commands are killed, and Pods are lost. A volume is only lost if a command deletes it, or if the others have its data.
+/// Simulates a user who follows suggestions: those of the checks, and those of refused commands, also old ones, in any
+/// order. Before and meanwhile, somebody scales the set with kubectl, commands are killed, and Pods are lost. A volume
+/// is only lost if a command deletes it, or if the others have its data.
 /// </summary>
 /// <param name="unusedVolumes">Returns the volumes that the module deletes if the user asks for it.</param>
 internal sealed partial class SuggestionHistory(
@@ -85,7 +86,10 @@ internal sealed partial class SuggestionHistory(
             }
 
             IReadOnlyList<(string Name, CheckVerdict Verdict)> checks = Check();
-            Suggestion[] suggestions = [.. checks.Select(static check => check.Verdict.Fix).OfType<Suggestion>().Select(Advise)];
+            Suggestion[] suggestions =
+            [
+                .. checks.Select(static check => check.Verdict.Fix).OfType<Suggestion>().Select(Advise),
+            ];
             Judge(suggestions);
             if (
                 cluster.Now > Quiet
@@ -127,7 +131,12 @@ internal sealed partial class SuggestionHistory(
     }
 
     private Suggestion[] Shuffled(Suggestion[] suggestions) =>
-        [.. suggestions.Select(one => (one, Place: random.Next(1000))).OrderBy(static one => one.Place).Select(static one => one.one)];
+        [
+            .. suggestions
+                .Select(one => (one, Place: random.Next(1000)))
+                .OrderBy(static one => one.Place)
+                .Select(static one => one.one),
+        ];
 
     // A command that somebody has started before, and that is killed.
     private OperationRequest Any(int size) =>
@@ -180,7 +189,12 @@ internal sealed partial class SuggestionHistory(
         }
 
         volumeLostAt = 0;
-        if (random.Percent(5) && cluster.Voters > 2 && IsHealthy() && cluster.Pods.TrueForAll(static pod => pod.IsReady))
+        if (
+            random.Percent(5)
+            && cluster.Voters > 2
+            && IsHealthy()
+            && cluster.Pods.TrueForAll(static pod => pod.IsReady)
+        )
         {
             SimPod pod = cluster.Pods[random.Next(cluster.Pods.Count)];
             cluster.Say($"{pod.Name} is lost with its volume");
@@ -235,7 +249,8 @@ internal sealed partial class SuggestionHistory(
         }
     }
 
-    private OperationRequest Request(OperationKind kind) => new() { Kind = kind, Run = string.Create(CultureInfo.InvariantCulture, $"run-{++runs}") };
+    private OperationRequest Request(OperationKind kind) =>
+        new() { Kind = kind, Run = string.Create(CultureInfo.InvariantCulture, $"run-{++runs}") };
 
     // Runs a command until it ends, or until it is killed.
     private void Operate(OperationRequest operation, int seconds)
@@ -261,9 +276,17 @@ internal sealed partial class SuggestionHistory(
                 cluster.Say($"{operation.Kind}: {lastWords}");
             }
 
-            if (decision.Kind == OperationDecisionKind.Refused && decision.Refusal!.ErrorId == ErrorId.PetSetChanged && !operation.Waivers.ForeignChanges)
+            if (
+                decision.Kind == OperationDecisionKind.Refused
+                && decision.Refusal!.ErrorId == ErrorId.PetSetChanged
+                && !operation.Waivers.ForeignChanges
+            )
             {
-                operation = operation with { Waivers = operation.Waivers with { ForeignChanges = true }, Run = Request(operation.Kind).Run };
+                operation = operation with
+                {
+                    Waivers = operation.Waivers with { ForeignChanges = true },
+                    Run = Request(operation.Kind).Run,
+                };
                 continue;
             }
 
@@ -304,9 +327,15 @@ internal sealed partial class SuggestionHistory(
         {
             DeleteClaim(step.Target);
         }
-        else if (step is { Kind: OperationStepKind.DeletePod } && cluster.PodNamed(step.Target) is { Server: { Answers: true, IsVoter: true } server })
+        else if (
+            step is { Kind: OperationStepKind.DeletePod }
+            && cluster.PodNamed(step.Target) is { Server: { Answers: true, IsVoter: true } server }
+        )
         {
-            Rule(cluster.Leader is null || cluster.Voters == 1 || CanStop(server), $"{server.Name} is taken down, and the quorum with it");
+            Rule(
+                cluster.Leader is null || cluster.Voters == 1 || CanStop(server),
+                $"{server.Name} is taken down, and the quorum with it"
+            );
         }
     }
 
@@ -315,9 +344,14 @@ internal sealed partial class SuggestionHistory(
         PetSetObservation first = Observe(null).Set;
         Pass(5);
         PetSetObservation second = Observe(null).Set;
-        foreach (StalePet stale in StaleRules.Confirm(first, second).Where(static stale => stale.Kind != StalePetKind.Volume))
+        foreach (
+            StalePet stale in StaleRules.Confirm(first, second).Where(static stale => stale.Kind != StalePetKind.Volume)
+        )
         {
-            if (RemoveStalePlanner.Plan(stale, Observe(null).Set).Refusal is null && cluster.Servers.Find(server => server.Id == stale.NodeId) is { } server)
+            if (
+                RemoveStalePlanner.Plan(stale, Observe(null).Set).Refusal is null
+                && cluster.Servers.Find(server => server.Id == stale.NodeId) is { } server
+            )
             {
                 cluster.Say($"{server.Name} is removed");
                 cluster.ForceLeave(server);
@@ -355,11 +389,14 @@ internal sealed partial class SuggestionHistory(
     private bool CanMiss(SimServer server) => Others(server) * 2 > cluster.Voters;
 
     // One of two voters can only leave.
-    private bool CanStop(SimServer server) => CanMiss(server) || (cluster.Scenario.LeavesOnTerminate && cluster.Voters == 2 && Others(server) == 1);
+    private bool CanStop(SimServer server) =>
+        CanMiss(server) || (cluster.Scenario.LeavesOnTerminate && cluster.Voters == 2 && Others(server) == 1);
 
-    private int Others(SimServer server) => cluster.Servers.Count(other => !ReferenceEquals(other, server) && IsGood(other));
+    private int Others(SimServer server) =>
+        cluster.Servers.Count(other => !ReferenceEquals(other, server) && IsGood(other));
 
-    private bool IsGood(SimServer server) => server is { IsInRaft: true, IsVoter: true } && cluster.Now - server.LastGood <= SimRules.Notice;
+    private bool IsGood(SimServer server) =>
+        server is { IsInRaft: true, IsVoter: true } && cluster.Now - server.LastGood <= SimRules.Notice;
 
     private bool IsHealthy() =>
         cluster.Leader is not null
@@ -379,8 +416,14 @@ internal sealed partial class SuggestionHistory(
                 continue;
             }
 
-            SimServer[] present = [.. cluster.Servers.Where(static server => server is { IsInRaft: true, Answers: true })];
-            Rule(present.Any(server => indexes.GetValueOrDefault(server.Id) >= committed), "an acknowledged write is lost");
+            SimServer[] present =
+            [
+                .. cluster.Servers.Where(static server => server is { IsInRaft: true, Answers: true }),
+            ];
+            Rule(
+                present.Any(server => indexes.GetValueOrDefault(server.Id) >= committed),
+                "an acknowledged write is lost"
+            );
             committed++;
             foreach (SimServer server in present)
             {
@@ -392,16 +435,33 @@ internal sealed partial class SuggestionHistory(
     private IReadOnlyList<(string Name, CheckVerdict Verdict)> Check()
     {
         PetSetObservation set = Observe(null).Set;
-        CheckInput input = CheckInput.Of(set).Bootstrap([cluster.BootstrapExpect], null).MinQuorum(cluster.MinQuorum).Diagnosed(Evidence());
-        return PetSetChecks.Judge(input.Look, input.Strategy(cluster.OnDelete ? "OnDelete" : "RollingUpdate", set.Workload.UpdateRevision).Surroundings);
+        CheckInput input = CheckInput
+            .Of(set)
+            .Bootstrap([cluster.BootstrapExpect], null)
+            .MinQuorum(cluster.MinQuorum)
+            .Diagnosed(Evidence());
+        return PetSetChecks.Judge(
+            input.Look,
+            input.Strategy(cluster.OnDelete ? "OnDelete" : "RollingUpdate", set.Workload.UpdateRevision).Surroundings
+        );
     }
 
     private OperationObservation Observe(PetSetObservation? earlier)
     {
         OperationObservation observation = cluster.Observe(earlier, null);
         ObservedConsul? consul = observation.Set.Consul;
-        string[] voters = [.. cluster.Servers.Where(static server => server is { IsInRaft: true, IsVoter: true }).Select(static server => server.Id)];
-        string[] alive = [.. (consul?.Members ?? []).Where(static member => member.Status == ConsulMemberStatus.Alive).Select(static member => member.NodeId!)];
+        string[] voters =
+        [
+            .. cluster
+                .Servers.Where(static server => server is { IsInRaft: true, IsVoter: true })
+                .Select(static server => server.Id),
+        ];
+        string[] alive =
+        [
+            .. (consul?.Members ?? [])
+                .Where(static member => member.Status == ConsulMemberStatus.Alive)
+                .Select(static member => member.NodeId!),
+        ];
         return observation with
         {
             Set = observation.Set with
@@ -412,7 +472,13 @@ internal sealed partial class SuggestionHistory(
                     HasOperation = observation.State is not null,
                     Restore = store.State?.Run,
                 },
-                Consul = consul is null ? null : consul with { FilteredByAcls = token != store.Seen.Token, Members = [.. consul.Members.Select(WithVersion)] },
+                Consul = consul is null
+                    ? null
+                    : consul with
+                    {
+                        FilteredByAcls = token != store.Seen.Token,
+                        Members = [.. consul.Members.Select(WithVersion)],
+                    },
                 Pods = [.. observation.Set.Pods.Select(pod => WithCrashes(pod) with { Node = $"node-of-{pod.Name}" })],
                 Servers =
                 [

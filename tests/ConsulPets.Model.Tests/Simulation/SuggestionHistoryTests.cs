@@ -17,12 +17,14 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
         (ulong[] broken, IReadOnlyDictionary<string, int> events) = Run(UnusedVolumes);
         Assert.True(
             broken.Length == 0,
-            $"{broken.Length} histories break a rule.\n{string.Join("\n\n", broken.Take(3).Select(seed => Tell(seed, UnusedVolumes)))}"
+            $"{broken.Length} histories break a rule.\n"
+                + $"{string.Join("\n\n", broken.Take(3).Select(seed => Tell(seed, UnusedVolumes)))}"
         );
         output.WriteLine(string.Join('\n', events.Select(static one => $"{one.Value} {one.Key}").Order()));
         Assert.Superset(
             new HashSet<string>([
-                .. (string[])["Restart", "Reset", "Resize", "Resume", "Update", "Undo", "RemoveStale", "SetMinQuorum", "Show"],
+                .. (string[])
+                    ["Restart", "Reset", "Resize", "Resume", "Update", "Undo", "RemoveStale", "SetMinQuorum", "Show"],
                 .. Enum.GetNames<RestoreStep>(),
                 "restored",
                 nameof(ErrorId.SnapshotNotRestored),
@@ -34,7 +36,9 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
         );
     }
 
-    /// <summary>Until version 0.2, a volume was stale if the set did not mount it, and the checks suggested to delete it.</summary>
+    /// <summary>
+    /// Until version 0.2, a volume was stale if the set did not mount it, and the checks suggested to delete it.
+    /// </summary>
     [Fact]
     public void Some_history_loses_data_if_volumes_of_voters_are_stale()
     {
@@ -54,8 +58,9 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
             : new Suggestion.Reset([reset.Servers[0] == "consul-0" ? "consul-1" : "consul-0"]);
 
         Assert.Contains(Enumerable.Range(1, Histories), seed =>
-            Record.Exception(new SuggestionHistory((ulong)seed, UnusedVolumes) { Advise = Wrong }.Run)?.Message.StartsWith(breach, StringComparison.Ordinal)
-            == true
+            Record
+                .Exception(new SuggestionHistory((ulong)seed, UnusedVolumes) { Advise = Wrong }.Run)
+                ?.Message.StartsWith(breach, StringComparison.Ordinal) == true
         );
     }
 
@@ -68,24 +73,45 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
     [Trait(Tier.Trait, Tier.CI)]
     public void Some_history_breaks_a_rule_if_a_restore_is_careless(string fault)
     {
-        Decision<RestoreStep> Careless(RestoreRequest request, RestoreProgress progress, RestoreObservation observation) =>
+        Decision<RestoreStep> Careless(
+            RestoreRequest request,
+            RestoreProgress progress,
+            RestoreObservation observation
+        ) =>
             fault switch
             {
-                "the previous data is not saved" => RestorePlanner.Decide(request, With(progress, RestoreStep.Save), observation),
-                "the next run sends the snapshot again" when observation.State is { } state && state.Run != request.Run => RestoreStep.Restore,
-                "other commands are not noticed" => RestorePlanner.Decide(request, progress with { Known = observation.State }, observation),
-                "the result is reported at once" => RestorePlanner.Decide(request with { SettlingTime = TimeSpan.Zero }, progress, observation),
-                "a missing response is a success" when progress.Written.Contains(RestoreStep.Restore) => RestorePlanner.Decide(
+                "the previous data is not saved" => RestorePlanner.Decide(
                     request,
-                    progress,
-                    observation with
-                    {
-                        Marker = null,
-                    }
+                    With(progress, RestoreStep.Save),
+                    observation
                 ),
+                "the next run sends the snapshot again"
+                    when observation.State is { } state && state.Run != request.Run => RestoreStep.Restore,
+                "other commands are not noticed" => RestorePlanner.Decide(
+                    request,
+                    progress with
+                    {
+                        Known = observation.State,
+                    },
+                    observation
+                ),
+                "the result is reported at once" => RestorePlanner.Decide(
+                    request with
+                    {
+                        SettlingTime = TimeSpan.Zero,
+                    },
+                    progress,
+                    observation
+                ),
+                "a missing response is a success" when progress.Written.Contains(RestoreStep.Restore) =>
+                    RestorePlanner.Decide(request, progress, observation with { Marker = null }),
                 _ => RestorePlanner.Decide(request, progress, observation),
             };
-        static RestoreProgress With(RestoreProgress progress, RestoreStep step) => progress with { Written = progress.Written.Add(step) };
+        static RestoreProgress With(RestoreProgress progress, RestoreStep step) =>
+            progress with
+            {
+                Written = progress.Written.Add(step),
+            };
         ulong[] broken = Run(UnusedVolumes, Careless, stopAtFirst: true).Broken;
         Assert.NotEmpty(broken);
         output.WriteLine(Tell(broken[0], UnusedVolumes, Careless));
@@ -99,7 +125,10 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
 
     private static IEnumerable<string> NotMounted(PetSetObservation first, PetSetObservation second) =>
         from claim in second.Claims
-        where second.Workload.Replicas > 0 && !second.Workload.Wants(claim.Ordinal!.Value) && !second.Pods.Any(pod => pod.Claims.Contains(claim.Name))
+        where
+            second.Workload.Replicas > 0
+            && !second.Workload.Wants(claim.Ordinal!.Value)
+            && !second.Pods.Any(pod => pod.Claims.Contains(claim.Name))
         select claim.Name;
 
     private static (ulong[] Broken, IReadOnlyDictionary<string, int> Events) Run(
@@ -112,7 +141,10 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
         var events = new ConcurrentDictionary<string, int>();
         Parallel.For(1L, Histories + 1, (seed, loop) =>
         {
-            var history = new SuggestionHistory((ulong)seed, unusedVolumes) { Planner = restores ?? RestorePlanner.Decide };
+            var history = new SuggestionHistory((ulong)seed, unusedVolumes)
+            {
+                Planner = restores ?? RestorePlanner.Decide,
+            };
             if (Record.Exception(history.Run) is not null)
             {
                 broken.Add((ulong)seed);
@@ -137,7 +169,9 @@ public class SuggestionHistoryTests(ITestOutputHelper output)
     )
     {
         var log = new List<string>();
-        Record.Exception(new SuggestionHistory(seed, unusedVolumes, log) { Planner = restores ?? RestorePlanner.Decide }.Run);
+        Record.Exception(
+            new SuggestionHistory(seed, unusedVolumes, log) { Planner = restores ?? RestorePlanner.Decide }.Run
+        );
         return string.Join('\n', log);
     }
 }

@@ -3,16 +3,20 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Model.Tests.Simulation;
 
-/// <summary>Two operators restart two sets of one Consul cluster. The last of three simulated servers belongs to the second set.</summary>
+/// <summary>
+/// Two operators restart two sets of one Consul cluster. The last of three simulated servers belongs to the second set.
+/// </summary>
 public class TwoOperatorTests
 {
     private static readonly IEnumerable<int> Seeds = Enumerable.Range(1, Tier.Cases(500));
 
     [Fact]
-    public void Common_lock_keeps_two_voters_in_every_history() => Assert.All(Seeds, static seed => Assert.Equal(2, FewestVoters(seed, hasCommonLock: true)));
+    public void Common_lock_keeps_two_voters_in_every_history() =>
+        Assert.All(Seeds, static seed => Assert.Equal(2, FewestVoters(seed, hasCommonLock: true)));
 
     [Fact]
-    public void Some_history_loses_quorum_without_the_common_lock() => Assert.Contains(Seeds, static seed => FewestVoters(seed, hasCommonLock: false) < 2);
+    public void Some_history_loses_quorum_without_the_common_lock() =>
+        Assert.Contains(Seeds, static seed => FewestVoters(seed, hasCommonLock: false) < 2);
 
     private static int FewestVoters(int seed, bool hasCommonLock)
     {
@@ -38,12 +42,20 @@ public class TwoOperatorTests
                 .Range(0, 2)
                 .Select(set => new Operator(
                     set,
-                    random.Percent(50) ? restart : restart with { Pets = [set == 0 ? "consul-0" : "consul-2"], NoWait = random.Percent(50) }
+                    random.Percent(50)
+                        ? restart
+                        : restart with
+                        {
+                            Pets = [set == 0 ? "consul-0" : "consul-2"],
+                            NoWait = random.Percent(50),
+                        }
                 )),
         ];
         Operator? holder = null;
         int fewest = 3;
-        while (fewest >= 2 && (!operators.All(static one => one.IsDone) || cluster.Pods.Any(static pod => pod.IsDeleting)))
+        while (
+            fewest >= 2 && (!operators.All(static one => one.IsDone) || cluster.Pods.Any(static pod => pod.IsDeleting))
+        )
         {
             Assert.True(cluster.Now < 1000, "the restarts do not end");
             cluster.Tick();
@@ -60,7 +72,10 @@ public class TwoOperatorTests
                 holder = next.IsDone ? null : holder;
             }
 
-            fewest = Math.Min(fewest, cluster.Servers.Count(static server => server is { IsVoter: true, Answers: true }));
+            fewest = Math.Min(
+                fewest,
+                cluster.Servers.Count(static server => server is { IsVoter: true, Answers: true })
+            );
         }
 
         return fewest;
@@ -81,7 +96,12 @@ public class TwoOperatorTests
             {
                 OperationObservation all = cluster.Observe(null, null);
                 (ObservedWorkload workload, IReadOnlyList<ObservedPod> pods) = Part(all.Set, set);
-                PetSetObservation own = all.Set with { Workload = workload, Pods = pods, Neighbors = [Part(all.Set, 1 - set)] };
+                PetSetObservation own = all.Set with
+                {
+                    Workload = workload,
+                    Pods = pods,
+                    Neighbors = [Part(all.Set, 1 - set)],
+                };
                 Pending = OperationPlanner.Decide(operation, all with { Set = own, State = state }).Step;
                 return;
             }

@@ -8,7 +8,11 @@ public sealed class EntryRestoreRulesTests
     private const string Jwt = ",'JWT':{'Providers':[{'Name':'login'}]}";
 
     [Theory]
-    [InlineData("{'ConnectTimeout':90000000000,'Redirect':null,'Meta':{},'TLS':{'Enabled':false}}", "{'ConnectTimeout':'1m30s'}", true)]
+    [InlineData(
+        "{'ConnectTimeout':90000000000,'Redirect':null,'Meta':{},'TLS':{'Enabled':false}}",
+        "{'ConnectTimeout':'1m30s'}",
+        true
+    )]
     [InlineData("{'ConnectTimeout':90000000000}", "{'ConnectTimeout':'1m'}", false)]
     [InlineData("{'Subsets':{'v1':{'Filter':''}}}", "{'Subsets':{'v1':{}}}", true)]
     [InlineData("{'Subsets':{'v1':{}}}", "{}", false)]
@@ -21,14 +25,24 @@ public sealed class EntryRestoreRulesTests
     public void Rejection_shows_names_but_no_values() =>
         Assert.Equal(
             "route of \"shop\": bad key \"***\\n***\"",
-            EntryJson.Redact("route of \"shop\": bad key \"first\\nsecond\"", Parse(@"{'Name':'shop','Routes':[{'Key':'first\nsecond'}]}"))
+            EntryJson.Redact(
+                "route of \"shop\": bad key \"first\\nsecond\"",
+                Parse(@"{'Name':'shop','Routes':[{'Key':'first\nsecond'}]}")
+            )
         );
 
     [Fact]
     public void Intentions_and_metadata_that_are_not_selected_stay()
     {
-        SavedEntry saved = Saved("{'Name':'a','Action':'deny'},{'Name':'a','Peer':'east','Action':'deny'}", ",'Meta':{'v':'old'}", "a -> db");
-        JsonObject current = Entry("{'Name':'a','Peer':'east','Action':'allow'},{'Name':'b','Action':'deny'}", ",'Meta':{'v':'new'},'ModifyIndex':7");
+        SavedEntry saved = Saved(
+            "{'Name':'a','Action':'deny'},{'Name':'a','Peer':'east','Action':'deny'}",
+            ",'Meta':{'v':'old'}",
+            "a -> db"
+        );
+        JsonObject current = Entry(
+            "{'Name':'a','Peer':'east','Action':'allow'},{'Name':'b','Action':'deny'}",
+            ",'Meta':{'v':'new'},'ModifyIndex':7"
+        );
         EntryWrite write = Assert.Single(EntryRestoreRules.Plan(saved, current, isKindKnown: true).Writes);
         JsonObject expected = Entry(
             "{'Name':'a','Action':'deny'},{'Name':'a','Peer':'east','Action':'allow'},{'Name':'b','Action':'deny'}",
@@ -44,10 +58,16 @@ public sealed class EntryRestoreRulesTests
     public void Other_JWT_requirement_is_restored_only_with_all_intentions(string before, string now)
     {
         SavedEntry saved = Saved("{'Name':'a','Action':'allow'}", before, "a -> db");
-        Assert.Single(EntryRestoreRules.Plan(saved, Entry("{'Name':'a','Action':'allow'}", now), isKindKnown: true).Writes);
+        Assert.Single(
+            EntryRestoreRules.Plan(saved, Entry("{'Name':'a','Action':'allow'}", now), isKindKnown: true).Writes
+        );
         EntryPlan plan = EntryRestoreRules.Plan(saved, Entry("{'Name':'b','Action':'allow'}", now), isKindKnown: true);
         Assert.Empty(plan.Writes);
-        Assert.Contains("'JWT'", Assert.Single(EntryRestoreRules.Errors(plan.Items, "consul")).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "'JWT'",
+            Assert.Single(EntryRestoreRules.Errors(plan.Items, "consul")).Message,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -55,16 +75,28 @@ public sealed class EntryRestoreRulesTests
     {
         const string Sources =
             "{'Name':'*','Action':'allow'},{'Name':'a','Action':'deny'},{'Name':'b','Peer':'east','Action':'allow'},{'Name':'c','Permissions':[{}]}";
-        EntryPlan plan = EntryRestoreRules.Plan(Saved(Sources, "", "* -> db", "a -> db", "east/b -> db", "c -> db"), null, isKindKnown: false);
-        Assert.Equal(["a", "*"], EntryRestoreRules.Stages(plan.Writes)[0].Select(static write => write.Body.Text("SourceName")));
-        Assert.Equal(["east/b -> db", "c -> db"], plan.Items.Where(static item => item.Problem is not null).Select(static item => item.Name));
+        EntryPlan plan = EntryRestoreRules.Plan(
+            Saved(Sources, "", "* -> db", "a -> db", "east/b -> db", "c -> db"),
+            null,
+            isKindKnown: false
+        );
+        Assert.Equal(
+            ["a", "*"],
+            EntryRestoreRules.Stages(plan.Writes)[0].Select(static write => write.Body.Text("SourceName"))
+        );
+        Assert.Equal(
+            ["east/b -> db", "c -> db"],
+            plan.Items.Where(static item => item.Problem is not null).Select(static item => item.Name)
+        );
     }
 
     [Fact]
     public void Intention_with_an_ID_joins_a_config_entry_and_the_plan_says_what_it_loses()
     {
         SavedEntry saved = Saved("{'Name':'a','Action':'deny','LegacyID':'1','LegacyMeta':{'k':'v'}}", "", "a -> db");
-        EntryWrite write = Assert.Single(EntryRestoreRules.Plan(saved, Entry("{'Name':'b','Action':'allow'}", ""), isKindKnown: true).Writes);
+        EntryWrite write = Assert.Single(
+            EntryRestoreRules.Plan(saved, Entry("{'Name':'b','Action':'allow'}", ""), isKindKnown: true).Writes
+        );
         Assert.DoesNotContain("Legacy", write.Body.ToJsonString(), StringComparison.Ordinal);
         Assert.NotNull(write.Note);
     }
@@ -74,19 +106,28 @@ public sealed class EntryRestoreRulesTests
     {
         SavedEntry saved = Saved("{'Name':'a','Action':'deny'}", "", "a -> db");
         EntryItem planned = EntryRestoreRules.Plan(saved, null, isKindKnown: true).Items[0];
-        Assert.Equal(KeyState.Restored, EntryRestoreRules.AfterFailure(planned, EntryRestoreRules.Plan(saved, saved.Entry, isKindKnown: true), null).State);
+        Assert.Equal(
+            KeyState.Restored,
+            EntryRestoreRules
+                .AfterFailure(planned, EntryRestoreRules.Plan(saved, saved.Entry, isKindKnown: true), null)
+                .State
+        );
     }
 
     [Fact]
     public void Only_a_secondary_datacenter_is_refused() =>
         Assert.Equal(
             [false, false, true],
-            ((string?[])[null, "dc2", "dc1"]).Select(static primary => EntryRestoreRules.Refusal("consul", "dc2", primary) is not null)
+            ((string?[])[null, "dc2", "dc1"]).Select(static primary =>
+                EntryRestoreRules.Refusal("consul", "dc2", primary) is not null
+            )
         );
 
-    private static SavedEntry Saved(string sources, string rest, params string[] selected) => new(Entry(sources, rest), selected.ToHashSet());
+    private static SavedEntry Saved(string sources, string rest, params string[] selected) =>
+        new(Entry(sources, rest), selected.ToHashSet());
 
-    private static JsonObject Entry(string sources, string rest) => Parse($"{{'Kind':'service-intentions','Name':'db','Sources':[{sources}]{rest}}}");
+    private static JsonObject Entry(string sources, string rest) =>
+        Parse($"{{'Kind':'service-intentions','Name':'db','Sources':[{sources}]{rest}}}");
 
     private static JsonObject Parse(string json) => JsonNode.Parse(json.Replace('\'', '"'))!.AsObject();
 }

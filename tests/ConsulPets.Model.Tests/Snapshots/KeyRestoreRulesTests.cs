@@ -13,7 +13,8 @@ public sealed class KeyRestoreRulesTests
     [InlineData("a[1]", "a1", false)]
     [InlineData("a", "a\n", false)]
     [InlineData("a*", "A", false)]
-    public void Pattern_selects_only_what_it_names(string pattern, string key, bool matches) => Assert.Equal(matches, new KeyPattern(pattern).Matches(key));
+    public void Pattern_selects_only_what_it_names(string pattern, string key, bool matches) =>
+        Assert.Equal(matches, new KeyPattern(pattern).Matches(key));
 
     [Theory]
     [InlineData("/a")]

@@ -5,7 +5,13 @@ namespace ConsulPets.Model.Tests.Snapshots;
 
 public class RestoreOutcomeTests
 {
-    private static readonly RestoreRequest Request = new("old.snap", new(), "previous.snap", Force: false, SkipTest: true);
+    private static readonly RestoreRequest Request = new(
+        "old.snap",
+        new(),
+        "previous.snap",
+        Force: false,
+        SkipTest: true
+    );
     private static readonly RestoreState State = new()
     {
         Run = Request.Run,
@@ -22,8 +28,16 @@ public class RestoreOutcomeTests
     [InlineData(RestoreStep.Restore, true, "was replaced")]
     [InlineData(RestoreStep.Compare, false, "was replaced")]
     [InlineData(RestoreStep.Cancel, true, "was not replaced")]
-    public void Stopped_restore_knows_whether_the_data_was_replaced(RestoreStep? last, bool isConfirmed, string expected) =>
-        Assert.StartsWith($"The data {expected}", new RestoreProgress { Last = last, IsConfirmed = isConfirmed }.Outcome, StringComparison.Ordinal);
+    public void Stopped_restore_knows_whether_the_data_was_replaced(
+        RestoreStep? last,
+        bool isConfirmed,
+        string expected
+    ) =>
+        Assert.StartsWith(
+            $"The data {expected}",
+            new RestoreProgress { Last = last, IsConfirmed = isConfirmed }.Outcome,
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public void Unknown_token_ends_a_confirmed_restore_within_seconds()
@@ -42,7 +56,9 @@ public class RestoreOutcomeTests
         };
         progress = progress.Before(observation, RestorePlanner.Decide(Request, progress, observation));
 
-        PlanRefusal refusal = RestorePlanner.Decide(Request, progress, observation with { Set = set with { Taken = set.Taken.AddSeconds(3) } }).Refusal!;
+        PlanRefusal refusal = RestorePlanner
+            .Decide(Request, progress, observation with { Set = set with { Taken = set.Taken.AddSeconds(3) } })
+            .Refusal!;
 
         Assert.Equal(ErrorId.TokenNotRestored, refusal.ErrorId);
         Assert.StartsWith("The data of 'consul' is restored", refusal.Message, StringComparison.Ordinal);
@@ -61,10 +77,18 @@ public class RestoreOutcomeTests
             {
                 Members =
                 [
-                    .. set.Consul.Members.Select(static member => member with { Tags = new Dictionary<string, string>(member.Tags) { ["build"] = "1.22.7" } }),
+                    .. set.Consul.Members.Select(static member =>
+                        member with
+                        {
+                            Tags = new Dictionary<string, string>(member.Tags) { ["build"] = "1.22.7" },
+                        }
+                    ),
                 ],
             },
         };
-        Assert.Matches(expected, RestoreRules.VersionNote(new() { ConsulVersion = Version.Parse(saved) }, set) ?? string.Empty);
+        Assert.Matches(
+            expected,
+            RestoreRules.VersionNote(new() { ConsulVersion = Version.Parse(saved) }, set) ?? string.Empty
+        );
     }
 }

@@ -7,14 +7,16 @@ namespace ConsulPets.Model.Tests.Snapshots;
 public sealed class TrafficRuleTests
 {
     private const string Db = "{'Kind':'service-intentions','Name':'db',";
-    private const string WithJwt = Db + "'JWT':{'Providers':[{'Name':'login'}]},'Sources':[{'Name':'a','Action':'allow'}]}";
+    private const string WithJwt =
+        Db + "'JWT':{'Providers':[{'Name':'login'}]},'Sources':[{'Name':'a','Action':'allow'}]}";
     private const string Denied = Db + "'Sources':[{'Name':'a','Action':'deny'}]}";
     private const string Http = "{'Kind':'service-defaults','Name':'db','Protocol':'http'}";
     private const string Tcp = "{'Kind':'service-defaults','Name':'db','Protocol':'tcp'}";
     private const string AllHttp = "{'Kind':'proxy-defaults','Name':'global','Config':{'protocol':'http'}}";
     private const string Strict = "{'Kind':'service-defaults','Name':'db','MutualTLSMode':'strict'}";
     private const string Permissive = "{'Kind':'proxy-defaults','Name':'global','MutualTLSMode':'permissive'}";
-    private const string AllNamespaces = "{'Kind':'service-intentions','Name':'*','Namespace':'*','Sources':[{'Name':'*','Namespace':'*','Action':'allow'}]}";
+    private const string AllNamespaces =
+        "{'Kind':'service-intentions','Name':'*','Namespace':'*','Sources':[{'Name':'*','Namespace':'*','Action':'allow'}]}";
 
     private static readonly (string Source, string Destination, string Path)[] Requests =
     [
@@ -30,11 +32,22 @@ public sealed class TrafficRuleTests
     [InlineData(Tcp, Denied, Http, WithJwt)]
     [InlineData(Permissive, Strict)]
     [InlineData(AllNamespaces, Denied)]
-    public void Entry_is_safe_only_with_the_one_that_restricts_it(string opening, string restricting, params string[] before)
+    public void Entry_is_safe_only_with_the_one_that_restricts_it(
+        string opening,
+        string restricting,
+        params string[] before
+    )
     {
         JsonObject[] saved = [Parse(opening), Parse(restricting)];
-        var rule = new TrafficRule(MeshAccess.Empty.With(saved), MeshAccess.Empty.With(before.Select(Parse)), AllowsByDefault: false);
-        EntryWrite[] writes = [.. saved.Select(static entry => new EntryWrite(new(entry, new HashSet<string>()), entry, []) { Index = 0 })];
+        var rule = new TrafficRule(
+            MeshAccess.Empty.With(saved),
+            MeshAccess.Empty.With(before.Select(Parse)),
+            AllowsByDefault: false
+        );
+        EntryWrite[] writes =
+        [
+            .. saved.Select(static entry => new EntryWrite(new(entry, new HashSet<string>()), entry, []) { Index = 0 }),
+        ];
 
         Assert.EndsWith("db'", Assert.Single(rule.NeverSafe([writes[0]])).Value, StringComparison.Ordinal);
         Assert.Empty(rule.NeverSafe(writes));
@@ -51,16 +64,28 @@ public sealed class TrafficRuleTests
         {
             var random = new Random(seed);
             bool byDefault = seed % 2 == 0;
-            (Intentions saved, Intentions before) = (Generate(random, hasIds, hasPermissions), Generate(random, hasIds, hasPermissions));
-            var rule = new TrafficRule(MeshAccess.Empty.With(Entries(saved)), MeshAccess.Empty.With(Entries(before)), byDefault);
+            (Intentions saved, Intentions before) = (
+                Generate(random, hasIds, hasPermissions),
+                Generate(random, hasIds, hasPermissions)
+            );
+            var rule = new TrafficRule(
+                MeshAccess.Empty.With(Entries(saved)),
+                MeshAccess.Empty.With(Entries(before)),
+                byDefault
+            );
             Assert.Empty(rule.NeverSafe(Writes(static _ => true)));
 
             (Intentions now, MeshAccess access) = (before, rule.Before);
             foreach (EntryWrite write in Writes(_ => random.Next(4) > 0).OrderBy(_ => random.Next()))
             {
                 Intentions after = new(now);
-                saved.Keys.Where(key => write.Items.Any(item => item.Name == NameOf(key))).ToList().ForEach(key => after[key] = saved[key]);
-                bool opens = Requests.Any(one => Allows(after, one, byDefault) && !Allows(saved, one, byDefault) && !Allows(before, one, byDefault));
+                saved
+                    .Keys.Where(key => write.Items.Any(item => item.Name == NameOf(key)))
+                    .ToList()
+                    .ForEach(key => after[key] = saved[key]);
+                bool opens = Requests.Any(one =>
+                    Allows(after, one, byDefault) && !Allows(saved, one, byDefault) && !Allows(before, one, byDefault)
+                );
                 bool isWithheld = rule.OpenedBy(write, access) is not null;
 
                 // The rule does not look into permissions, so only with those can it withhold a harmless write.
@@ -75,7 +100,9 @@ public sealed class TrafficRuleTests
             IEnumerable<EntryWrite> Writes(Func<string, bool> isSelected) =>
                 from entry in Entries(saved)
                 let current = Entries(before).FirstOrDefault(one => one.Text("Name") == entry.Text("Name"))
-                from write in EntryRestoreRules.Plan(new(entry, saved.Keys.Select(NameOf).Where(isSelected).ToHashSet()), current, !hasIds).Writes
+                from write in EntryRestoreRules
+                    .Plan(new(entry, saved.Keys.Select(NameOf).Where(isSelected).ToHashSet()), current, !hasIds)
+                    .Writes
                 select write;
         }
 
@@ -92,7 +119,10 @@ public sealed class TrafficRuleTests
             from destination in "db api *".Split(' ')
             where random.Next(5) < 2
             select (source, destination);
-        return keys.ToDictionary(static key => key, key => effects[random.Next(hasPermissions && key.destination != "*" ? effects.Length : 2)]);
+        return keys.ToDictionary(
+            static key => key,
+            key => effects[random.Next(hasPermissions && key.destination != "*" ? effects.Length : 2)]
+        );
     }
 
     // Consul's table of precedence. A request that matches no permission gets the default policy.
@@ -113,7 +143,9 @@ public sealed class TrafficRuleTests
 
     private static IEnumerable<JsonObject> Entries(Intentions all) =>
         from one in all
-        let name = one.Key.Source.Split('/') is [var peer, var service] ? $"'Peer':'{peer}','Name':'{service}'" : $"'Name':'{one.Key.Source}'"
+        let name = one.Key.Source.Split('/') is [var peer, var service]
+            ? $"'Peer':'{peer}','Name':'{service}'"
+            : $"'Name':'{one.Key.Source}'"
         let effect = one.Value.Split(' ') is [var action, var path]
             ? $"'Permissions':[{{'Action':'{action}','HTTP':{{'PathExact':'{path}'}}}}]"
             : $"'Action':'{one.Value}'"

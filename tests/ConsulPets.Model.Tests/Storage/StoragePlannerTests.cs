@@ -6,8 +6,19 @@ public class StoragePlannerTests
 {
     private const string Class = "expandable";
 
-    private static DataVolume Volume(int ordinal, decimal size, decimal? capacity = null, string storageClass = Class) =>
-        new($"data-consul-{ordinal}", $"consul-{ordinal}", new(size, storageClass), capacity ?? size, storageClass == Class);
+    private static DataVolume Volume(
+        int ordinal,
+        decimal size,
+        decimal? capacity = null,
+        string storageClass = Class
+    ) =>
+        new(
+            $"data-consul-{ordinal}",
+            $"consul-{ordinal}",
+            new(size, storageClass),
+            capacity ?? size,
+            storageClass == Class
+        );
 
     [Theory]
     [InlineData(1, StatefulSetCopyState.Missing, StorageStep.SaveStatefulSet)]
@@ -17,7 +28,11 @@ public class StoragePlannerTests
     [InlineData(null, StatefulSetCopyState.Outdated, StorageStep.CreateStatefulSet)]
     [InlineData(2, StatefulSetCopyState.Current, StorageStep.DeleteCopy)]
     [InlineData(2, StatefulSetCopyState.Missing, StorageStep.ExpandVolume)]
-    internal void The_StatefulSet_is_deleted_only_while_there_is_a_copy(int? size, StatefulSetCopyState copy, StorageStep step)
+    internal void The_StatefulSet_is_deleted_only_while_there_is_a_copy(
+        int? size,
+        StatefulSetCopyState copy,
+        StorageStep step
+    )
     {
         StorageSettings? template = size is { } found ? new(found, Class) : null;
         Assert.Equal(step, StoragePlanner.Decide(new(2, null), new(template, false, copy, [Volume(0, 1)])).Step);
@@ -27,7 +42,12 @@ public class StoragePlannerTests
     public void The_change_waits_until_each_volume_has_its_new_size()
     {
         StorageSettings wanted = new(2, null);
-        StorageObservation observation = new(new(2, Class), false, StatefulSetCopyState.Missing, [Volume(0, 2), Volume(1, 2, capacity: 1)]);
+        StorageObservation observation = new(
+            new(2, Class),
+            false,
+            StatefulSetCopyState.Missing,
+            [Volume(0, 2), Volume(1, 2, capacity: 1)]
+        );
         Assert.Contains("data-consul-1", StoragePlanner.Decide(wanted, observation).Waiting, StringComparison.Ordinal);
         Assert.True(StoragePlanner.Decide(wanted, observation with { Volumes = [Volume(0, 2), Volume(1, 2)] }).IsDone);
     }

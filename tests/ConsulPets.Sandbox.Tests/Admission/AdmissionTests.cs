@@ -18,14 +18,28 @@ public sealed class AdmissionTests
 
     [Theory]
     [InlineData("\"db\"}", "\"D_b\"}", "metadata.name: Invalid value")]
-    [InlineData("\"db\"}", "\"db\",\"labels\":{\"not a label\":\"x\"}}", "metadata.labels: Invalid value: \"not a label\"")]
+    [InlineData(
+        "\"db\"}",
+        "\"db\",\"labels\":{\"not a label\":\"x\"}}",
+        "metadata.labels: Invalid value: \"not a label\""
+    )]
     [InlineData("\"selector\":{\"matchLabels\":{\"a\":\"b\"}},", "", "spec.selector: Required value")]
-    [InlineData("{\"matchLabels\":{\"a\":\"b\"}}", "{\"matchLabels\":{\"a\":\"c\"}}", "`selector` does not match template `labels`")]
+    [InlineData(
+        "{\"matchLabels\":{\"a\":\"b\"}}",
+        "{\"matchLabels\":{\"a\":\"c\"}}",
+        "`selector` does not match template `labels`"
+    )]
     [InlineData("[{\"name\":\"c\",\"image\":\"i:1\"}]", "[]", "spec.template.spec.containers: Required value")]
-    [InlineData("\"image\":\"i:1\"", "\"image\":\"i:1\",\"resources\":{\"limits\":{\"memory\":\"lots\"}}", "resources.limits[memory]: Invalid value")]
+    [InlineData(
+        "\"image\":\"i:1\"",
+        "\"image\":\"i:1\",\"resources\":{\"limits\":{\"memory\":\"lots\"}}",
+        "resources.limits[memory]: Invalid value"
+    )]
     public void An_invalid_set_is_refused(string part, string replacement, string problem)
     {
-        ApiException refusal = Assert.Throws<ApiException>(() => Create(ResourceKinds.StatefulSets, Set.Replace(part, replacement, StringComparison.Ordinal)));
+        ApiException refusal = Assert.Throws<ApiException>(() =>
+            Create(ResourceKinds.StatefulSets, Set.Replace(part, replacement, StringComparison.Ordinal))
+        );
 
         Assert.Equal((422, "Invalid"), (refusal.Code, refusal.Reason));
         Assert.Contains(problem, refusal.Message, StringComparison.Ordinal);
@@ -38,7 +52,11 @@ public sealed class AdmissionTests
 
         string larger = Set.Replace("1Gi", "2Gi", StringComparison.Ordinal);
         ApiException refusal = Assert.Throws<ApiException>(() => Replace(ResourceKinds.StatefulSets, "db", larger));
-        Assert.Contains("updates to statefulset spec for fields other than 'replicas'", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "updates to statefulset spec for fields other than 'replicas'",
+            refusal.Message,
+            StringComparison.Ordinal
+        );
 
         string scaled = Set.Replace("\"serviceName\"", "\"replicas\":2,\"serviceName\"", StringComparison.Ordinal);
         Assert.Equal(2, Replace(ResourceKinds.StatefulSets, "db", scaled).Number("spec", "replicas"));
@@ -64,17 +82,32 @@ public sealed class AdmissionTests
     [InlineData("""{"serviceAccountName":"silent","automountServiceAccountToken":true}""", true)]
     public void A_pod_has_the_token_of_its_account_unless_it_is_turned_off(string spec, bool hasToken)
     {
-        Create(ResourceKinds.ServiceAccounts, """{"metadata":{"name":"silent"},"automountServiceAccountToken":false}""");
+        Create(
+            ResourceKinds.ServiceAccounts,
+            """{"metadata":{"name":"silent"},"automountServiceAccountToken":false}"""
+        );
 
-        Assert.Equal(hasToken, Pod(spec).Items("spec", "volumes").Any(static volume => volume.Part("projected") is not null));
+        Assert.Equal(
+            hasToken,
+            Pod(spec).Items("spec", "volumes").Any(static volume => volume.Part("projected") is not null)
+        );
     }
 
     [Fact]
     public void Services_that_are_created_at_the_same_time_have_different_addresses()
     {
-        Parallel.For(0, 100, index => Create(ResourceKinds.Services, $$$"""{"metadata":{"name":"s{{{index}}}"},"spec":{"ports":[{"port":80}]}}"""));
+        Parallel.For(0, 100, index =>
+            Create(ResourceKinds.Services, $$$"""{"metadata":{"name":"s{{{index}}}"},"spec":{"ports":[{"port":80}]}}""")
+        );
 
-        Assert.Equal(100, registry.List(ResourceKinds.Services).Select(static service => service.Json.Text("spec", "clusterIP")).Distinct().Count());
+        Assert.Equal(
+            100,
+            registry
+                .List(ResourceKinds.Services)
+                .Select(static service => service.Json.Text("spec", "clusterIP"))
+                .Distinct()
+                .Count()
+        );
     }
 
     [Fact]
@@ -101,7 +134,8 @@ public sealed class AdmissionTests
         );
     }
 
-    private JsonObject Create(ResourceKind kind, string json) => registry.Create(kind, "one", JsonNode.Parse(json)!.AsObject(), new WriteRequest()).Json;
+    private JsonObject Create(ResourceKind kind, string json) =>
+        registry.Create(kind, "one", JsonNode.Parse(json)!.AsObject(), new WriteRequest()).Json;
 
     private JsonObject Replace(ResourceKind kind, string name, string json) =>
         registry.Update(kind, "one", name, _ => JsonNode.Parse(json)!.AsObject(), new WriteRequest()).Json;

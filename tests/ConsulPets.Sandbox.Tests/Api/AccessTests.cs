@@ -14,7 +14,11 @@ public sealed class AccessTests
     [InlineData("GET", "configmaps/other", HttpStatusCode.Forbidden)]
     [InlineData("DELETE", "configmaps/named", HttpStatusCode.Forbidden)]
     [InlineData("GET", "secrets", HttpStatusCode.Forbidden)]
-    public async Task A_service_account_has_only_the_permissions_of_its_role(string method, string path, HttpStatusCode expected)
+    public async Task A_service_account_has_only_the_permissions_of_its_role(
+        string method,
+        string path,
+        HttpStatusCode expected
+    )
     {
         await using ApiFixture api = await StartAsync();
         api.Registry.Create(ResourceKinds.ConfigMaps, "default", Named("named"), WriteRequest.Controller);
@@ -58,7 +62,10 @@ public sealed class AccessTests
 
         (HttpStatusCode code, JsonNode json) = await SendAsync(account, method, $"{Namespace}/{path}");
         Assert.Equal(expected, code);
-        Assert.Equal(expected == HttpStatusCode.Forbidden, json.Text("message")?.Contains("\"system:serviceaccount:default:operator\" cannot") == true);
+        Assert.Equal(
+            expected == HttpStatusCode.Forbidden,
+            json.Text("message")?.Contains("\"system:serviceaccount:default:operator\" cannot") == true
+        );
     }
 
     [Fact]
@@ -67,7 +74,10 @@ public sealed class AccessTests
         await using ApiFixture api = await StartAsync();
         using HttpClient account = api.Client(CreateAccount(api));
         Assert.Equal(HttpStatusCode.OK, (await SendAsync(account, "GET", "/version")).Code);
-        Assert.Equal(HttpStatusCode.Forbidden, (await SendAsync(account, "POST", "/sandbox/faults", """{ "effect": "drop" }""")).Code);
+        Assert.Equal(
+            HttpStatusCode.Forbidden,
+            (await SendAsync(account, "POST", "/sandbox/faults", """{ "effect": "drop" }""")).Code
+        );
         await api.SendAsync("DELETE", $"{Namespace}/secrets/token");
         Assert.Equal(HttpStatusCode.Unauthorized, (await SendAsync(account, "GET", "/version")).Code);
 
@@ -84,7 +94,10 @@ public sealed class AccessTests
             new JsonObject
             {
                 ["type"] = "kubernetes.io/service-account-token",
-                ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { ["kubernetes.io/service-account.name"] = "operator" } },
+                ["metadata"] = new JsonObject
+                {
+                    ["annotations"] = new JsonObject { ["kubernetes.io/service-account.name"] = "operator" },
+                },
                 ["data"] = new JsonObject { ["token"] = Convert.ToBase64String(Encoding.UTF8.GetBytes(token)) },
             }
         );

@@ -50,7 +50,12 @@ internal sealed class ApiFixture : IAsyncDisposable
             certificates,
             new FaultRoutes(rules, pods).TryAnswerAsync
         );
-        return new ApiFixture(registry, pods, certificates, await ApiServer.StartAsync(settings, CancellationToken.None));
+        return new ApiFixture(
+            registry,
+            pods,
+            certificates,
+            await ApiServer.StartAsync(settings, CancellationToken.None)
+        );
     }
 
     public static JsonObject Named(string name, JsonObject? content = null)
@@ -66,12 +71,18 @@ internal sealed class ApiFixture : IAsyncDisposable
         var handler = new SocketsHttpHandler();
         handler.SslOptions.RemoteCertificateValidationCallback = IsTheServers;
         var client = new HttpClient(handler) { BaseAddress = server.Address };
-        client.DefaultRequestHeaders.Authorization = token is null ? null : new AuthenticationHeaderValue("Bearer", token);
+        client.DefaultRequestHeaders.Authorization = token is null
+            ? null
+            : new AuthenticationHeaderValue("Bearer", token);
         return client;
     }
 
-    public Task<(HttpStatusCode Code, JsonNode Json)> SendAsync(string method, string path, string? body = null, string type = "application/json") =>
-        SendAsync(administrator, method, path, body, type);
+    public Task<(HttpStatusCode Code, JsonNode Json)> SendAsync(
+        string method,
+        string path,
+        string? body = null,
+        string type = "application/json"
+    ) => SendAsync(administrator, method, path, body, type);
 
     public static async Task<(HttpStatusCode Code, JsonNode Json)> SendAsync(
         HttpClient client,
@@ -91,7 +102,10 @@ internal sealed class ApiFixture : IAsyncDisposable
     public async Task<Stream> OpenAsync(string path) => await administrator.GetStreamAsync(path);
 
     public Task<HttpResponseMessage> PostAsync(string path, HttpContent content) =>
-        administrator.SendAsync(new HttpRequestMessage(HttpMethod.Post, path) { Content = content }, HttpCompletionOption.ResponseHeadersRead);
+        administrator.SendAsync(
+            new HttpRequestMessage(HttpMethod.Post, path) { Content = content },
+            HttpCompletionOption.ResponseHeadersRead
+        );
 
     public async Task<WebSocket> ConnectAsync(string path, string protocol)
     {
@@ -99,7 +113,10 @@ internal sealed class ApiFixture : IAsyncDisposable
         socket.Options.AddSubProtocol(protocol);
         socket.Options.SetRequestHeader("Authorization", $"Bearer {Token}");
         socket.Options.RemoteCertificateValidationCallback = IsTheServers;
-        await socket.ConnectAsync(new UriBuilder(new Uri(server.Address, path)) { Scheme = "wss" }.Uri, CancellationToken.None);
+        await socket.ConnectAsync(
+            new UriBuilder(new Uri(server.Address, path)) { Scheme = "wss" }.Uri,
+            CancellationToken.None
+        );
         return socket;
     }
 

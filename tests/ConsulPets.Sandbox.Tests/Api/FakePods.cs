@@ -24,7 +24,10 @@ internal sealed class FakePods : IPodRuntime, INodeFaults, IDisposable
     public async Task<Stream> ConnectAsync(StoredObject pod, int port, CancellationToken cancellationToken)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        await socket.ConnectAsync(listener.Server.IsBound ? listener.LocalEndpoint : new IPEndPoint(IPAddress.Loopback, 1), cancellationToken);
+        await socket.ConnectAsync(
+            listener.Server.IsBound ? listener.LocalEndpoint : new IPEndPoint(IPAddress.Loopback, 1),
+            cancellationToken
+        );
         return new NetworkStream(socket, ownsSocket: true);
     }
 

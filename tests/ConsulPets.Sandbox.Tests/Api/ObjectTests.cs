@@ -26,7 +26,10 @@ public sealed class ObjectTests
         Assert.Equal(HttpStatusCode.OK, (await api.SendAsync("PUT", Map, map.ToJsonString())).Code);
         Assert.Equal(HttpStatusCode.Conflict, (await api.SendAsync("PUT", Map, map.ToJsonString())).Code);
 
-        Assert.Equal(HttpStatusCode.Conflict, (await api.SendAsync("DELETE", Map, """{ "preconditions": { "uid": "another" } }""")).Code);
+        Assert.Equal(
+            HttpStatusCode.Conflict,
+            (await api.SendAsync("DELETE", Map, """{ "preconditions": { "uid": "another" } }""")).Code
+        );
         Assert.Equal(HttpStatusCode.OK, (await api.SendAsync("DELETE", Map)).Code);
         Assert.Equal("NotFound", (await api.SendAsync("GET", Map)).Json.Text("reason"));
     }
@@ -35,14 +38,29 @@ public sealed class ObjectTests
     public async Task Server_side_apply_creates_refuses_the_fields_of_others_and_can_be_a_dry_run()
     {
         await using ApiFixture api = await StartAsync();
-        string Manifest(string value) => $$"""{ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "map" }, "data": { "a": "{{value}}" } }""";
+        string Manifest(string value) =>
+            $$"""{ "apiVersion": "v1", "kind": "ConfigMap", "metadata": { "name": "map" }, "data": { "a": "{{value}}" } }""";
 
-        Assert.Equal(HttpStatusCode.Created, (await api.SendAsync("PATCH", $"{Map}?fieldManager=one&dryRun=All", Manifest("0"), ApplyType)).Code);
-        Assert.Equal(HttpStatusCode.Created, (await api.SendAsync("PATCH", $"{Map}?fieldManager=one", Manifest("1"), ApplyType)).Code);
-        (HttpStatusCode code, JsonNode refusal) = await api.SendAsync("PATCH", $"{Map}?fieldManager=two", Manifest("2"), ApplyType);
+        Assert.Equal(
+            HttpStatusCode.Created,
+            (await api.SendAsync("PATCH", $"{Map}?fieldManager=one&dryRun=All", Manifest("0"), ApplyType)).Code
+        );
+        Assert.Equal(
+            HttpStatusCode.Created,
+            (await api.SendAsync("PATCH", $"{Map}?fieldManager=one", Manifest("1"), ApplyType)).Code
+        );
+        (HttpStatusCode code, JsonNode refusal) = await api.SendAsync(
+            "PATCH",
+            $"{Map}?fieldManager=two",
+            Manifest("2"),
+            ApplyType
+        );
         Assert.Equal(HttpStatusCode.Conflict, code);
         Assert.Equal(".data.a", refusal.Items("details", "causes").Single().Text("field"));
-        Assert.Equal(HttpStatusCode.OK, (await api.SendAsync("PATCH", $"{Map}?fieldManager=two&force=true", Manifest("2"), ApplyType)).Code);
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await api.SendAsync("PATCH", $"{Map}?fieldManager=two&force=true", Manifest("2"), ApplyType)).Code
+        );
         Assert.Equal("2", (await api.SendAsync("GET", Map)).Json.Text("data", "a"));
     }
 
@@ -59,7 +77,10 @@ public sealed class ObjectTests
         api.CreatePod("consul-1");
         JsonNode list = (await api.SendAsync("GET", $"{Namespace}/pods?{query}")).Json;
         Assert.Equal("PodList", list.Text("kind"));
-        Assert.Equal(expected, string.Join(',', list.Items("items").Select(static pod => pod.Text("metadata", "name"))));
+        Assert.Equal(
+            expected,
+            string.Join(',', list.Items("items").Select(static pod => pod.Text("metadata", "name")))
+        );
     }
 
     [Fact]
@@ -68,10 +89,17 @@ public sealed class ObjectTests
         await using ApiFixture api = await StartAsync();
         Array.ForEach(["consul-0", "consul-1", "consul-10", "consul-2"], pod => api.CreatePod(pod));
         JsonNode first = (await api.SendAsync("GET", $"{Namespace}/pods?limit=2")).Json;
-        JsonNode last = (await api.SendAsync("GET", $"{Namespace}/pods?limit=2&continue={Uri.EscapeDataString(first.Text("metadata", "continue")!)}")).Json;
+        JsonNode last = (
+            await api.SendAsync(
+                "GET",
+                $"{Namespace}/pods?limit=2&continue={Uri.EscapeDataString(first.Text("metadata", "continue")!)}"
+            )
+        ).Json;
         Assert.Equal(
             ["consul-0,consul-1", "consul-10,consul-2"],
-            ((JsonNode[])[first, last]).Select(static page => string.Join(',', page.Items("items").Select(static pod => pod.Text("metadata", "name"))))
+            ((JsonNode[])[first, last]).Select(static page =>
+                string.Join(',', page.Items("items").Select(static pod => pod.Text("metadata", "name")))
+            )
         );
         Assert.Null(last.Text("metadata", "continue"));
     }
@@ -81,21 +109,31 @@ public sealed class ObjectTests
     {
         await using ApiFixture api = await StartAsync();
         StoredObject pod = api.CreatePod("consul-0");
-        using var reader = new StreamReader(await api.OpenAsync($"{Namespace}/pods?watch=true&labelSelector=app%3Dconsul"));
+        using var reader = new StreamReader(
+            await api.OpenAsync($"{Namespace}/pods?watch=true&labelSelector=app%3Dconsul")
+        );
         async Task<string> NextAsync(StreamReader watch)
         {
             JsonNode change = JsonNode.Parse((await watch.ReadLineAsync())!)!;
-            return $"{change.Text("type")} {change.Text("object", "metadata", "name") ?? change.Text("object", "reason")}";
+            return $"{change.Text("type")} "
+                + $"{change.Text("object", "metadata", "name") ?? change.Text("object", "reason")}";
         }
 
         Assert.Equal("ADDED consul-0", await NextAsync(reader));
         api.CreatePod("consul-1");
         Assert.Equal("ADDED consul-1", await NextAsync(reader));
-        await api.SendAsync("PATCH", $"{Namespace}/pods/consul-0", """{ "metadata": { "labels": { "app": "other" } } }""", "application/merge-patch+json");
+        await api.SendAsync(
+            "PATCH",
+            $"{Namespace}/pods/consul-0",
+            """{ "metadata": { "labels": { "app": "other" } } }""",
+            "application/merge-patch+json"
+        );
         Assert.Equal("DELETED consul-0", await NextAsync(reader));
 
         api.Registry.Store.Compact();
-        using var late = new StreamReader(await api.OpenAsync($"{Namespace}/pods?watch=true&resourceVersion={pod.Revision}"));
+        using var late = new StreamReader(
+            await api.OpenAsync($"{Namespace}/pods?watch=true&resourceVersion={pod.Revision}")
+        );
         Assert.Equal("ERROR Expired", await NextAsync(late));
     }
 
@@ -121,8 +159,14 @@ public sealed class ObjectTests
             WriteRequest.Controller
         );
 
-        Assert.Equal(HttpStatusCode.Created, (await api.SendAsync("POST", $"{Namespace}/pods/consul-0/eviction", "{}")).Code);
-        Assert.Equal(HttpStatusCode.TooManyRequests, (await api.SendAsync("POST", $"{Namespace}/pods/consul-1/eviction", "{}")).Code);
+        Assert.Equal(
+            HttpStatusCode.Created,
+            (await api.SendAsync("POST", $"{Namespace}/pods/consul-0/eviction", "{}")).Code
+        );
+        Assert.Equal(
+            HttpStatusCode.TooManyRequests,
+            (await api.SendAsync("POST", $"{Namespace}/pods/consul-1/eviction", "{}")).Code
+        );
         Assert.False(api.Registry.Find(ResourceKinds.Pods, "default", "consul-1")!.IsBeingDeleted);
     }
 }

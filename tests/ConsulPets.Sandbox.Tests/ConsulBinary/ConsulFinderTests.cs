@@ -43,7 +43,10 @@ public sealed class ConsulFinderTests : IDisposable
         Assert.Equal(old, await FindAsync(search with { Version = "1.8.7" }));
 
         using var finder = new ConsulFinder(search with { Program = named });
-        Assert.Equal(["1.7.0", "1.9.0", "1.10.1", "1.8.7"], (await finder.FindAllAsync(CancellationToken.None)).Select(static binary => binary.Version));
+        Assert.Equal(
+            ["1.7.0", "1.9.0", "1.10.1", "1.8.7"],
+            (await finder.FindAllAsync(CancellationToken.None)).Select(static binary => binary.Version)
+        );
     }
 
     [UnixFact]
@@ -51,7 +54,9 @@ public sealed class ConsulFinderTests : IDisposable
     {
         Program("bin/consul", "Consul v1.21.4");
         string vault = Program("vault", "Vault v1.0.0");
-        InvalidOperationException failure = await Assert.ThrowsAsync<InvalidOperationException>(() => FindAsync(search with { Program = vault }));
+        InvalidOperationException failure = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            FindAsync(search with { Program = vault })
+        );
         Assert.Contains(vault, failure.Message, StringComparison.Ordinal);
     }
 
@@ -61,7 +66,10 @@ public sealed class ConsulFinderTests : IDisposable
         byte[] archive = Archive("#!/bin/sh\necho Consul v1.20.3\n");
         await using WebApplication site = await PublishAsync(archive, SHA256.HashData(archive));
         using var finder = new ConsulFinder(search with { ReleaseSite = new Uri(site.Urls.First()) });
-        Assert.Equal(new ConsulBinary("1.20.3", Path.Combine(search.Cache, "1.20.3", "consul")), await finder.FindAsync("1.20.3", CancellationToken.None));
+        Assert.Equal(
+            new ConsulBinary("1.20.3", Path.Combine(search.Cache, "1.20.3", "consul")),
+            await finder.FindAsync("1.20.3", CancellationToken.None)
+        );
         Assert.Equal(["1.20.3"], Directory.GetFileSystemEntries(search.Cache).Select(Path.GetFileName));
 
         Directory.Delete(search.Cache, recursive: true);
@@ -106,19 +114,32 @@ public sealed class ConsulFinderTests : IDisposable
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         WebApplication site = builder.Build();
-        string[] names = [.. new[] { "linux_amd64", "linux_arm64", "darwin_amd64", "darwin_arm64" }.Select(static system => $"consul_1.20.3_{system}.zip")];
-        site.MapGet("/1.20.3/consul_1.20.3_SHA256SUMS", () => string.Concat(names.Select(name => $"{Convert.ToHexStringLower(checksum)}  {name}\n")));
-        site.MapGet("/1.20.3/{name}", (string name) => names.Contains(name) ? Results.Bytes(archive) : Results.NotFound());
+        string[] names =
+        [
+            .. new[] { "linux_amd64", "linux_arm64", "darwin_amd64", "darwin_arm64" }.Select(static system =>
+                $"consul_1.20.3_{system}.zip"
+            ),
+        ];
+        site.MapGet("/1.20.3/consul_1.20.3_SHA256SUMS", () =>
+            string.Concat(names.Select(name => $"{Convert.ToHexStringLower(checksum)}  {name}\n"))
+        );
+        site.MapGet("/1.20.3/{name}", (string name) =>
+            names.Contains(name) ? Results.Bytes(archive) : Results.NotFound()
+        );
         await site.StartAsync();
         return site;
     }
 
-    // A shell writes the file: a program cannot start while this process, or a copy of it that another test forks, has it open for writing.
+    // A shell writes the file: a program cannot start while this process, or a copy of it that another test forks, has
+    // it open for writing.
     private string Program(string name, string output)
     {
         string path = Path.Combine(folder, name);
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        using Process shell = Process.Start("sh", ["-c", $"printf '#!/bin/sh\\necho \"{output}\"\\n' >'{path}'; chmod +x '{path}'"]);
+        using Process shell = Process.Start(
+            "sh",
+            ["-c", $"printf '#!/bin/sh\\necho \"{output}\"\\n' >'{path}'; chmod +x '{path}'"]
+        );
         shell.WaitForExit();
         return path;
     }

@@ -19,7 +19,9 @@ public sealed class ClusterTests
 
         cluster.Delete(ResourceKinds.Pods, "user");
         await cluster.Until(
-            () => cluster.Find(ResourceKinds.Claims, "data") is null && cluster.Registry.List(ResourceKinds.Volumes).Count == 0,
+            () =>
+                cluster.Find(ResourceKinds.Claims, "data") is null
+                && cluster.Registry.List(ResourceKinds.Volumes).Count == 0,
             "the claim and the volume are gone"
         );
         Assert.Empty(cluster.Folders);
@@ -53,7 +55,9 @@ public sealed class ClusterTests
         cluster.Delete(ResourceKinds.Pods, "user");
         cluster.Delete(ResourceKinds.Claims, "data");
         await cluster.Until(
-            () => cluster.Registry.List(ResourceKinds.Volumes) is [var volume] && volume.Json.Text("status", "phase") == "Released",
+            () =>
+                cluster.Registry.List(ResourceKinds.Volumes) is [var volume]
+                && volume.Json.Text("status", "phase") == "Released",
             "the volume is released"
         );
         Assert.Single(cluster.Folders);
@@ -63,7 +67,8 @@ public sealed class ClusterTests
     public async Task A_Pod_without_a_suitable_node_reports_why_and_is_bound_later()
     {
         await using var cluster = new SandboxCluster();
-        void Cordon(bool isCordoned) => Assert.All(cluster.Registry.List(ResourceKinds.Nodes), node => cluster.Registry.Update(
+        void Cordon(bool isCordoned) =>
+            Assert.All(cluster.Registry.List(ResourceKinds.Nodes), node => cluster.Registry.Update(
                     ResourceKinds.Nodes,
                     string.Empty,
                     node.Name,
@@ -98,9 +103,21 @@ public sealed class ClusterTests
             cluster.Create(ResourceKinds.Pods, Pod($"pod-{number}", Apart));
         }
 
-        const string Reason = "FailedScheduling: 0/3 nodes are available: 3 node(s) didn't match pod anti-affinity rules.";
-        await cluster.Until(() => cluster.List(ResourceKinds.Pods).Count(pod => cluster.Events(pod.Name).Contains(Reason)) == 1, "one Pod has no node");
-        Assert.Equal(3, cluster.List(ResourceKinds.Pods).Select(static pod => PodState.Node(pod.Json)).OfType<string>().Distinct().Count());
+        const string Reason =
+            "FailedScheduling: 0/3 nodes are available: 3 node(s) didn't match pod anti-affinity rules.";
+        await cluster.Until(
+            () => cluster.List(ResourceKinds.Pods).Count(pod => cluster.Events(pod.Name).Contains(Reason)) == 1,
+            "one Pod has no node"
+        );
+        Assert.Equal(
+            3,
+            cluster
+                .List(ResourceKinds.Pods)
+                .Select(static pod => PodState.Node(pod.Json))
+                .OfType<string>()
+                .Distinct()
+                .Count()
+        );
     }
 
     [Fact]
@@ -119,14 +136,22 @@ public sealed class ClusterTests
         cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
         await cluster.Until(
             () =>
-                cluster.Find(ResourceKinds.Endpoints, "consul")?.Json.Items("subsets").FirstOrDefault().Items("addresses").Count() == 3
+                cluster
+                    .Find(ResourceKinds.Endpoints, "consul")
+                    ?.Json.Items("subsets")
+                    .FirstOrDefault()
+                    .Items("addresses")
+                    .Count() == 3
                 && cluster.List(ResourceKinds.EndpointSlices) is [{ } slice]
                 && slice.Json.Items("endpoints").Count() == 3,
             "three addresses exist"
         );
         JsonObject subset = Assert.Single(cluster.Get(ResourceKinds.Endpoints).Items("subsets"));
         Assert.Equal(8500, Assert.Single(subset.Items("ports")).Number("port"));
-        Assert.Equal(["consul-0", "consul-1", "consul-2"], subset.Items("addresses").Select(static address => address.Text("hostname")).Order());
+        Assert.Equal(
+            ["consul-0", "consul-1", "consul-2"],
+            subset.Items("addresses").Select(static address => address.Text("hostname")).Order()
+        );
         cluster.Delete(ResourceKinds.Services);
         await cluster.Until(
             () => cluster.List(ResourceKinds.Endpoints).Count + cluster.List(ResourceKinds.EndpointSlices).Count == 0,
@@ -139,7 +164,12 @@ public sealed class ClusterTests
     [InlineData("minAvailable", "\"50%\"", 1, 2)]
     [InlineData("maxUnavailable", "1", 1, 2)]
     [InlineData("maxUnavailable", "0", 0, 3)]
-    public async Task A_budget_allows_what_is_healthy_beyond_what_is_required(string rule, string value, int allowed, int desired)
+    public async Task A_budget_allows_what_is_healthy_beyond_what_is_required(
+        string rule,
+        string value,
+        int allowed,
+        int desired
+    )
     {
         await using var cluster = new SandboxCluster();
         cluster.Create(
@@ -149,9 +179,15 @@ public sealed class ClusterTests
             """
         );
         cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
-        await cluster.Until(() => cluster.Get(ResourceKinds.DisruptionBudgets).Number("status", "currentHealthy") == 3, "all Pods are healthy");
+        await cluster.Until(
+            () => cluster.Get(ResourceKinds.DisruptionBudgets).Number("status", "currentHealthy") == 3,
+            "all Pods are healthy"
+        );
         JsonObject budget = cluster.Get(ResourceKinds.DisruptionBudgets);
-        Assert.Equal(((long?)allowed, (long?)desired), (budget.Number("status", "disruptionsAllowed"), budget.Number("status", "desiredHealthy")));
+        Assert.Equal(
+            ((long?)allowed, (long?)desired),
+            (budget.Number("status", "disruptionsAllowed"), budget.Number("status", "desiredHealthy"))
+        );
     }
 
     [Fact]
@@ -166,7 +202,9 @@ public sealed class ClusterTests
         Assert.NotNull(cluster.Find(ResourceKinds.StatefulSets, "consul"));
         cluster.Registry.Delete(ResourceKinds.Pods, SandboxCluster.Namespace, "consul-1", new DeleteRequest(0));
         await cluster.Until(
-            () => cluster.Find(ResourceKinds.StatefulSets, "consul") is null && cluster.List(ResourceKinds.ControllerRevisions).Count == 0,
+            () =>
+                cluster.Find(ResourceKinds.StatefulSets, "consul") is null
+                && cluster.List(ResourceKinds.ControllerRevisions).Count == 0,
             "the set is gone"
         );
     }
@@ -178,7 +216,10 @@ public sealed class ClusterTests
         cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet());
         await cluster.UntilRolled();
         cluster.Registry.Delete(ResourceKinds.Namespaces, string.Empty, SandboxCluster.Namespace, new DeleteRequest());
-        await cluster.Until(() => cluster.Registry.Find(ResourceKinds.Namespaces, string.Empty, SandboxCluster.Namespace) is null, "the namespace is gone");
+        await cluster.Until(
+            () => cluster.Registry.Find(ResourceKinds.Namespaces, string.Empty, SandboxCluster.Namespace) is null,
+            "the namespace is gone"
+        );
         Assert.All(ResourceKinds.All.Where(static kind => kind.IsNamespaced), kind => Assert.Empty(cluster.List(kind)));
         await cluster.Until(() => cluster.Registry.List(ResourceKinds.Volumes).Count == 0, "the volumes are gone");
     }
@@ -201,8 +242,16 @@ public sealed class ClusterTests
             },
             WriteRequest.NodeStatus
         );
-        await cluster.Until(() => !PodState.IsReady(cluster.Get(ResourceKinds.Pods, "consul-1")), "the Pod is not ready");
-        Assert.Equal("Unknown", PodState.Condition(cluster.Registry.Find(ResourceKinds.Nodes, string.Empty, node)!.Json, "Ready").Text("status"));
+        await cluster.Until(
+            () => !PodState.IsReady(cluster.Get(ResourceKinds.Pods, "consul-1")),
+            "the Pod is not ready"
+        );
+        Assert.Equal(
+            "Unknown",
+            PodState
+                .Condition(cluster.Registry.Find(ResourceKinds.Nodes, string.Empty, node)!.Json, "Ready")
+                .Text("status")
+        );
         Assert.True(PodState.IsReady(cluster.Get(ResourceKinds.Pods, "consul-2")));
     }
 
@@ -220,7 +269,10 @@ public sealed class ClusterTests
             }
             """
         );
-        await cluster.Until(() => cluster.Get(ResourceKinds.Secrets, "token").Text("data", "token") is { Length: > 0 }, "the token exists");
+        await cluster.Until(
+            () => cluster.Get(ResourceKinds.Secrets, "token").Text("data", "token") is { Length: > 0 },
+            "the token exists"
+        );
         cluster.Delete(ResourceKinds.ServiceAccounts);
         await cluster.Until(() => cluster.Find(ResourceKinds.Secrets, "token") is null, "the Secret is gone");
     }

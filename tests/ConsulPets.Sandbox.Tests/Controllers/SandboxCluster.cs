@@ -5,7 +5,10 @@ using ConsulPets.Sandbox.Store;
 
 namespace ConsulPets.Sandbox.Tests.Controllers;
 
-/// <summary>Runs all controllers, and a node that marks Pods as running without starting a process. Pods with the image <c>broken</c> stay pending.</summary>
+/// <summary>
+/// Runs all controllers, and a node that marks Pods as running without starting a process. Pods with the image
+/// <c>broken</c> stay pending.
+/// </summary>
 internal sealed class SandboxCluster : IAsyncDisposable
 {
     public const string Namespace = "pets";
@@ -28,8 +31,19 @@ internal sealed class SandboxCluster : IAsyncDisposable
             Log = Problems.Enqueue,
         };
         Bootstrap.Write(Context);
-        Registry.Create(ResourceKinds.Namespaces, string.Empty, Parse($$"""{ "metadata": { "name": "{{Namespace}}" } }"""), WriteRequest.Controller);
-        tasks = [.. Context.CreateControllers().Append(new FakeKubelet(this)).Select(controller => Task.Run(() => controller.RunAsync(ending.Token)))];
+        Registry.Create(
+            ResourceKinds.Namespaces,
+            string.Empty,
+            Parse($$"""{ "metadata": { "name": "{{Namespace}}" } }"""),
+            WriteRequest.Controller
+        );
+        tasks =
+        [
+            .. Context
+                .CreateControllers()
+                .Append(new FakeKubelet(this))
+                .Select(controller => Task.Run(() => controller.RunAsync(ending.Token))),
+        ];
     }
 
     public ObjectRegistry Registry { get; }
@@ -78,9 +92,11 @@ internal sealed class SandboxCluster : IAsyncDisposable
             """
         );
 
-    public static void SetImage(JsonObject set, string image) => set.Items("spec", "template", "spec", "containers").First()["image"] = image;
+    public static void SetImage(JsonObject set, string image) =>
+        set.Items("spec", "template", "spec", "containers").First()["image"] = image;
 
-    public static void SetPartition(JsonObject set, int partition) => set.Make("spec", "updateStrategy", "rollingUpdate")["partition"] = partition;
+    public static void SetPartition(JsonObject set, int partition) =>
+        set.Make("spec", "updateStrategy", "rollingUpdate")["partition"] = partition;
 
     public StoredObject? Find(ResourceKind kind, string name) => Registry.Find(kind, Namespace, name);
 
@@ -88,7 +104,8 @@ internal sealed class SandboxCluster : IAsyncDisposable
 
     public IReadOnlyList<StoredObject> List(ResourceKind kind) => Registry.List(kind, Namespace);
 
-    public StoredObject Create(ResourceKind kind, JsonObject json) => Registry.Create(kind, Namespace, json, new WriteRequest("test"));
+    public StoredObject Create(ResourceKind kind, JsonObject json) =>
+        Registry.Create(kind, Namespace, json, new WriteRequest("test"));
 
     public StoredObject Create(ResourceKind kind, string json) => Create(kind, Parse(json));
 
@@ -115,7 +132,8 @@ internal sealed class SandboxCluster : IAsyncDisposable
                 .Select(static item => $"{item.Json.Text("reason")}: {item.Json.Text("message")}"),
         ];
 
-    public string? Image(string pod) => Find(ResourceKinds.Pods, pod)?.Json.Items("spec", "containers").First().Text("image");
+    public string? Image(string pod) =>
+        Find(ResourceKinds.Pods, pod)?.Json.Items("spec", "containers").First().Text("image");
 
     public Task UntilRolled() =>
         Until(
@@ -142,7 +160,9 @@ internal sealed class SandboxCluster : IAsyncDisposable
             catch (OperationCanceledException)
             {
                 IEnumerable<string> pods = List(ResourceKinds.Pods).Select(static pod => $"{pod} {pod.Json["status"]}");
-                Assert.Fail($"Timed out: {description}.\n{string.Join('\n', Problems.Distinct().Take(10).Concat(pods))}");
+                Assert.Fail(
+                    $"Timed out: {description}.\n{string.Join('\n', Problems.Distinct().Take(10).Concat(pods))}"
+                );
             }
         }
     }
@@ -155,10 +175,13 @@ internal sealed class SandboxCluster : IAsyncDisposable
         Directory.Delete(folder, recursive: true);
     }
 
-    private sealed class FakeKubelet(SandboxCluster cluster) : Controller(cluster.Context, "kubelet", ResourceKinds.Pods)
+    private sealed class FakeKubelet(SandboxCluster cluster)
+        : Controller(cluster.Context, "kubelet", ResourceKinds.Pods)
     {
         protected override void BeginRound() =>
-            Assert.All(Registry.List(ResourceKinds.Nodes).Where(node => node.Name != cluster.DeadNode), node => NodeController.Renew(Registry, node.Name));
+            Assert.All(Registry.List(ResourceKinds.Nodes).Where(node => node.Name != cluster.DeadNode), node =>
+                NodeController.Renew(Registry, node.Name)
+            );
 
         protected override TimeSpan? Sync(StoredObject item)
         {

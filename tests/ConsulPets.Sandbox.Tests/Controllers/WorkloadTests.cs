@@ -17,12 +17,26 @@ public sealed class WorkloadTests
         JsonObject pod = cluster.Get(ResourceKinds.Pods, "consul-1");
         Assert.Equal(("consul-1", "consul"), (pod.Text("spec", "hostname"), pod.Text("spec", "subdomain")));
         Assert.Equal("consul-1", pod.Text("metadata", "labels", "statefulset.kubernetes.io/pod-name"));
-        Assert.Equal(cluster.Get(ResourceKinds.StatefulSets).Text("status", "updateRevision"), pod.Text("metadata", "labels", "controller-revision-hash"));
-        Assert.Contains(pod.Items("spec", "volumes"), static volume => volume.Text("persistentVolumeClaim", "claimName") == "data-consul-1");
+        Assert.Equal(
+            cluster.Get(ResourceKinds.StatefulSets).Text("status", "updateRevision"),
+            pod.Text("metadata", "labels", "controller-revision-hash")
+        );
+        Assert.Contains(pod.Items("spec", "volumes"), static volume =>
+            volume.Text("persistentVolumeClaim", "claimName") == "data-consul-1"
+        );
         Assert.Equal("consul", cluster.Get(ResourceKinds.Claims, "data-consul-1").Text("metadata", "labels", "app"));
-        Assert.Equal(3, cluster.List(ResourceKinds.Pods).Select(static item => PodState.Node(item.Json)).Distinct().Count());
-        Assert.Contains("SuccessfulCreate: create Pod consul-0 in StatefulSet consul successful", cluster.Events("consul"));
-        Assert.Contains("SuccessfulCreate: create Claim data-consul-0 Pod consul-0 in StatefulSet consul success", cluster.Events("consul"));
+        Assert.Equal(
+            3,
+            cluster.List(ResourceKinds.Pods).Select(static item => PodState.Node(item.Json)).Distinct().Count()
+        );
+        Assert.Contains(
+            "SuccessfulCreate: create Pod consul-0 in StatefulSet consul successful",
+            cluster.Events("consul")
+        );
+        Assert.Contains(
+            "SuccessfulCreate: create Claim data-consul-0 Pod consul-0 in StatefulSet consul success",
+            cluster.Events("consul")
+        );
         Assert.Empty(cluster.Problems);
     }
 
@@ -30,7 +44,10 @@ public sealed class WorkloadTests
     public async Task Parallel_Pods_do_not_wait_for_each_other()
     {
         await using var cluster = new SandboxCluster();
-        cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet("broken", "\"podManagementPolicy\": \"Parallel\","));
+        cluster.Create(
+            ResourceKinds.StatefulSets,
+            SandboxCluster.StatefulSet("broken", "\"podManagementPolicy\": \"Parallel\",")
+        );
         await cluster.Until(() => cluster.List(ResourceKinds.Pods).Count == 3, "all Pods exist");
     }
 
@@ -60,10 +77,15 @@ public sealed class WorkloadTests
         // A lost Pod below the partition keeps the old template.
         cluster.Delete(ResourceKinds.Pods, "consul-0");
         await cluster.Until(
-            () => cluster.Started.Count == 2 && cluster.Get(ResourceKinds.StatefulSets).Number("status", "readyReplicas") == 3,
+            () =>
+                cluster.Started.Count == 2
+                && cluster.Get(ResourceKinds.StatefulSets).Number("status", "readyReplicas") == 3,
             "the lost Pod is back"
         );
-        Assert.Equal(("consul:1", "consul:1", "consul:2"), (cluster.Image("consul-0"), cluster.Image("consul-1"), cluster.Image("consul-2")));
+        Assert.Equal(
+            ("consul:1", "consul:1", "consul:2"),
+            (cluster.Image("consul-0"), cluster.Image("consul-1"), cluster.Image("consul-2"))
+        );
 
         cluster.Change(ResourceKinds.StatefulSets, "consul", static set => SandboxCluster.SetPartition(set, 0));
         await cluster.UntilRolled();
@@ -81,7 +103,10 @@ public sealed class WorkloadTests
         await cluster.Until(() => cluster.Image("consul-2") == "broken", "the broken Pod exists");
 
         cluster.Change(ResourceKinds.StatefulSets, "consul", static set => SandboxCluster.SetImage(set, "consul:1"));
-        await cluster.Until(() => cluster.Get(ResourceKinds.StatefulSets).Number("status", "observedGeneration") == 3, "the controller has seen the rollback");
+        await cluster.Until(
+            () => cluster.Get(ResourceKinds.StatefulSets).Number("status", "observedGeneration") == 3,
+            "the controller has seen the rollback"
+        );
         Assert.Equal("broken", cluster.Image("consul-2"));
 
         cluster.Delete(ResourceKinds.Pods, "consul-2");
@@ -94,8 +119,14 @@ public sealed class WorkloadTests
     public async Task With_OnDelete_only_a_deleted_Pod_gets_the_new_template()
     {
         await using var cluster = new SandboxCluster();
-        cluster.Create(ResourceKinds.StatefulSets, SandboxCluster.StatefulSet(more: "\"updateStrategy\": { \"type\": \"OnDelete\" },"));
-        await cluster.Until(() => cluster.Get(ResourceKinds.StatefulSets).Number("status", "readyReplicas") == 3, "all Pods are ready");
+        cluster.Create(
+            ResourceKinds.StatefulSets,
+            SandboxCluster.StatefulSet(more: "\"updateStrategy\": { \"type\": \"OnDelete\" },")
+        );
+        await cluster.Until(
+            () => cluster.Get(ResourceKinds.StatefulSets).Number("status", "readyReplicas") == 3,
+            "all Pods are ready"
+        );
         cluster.Change(ResourceKinds.StatefulSets, "consul", static set => SandboxCluster.SetImage(set, "consul:2"));
         cluster.Delete(ResourceKinds.Pods, "consul-1");
         await cluster.Until(() => cluster.Image("consul-1") == "consul:2", "the deleted Pod is new");
@@ -136,8 +167,14 @@ public sealed class WorkloadTests
     {
         await using var cluster = new SandboxCluster();
         cluster.Create(ResourceKinds.DaemonSets, SandboxCluster.Workload("DaemonSet"));
-        await cluster.Until(() => cluster.Get(ResourceKinds.DaemonSets).Number("status", "numberAvailable") == 3, "all Pods are available");
-        Assert.Equal(["sandbox-1", "sandbox-2", "sandbox-3"], cluster.List(ResourceKinds.Pods).Select(static pod => PodState.Node(pod.Json)).Order());
+        await cluster.Until(
+            () => cluster.Get(ResourceKinds.DaemonSets).Number("status", "numberAvailable") == 3,
+            "all Pods are available"
+        );
+        Assert.Equal(
+            ["sandbox-1", "sandbox-2", "sandbox-3"],
+            cluster.List(ResourceKinds.Pods).Select(static pod => PodState.Node(pod.Json)).Order()
+        );
 
         cluster.Change(ResourceKinds.DaemonSets, "consul", static set => SandboxCluster.SetImage(set, "consul:2"));
         await cluster.Until(

@@ -14,7 +14,10 @@ public sealed class FaultTests
     public async Task A_fault_affects_only_matching_calls()
     {
         await using ApiFixture api = await StartAsync();
-        await OrderAsync(api, """{ "verb": "list", "resource": "pods", "namespace": "default", "skip": 1, "times": 1, "effect": "status", "code": 429 }""");
+        await OrderAsync(
+            api,
+            """{ "verb": "list", "resource": "pods", "namespace": "default", "skip": 1, "times": 1, "effect": "status", "code": 429 }"""
+        );
         await OrderAsync(api, """{ "verb": "list", "resource": "pods", "skip": 2, "times": 1, "effect": "drop" }""");
 
         Assert.Equal(HttpStatusCode.NotFound, (await api.SendAsync("GET", $"{Pods}/none")).Code);

@@ -10,7 +10,8 @@ public sealed class SandboxProgramTests : IDisposable
 
     private string Data => Path.Combine(folder, "data");
 
-    private static string Project => Path.Combine(Path.GetDirectoryName(PowerShellProcess.ModuleManifest)!, "src", "ConsulPets.Sandbox");
+    private static string Project =>
+        Path.Combine(Path.GetDirectoryName(PowerShellProcess.ModuleManifest)!, "src", "ConsulPets.Sandbox");
 
     public void Dispose() => Directory.Delete(folder, recursive: true);
 
@@ -34,8 +35,13 @@ public sealed class SandboxProgramTests : IDisposable
     public async Task The_shell_runs_Consul_and_survives_Ctrl_C()
     {
         using Process program = Start("shell");
-        await program.StandardInput.WriteLineAsync("New-ConsulPetSet consul -Replicas 1 -Wait | ForEach-Object { 'ready' }");
-        while (await program.StandardOutput.ReadLineAsync() is { } line && !line.EndsWith("ready", StringComparison.Ordinal)) { }
+        await program.StandardInput.WriteLineAsync(
+            "New-ConsulPetSet consul -Replicas 1 -Wait | ForEach-Object { 'ready' }"
+        );
+        while (
+            await program.StandardOutput.ReadLineAsync() is { } line
+            && !line.EndsWith("ready", StringComparison.Ordinal)
+        ) { }
 
         Process.Start("kill", ["-INT", $"{program.Id}"]).Dispose();
         await program.StandardInput.WriteLineAsync("(Get-ConsulPet).RaftRole; exit 3");
@@ -53,7 +59,10 @@ public sealed class SandboxProgramTests : IDisposable
         using var finder = new ConsulFinder(ConsulSearch.OfMachine());
         ConsulBinary consul = await finder.FindAsync(CancellationToken.None);
         string configuration = new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
-        var start = new ProcessStartInfo("dotnet", ["run", "--no-build", "-c", configuration, "--project", Project, "--", "shell", "--consul", consul.Path])
+        var start = new ProcessStartInfo(
+            "dotnet",
+            ["run", "--no-build", "-c", configuration, "--project", Project, "--", "shell", "--consul", consul.Path]
+        )
         {
             WorkingDirectory = folder,
             RedirectStandardInput = true,
@@ -66,11 +75,15 @@ public sealed class SandboxProgramTests : IDisposable
         using Process program = Process.Start(start)!;
         await program.StandardInput.WriteLineAsync(
             "$null = New-ConsulPetSet consul -Replicas 1 -Image hashicorp/consul:1.21.99; "
-                + "foreach ($try in 1..300) { if ((Get-ConsulPetSet).Message -match 'pull') { \"in $PWD.\"; break }; Start-Sleep 0.2 }; "
-                + "$PSDefaultParameterValues['Update-ConsulPetSet:SnapshotPath', 'Restore-ConsulSnapshot:PreviousPath'] -join ' and '; exit"
+                + "foreach ($try in 1..300) { if ((Get-ConsulPetSet).Message -match 'pull') { \"in $PWD.\"; "
+                + "break }; Start-Sleep 0.2 }; $PSDefaultParameterValues['Update-ConsulPetSet:SnapshotPath', "
+                + "'Restore-ConsulSnapshot:PreviousPath'] -join ' and '; exit"
         );
         program.StandardInput.Close();
-        string[] text = await Task.WhenAll(program.StandardOutput.ReadToEndAsync(), program.StandardError.ReadToEndAsync());
+        string[] text = await Task.WhenAll(
+            program.StandardOutput.ReadToEndAsync(),
+            program.StandardError.ReadToEndAsync()
+        );
         await program.WaitForExitAsync();
         Assert.Multiple(
             () => Assert.Contains($"in {folder}.", text[0], StringComparison.Ordinal),
@@ -85,11 +98,16 @@ public sealed class SandboxProgramTests : IDisposable
     public async Task The_first_build_is_announced_in_a_terminal()
     {
         string command = $"dotnet msbuild '{Project}' -v:q -tl:off -t:AnnounceFirstBuild -p:OutDir='{folder}/'";
-        string output = await ExternalProgram.RunAsync("script", ["-qec", command, "/dev/null"], CancellationToken.None);
+        string output = await ExternalProgram.RunAsync(
+            "script",
+            ["-qec", command, "/dev/null"],
+            CancellationToken.None
+        );
         Assert.Contains("Building ConsulPets", output, StringComparison.Ordinal);
     }
 
-    private void AssertEverythingIsRemoved() => Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(Data, "consulpets")));
+    private void AssertEverythingIsRemoved() =>
+        Assert.Empty(Directory.GetFileSystemEntries(Path.Combine(Data, "consulpets")));
 
     private Process Start(params string[] arguments)
     {

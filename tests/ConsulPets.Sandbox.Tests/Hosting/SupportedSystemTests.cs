@@ -12,7 +12,10 @@ public sealed class SupportedSystemTests
     public async Task A_command_does_not_start_without_Linux(string system, string advice)
     {
         PlatformNotSupportedException failure = await Assert.ThrowsAsync<PlatformNotSupportedException>(() =>
-            SupportedSystem.RunAsync(static () => throw new InvalidOperationException("The command started."), OSPlatform.Create(system).Equals)
+            SupportedSystem.RunAsync(
+                static () => throw new InvalidOperationException("The command started."),
+                OSPlatform.Create(system).Equals
+            )
         );
         Assert.Contains(advice, failure.Message, StringComparison.Ordinal);
     }

@@ -11,7 +11,11 @@ public sealed class ObjectPatchTests
     [InlineData("""{"a":{"b":"c","d":"e"}}""", """{"a":{"b":null,"f":1}}""", """{"a":{"d":"e","f":1}}""")]
     [InlineData("""{"a":[{"b":"c"}]}""", """{"a":[1]}""", """{"a":[1]}""")]
     [InlineData("""{"a":"b"}""", """{"a":{"b":{"c":null}}}""", """{"a":{"b":{}}}""")]
-    [InlineData("""{"env":[{"name":"A"}]}""", """{"env":[{"name":"B"}],"$patch":"replace"}""", """{"env":[{"name":"B"}],"$patch":"replace"}""")]
+    [InlineData(
+        """{"env":[{"name":"A"}]}""",
+        """{"env":[{"name":"B"}],"$patch":"replace"}""",
+        """{"env":[{"name":"B"}],"$patch":"replace"}"""
+    )]
     public void A_merge_patch_merges_objects_and_replaces_lists(string target, string patch, string expected) =>
         Check(target, patch, expected, isStrategic: false);
 
@@ -21,7 +25,11 @@ public sealed class ObjectPatchTests
         """{"env":[{"name":"A","value":"2"}]}""",
         """{"env":[{"name":"A","value":"2"},{"name":"B"}]}"""
     )]
-    [InlineData("""{"env":[{"name":"A"},{"name":"B"}]}""", """{"env":[{"name":"A","$patch":"delete"}]}""", """{"env":[{"name":"B"}]}""")]
+    [InlineData(
+        """{"env":[{"name":"A"},{"name":"B"}]}""",
+        """{"env":[{"name":"A","$patch":"delete"}]}""",
+        """{"env":[{"name":"B"}]}"""
+    )]
     [InlineData(
         """{"env":[{"name":"A"},{"name":"C"}]}""",
         """{"env":[{"name":"A"},{"name":"B"},{"name":"C"}]}""",
@@ -42,8 +50,16 @@ public sealed class ObjectPatchTests
         """{"ports":[{"port":1,"protocol":"TCP"},{"port":1,"protocol":"UDP"}]}""",
         """{"ports":[{"port":1,"protocol":"TCP"},{"port":1,"protocol":"UDP"}]}"""
     )]
-    [InlineData("""{"finalizers":["a","b"]}""", """{"$deleteFromPrimitiveList/finalizers":["a"],"finalizers":["c","b"]}""", """{"finalizers":["c","b"]}""")]
-    [InlineData("""{"x":{"type":"A","a":1}}""", """{"x":{"$retainKeys":["type"],"type":"B"}}""", """{"x":{"type":"B"}}""")]
+    [InlineData(
+        """{"finalizers":["a","b"]}""",
+        """{"$deleteFromPrimitiveList/finalizers":["a"],"finalizers":["c","b"]}""",
+        """{"finalizers":["c","b"]}"""
+    )]
+    [InlineData(
+        """{"x":{"type":"A","a":1}}""",
+        """{"x":{"$retainKeys":["type"],"type":"B"}}""",
+        """{"x":{"type":"B"}}"""
+    )]
     [InlineData("""{"x":{"a":1}}""", """{"x":{"$patch":"replace","b":1}}""", """{"x":{"b":1}}""")]
     [InlineData("""{"args":["a","b"]}""", """{"args":["c"]}""", """{"args":["c"]}""")]
     public void A_strategic_merge_patch_also_merges_lists_with_keys(string target, string patch, string expected) =>
@@ -51,7 +67,9 @@ public sealed class ObjectPatchTests
 
     private static void Check(string target, string patch, string expected, bool isStrategic)
     {
-        string result = ObjectPatch.Apply(JsonNode.Parse(target)!.AsObject(), JsonNode.Parse(patch)!.AsObject(), isStrategic).ToJsonString();
+        string result = ObjectPatch
+            .Apply(JsonNode.Parse(target)!.AsObject(), JsonNode.Parse(patch)!.AsObject(), isStrategic)
+            .ToJsonString();
         Assert.True(JsonNode.DeepEquals(JsonNode.Parse(expected), JsonNode.Parse(result)), result);
     }
 }

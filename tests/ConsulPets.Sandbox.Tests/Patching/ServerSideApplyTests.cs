@@ -17,14 +17,22 @@ public sealed class ServerSideApplyTests
     private readonly ObjectRegistry registry = new(new ObjectStore(), TimeProvider.System);
 
     public ServerSideApplyTests() =>
-        registry.Create(ResourceKinds.Namespaces, "", new JsonObject { ["metadata"] = new JsonObject { ["name"] = "one" } }, new WriteRequest());
+        registry.Create(
+            ResourceKinds.Namespaces,
+            "",
+            new JsonObject { ["metadata"] = new JsonObject { ["name"] = "one" } },
+            new WriteRequest()
+        );
 
     [Fact]
     public void The_record_has_the_format_that_kubectl_reads()
     {
         JsonObject entry = Apply("gitops", Service).Items("metadata", "managedFields").Single();
 
-        Assert.Equal(("gitops", "Apply", "v1"), (entry.Text("manager"), entry.Text("operation"), entry.Text("apiVersion")));
+        Assert.Equal(
+            ("gitops", "Apply", "v1"),
+            (entry.Text("manager"), entry.Text("operation"), entry.Text("apiVersion"))
+        );
         AssertSame(
             """
             {"f:metadata":{"f:labels":{"f:app":{}}},
@@ -39,7 +47,10 @@ public sealed class ServerSideApplyTests
     {
         JsonObject first = Apply("gitops", Service);
 
-        Assert.Equal(first.Text("metadata", "resourceVersion"), Apply("gitops", Service).Text("metadata", "resourceVersion"));
+        Assert.Equal(
+            first.Text("metadata", "resourceVersion"),
+            Apply("gitops", Service).Text("metadata", "resourceVersion")
+        );
     }
 
     [Fact]
@@ -91,11 +102,18 @@ public sealed class ServerSideApplyTests
     [Fact]
     public void A_field_that_is_no_longer_applied_is_removed_unless_another_manager_owns_it()
     {
-        const string labels = """{"apiVersion":"v1","kind":"Service","metadata":{"name":"web","labels":{"a":"1"},"finalizers":["a/b"]}}""";
+        const string labels =
+            """{"apiVersion":"v1","kind":"Service","metadata":{"name":"web","labels":{"a":"1"},"finalizers":["a/b"]}}""";
         Apply("gitops", Service);
-        Apply("other", labels.Replace("\"a\":\"1\"", "\"a\":\"1\",\"b\":\"1\",\"app\":\"web\"", StringComparison.Ordinal));
+        Apply(
+            "other",
+            labels.Replace("\"a\":\"1\"", "\"a\":\"1\",\"b\":\"1\",\"app\":\"web\"", StringComparison.Ordinal)
+        );
 
-        JsonObject live = Apply("other", labels.Replace(",\"finalizers\":[\"a/b\"]", string.Empty, StringComparison.Ordinal));
+        JsonObject live = Apply(
+            "other",
+            labels.Replace(",\"finalizers\":[\"a/b\"]", string.Empty, StringComparison.Ordinal)
+        );
 
         AssertSame("""{"app":"web","a":"1"}""", live.At("metadata", "labels"));
         Assert.Null(live.At("metadata", "finalizers"));
@@ -108,7 +126,14 @@ public sealed class ServerSideApplyTests
             {"apiVersion":"apps/v1","kind":"StatefulSet","metadata":{"name":"db"},"spec":{"selector":{"matchLabels":{"a":"b"}},
             "template":{"metadata":{"labels":{"a":"b"}},"spec":{"containers":[{"name":"main","image":"x"REST]}}}}
             """;
-        Apply("gitops", set.Replace("REST", ""","readinessProbe":{"httpGet":{"port":80}}},{"name":"side","image":"x"}""", StringComparison.Ordinal));
+        Apply(
+            "gitops",
+            set.Replace(
+                "REST",
+                ""","readinessProbe":{"httpGet":{"port":80}}},{"name":"side","image":"x"}""",
+                StringComparison.Ordinal
+            )
+        );
 
         JsonObject live = Apply("gitops", set.Replace("REST", "}", StringComparison.Ordinal));
 
@@ -123,7 +148,8 @@ public sealed class ServerSideApplyTests
 
         JsonObject live = Update("human", static json => json["metadata"]!["labels"]!["app"] = "db");
 
-        JsonObject entry = live.Items("metadata", "managedFields").Single(static entry => entry.Text("manager") == "human");
+        JsonObject entry = live.Items("metadata", "managedFields")
+            .Single(static entry => entry.Text("manager") == "human");
         AssertSame("""{"f:metadata":{"f:labels":{"f:app":{}}}}""", entry["fieldsV1"]);
         Assert.Equal(["human"], Owners(live, "f:labels"));
     }
@@ -151,7 +177,8 @@ public sealed class ServerSideApplyTests
         Assert.Equal(["kubectl"], Owners(live, "f:ports"));
     }
 
-    private static string Changed(string port) => Service.Replace("\"targetPort\":8500", $"\"targetPort\":{port}", StringComparison.Ordinal);
+    private static string Changed(string port) =>
+        Service.Replace("\"targetPort\":8500", $"\"targetPort\":{port}", StringComparison.Ordinal);
 
     private static IEnumerable<string?> Owners(JsonObject live, string field) =>
         live.Items("metadata", "managedFields")
@@ -171,7 +198,9 @@ public sealed class ServerSideApplyTests
         var request = new WriteRequest(manager, OwnsFieldRecord: true);
         return registry.Find(kind, "one", name) is null
             ? registry.Create(kind, "one", ServerSideApply.Apply(null, json, write, isForced), request).Json
-            : registry.Update(kind, "one", name, live => ServerSideApply.Apply(live, json, write, isForced), request).Json;
+            : registry
+                .Update(kind, "one", name, live => ServerSideApply.Apply(live, json, write, isForced), request)
+                .Json;
     }
 
     private JsonObject Update(string manager, Action<JsonObject> change) =>

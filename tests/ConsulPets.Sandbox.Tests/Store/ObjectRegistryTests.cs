@@ -9,12 +9,15 @@ public sealed class ObjectRegistryTests
     private static readonly WriteRequest Write = new("test");
     private readonly ObjectRegistry registry = new(new ObjectStore(), TimeProvider.System);
 
-    public ObjectRegistryTests() => registry.Create(ResourceKinds.Namespaces, "", Json("""{"metadata":{"name":"one"}}"""), Write);
+    public ObjectRegistryTests() =>
+        registry.Create(ResourceKinds.Namespaces, "", Json("""{"metadata":{"name":"one"}}"""), Write);
 
     [Fact]
     public void The_server_sets_the_identity_of_a_new_object()
     {
-        JsonObject sent = Service("""{"uid":"mine","resourceVersion":"7","creationTimestamp":"2000-01-01T00:00:00Z"}""");
+        JsonObject sent = Service(
+            """{"uid":"mine","resourceVersion":"7","creationTimestamp":"2000-01-01T00:00:00Z"}"""
+        );
         StoredObject made = registry.Create(ResourceKinds.Services, "one", sent, Write);
         Assert.NotEqual("mine", made.Uid);
         Assert.Equal(36, made.Uid.Length);
@@ -28,16 +31,27 @@ public sealed class ObjectRegistryTests
     {
         JsonObject json = Service("""{"generateName":"web-"}""");
         json["metadata"]!.AsObject().Remove("name");
-        Assert.Matches("^web-[bcdfghjklmnpqrstvwxz2-9]{5}$", registry.Create(ResourceKinds.Services, "one", json, Write).Name);
+        Assert.Matches(
+            "^web-[bcdfghjklmnpqrstvwxz2-9]{5}$",
+            registry.Create(ResourceKinds.Services, "one", json, Write).Name
+        );
     }
 
     [Theory]
     [InlineData("one", "there", 409, "AlreadyExists", "services \"there\" already exists")]
     [InlineData("none", "new", 404, "NotFound", "namespaces \"none\" not found")]
-    public void Errors_match_those_of_Kubernetes(string namespaceName, string name, int code, string reason, string message)
+    public void Errors_match_those_of_Kubernetes(
+        string namespaceName,
+        string name,
+        int code,
+        string reason,
+        string message
+    )
     {
         registry.Create(ResourceKinds.Services, "one", Service(name: "there"), Write);
-        ApiException refusal = Assert.Throws<ApiException>(() => registry.Create(ResourceKinds.Services, namespaceName, Service(name: name), Write));
+        ApiException refusal = Assert.Throws<ApiException>(() =>
+            registry.Create(ResourceKinds.Services, namespaceName, Service(name: name), Write)
+        );
         Assert.Equal((code, reason, message), (refusal.Code, refusal.Reason, refusal.Message));
     }
 
@@ -100,10 +114,15 @@ public sealed class ObjectRegistryTests
     {
         JsonObject seen = Make().Copy();
         Change(static json => json["spec"]!["replicas"] = 5);
-        void Replace() => registry.Update(ResourceKinds.StatefulSets, "one", "s", _ => (JsonObject)seen.DeepClone(), Write);
+        void Replace() =>
+            registry.Update(ResourceKinds.StatefulSets, "one", "s", _ => (JsonObject)seen.DeepClone(), Write);
         ApiException refusal = Assert.Throws<ApiException>(Replace);
         Assert.Equal((409, "Conflict"), (refusal.Code, refusal.Reason));
-        Assert.Contains("the object has been modified; please apply your changes to the latest version", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "the object has been modified; please apply your changes to the latest version",
+            refusal.Message,
+            StringComparison.Ordinal
+        );
 
         // Without a version, the writer replaces any version.
         seen["metadata"]!.AsObject().Remove("resourceVersion");
@@ -115,9 +134,15 @@ public sealed class ObjectRegistryTests
     public void A_deletion_with_another_ID_or_version_is_refused()
     {
         Make();
-        foreach (DeleteRequest request in (DeleteRequest[])[new DeleteRequest(Uid: "other"), new DeleteRequest(ResourceVersion: "1")])
+        foreach (
+            DeleteRequest request in (DeleteRequest[])
+                [new DeleteRequest(Uid: "other"), new DeleteRequest(ResourceVersion: "1")]
+        )
         {
-            Assert.Equal(409, Assert.Throws<ApiException>(() => registry.Delete(ResourceKinds.StatefulSets, "one", "s", request)).Code);
+            Assert.Equal(
+                409,
+                Assert.Throws<ApiException>(() => registry.Delete(ResourceKinds.StatefulSets, "one", "s", request)).Code
+            );
         }
 
         Assert.NotNull(registry.Find(ResourceKinds.StatefulSets, "one", "s"));
@@ -143,9 +168,15 @@ public sealed class ObjectRegistryTests
     {
         Pod();
         Assert.False(registry.Delete(ResourceKinds.Pods, "one", "p", new DeleteRequest(asked)).IsGone);
-        Assert.Equal(expected, registry.Find(ResourceKinds.Pods, "one", "p")!.Json.Number("metadata", "deletionGracePeriodSeconds"));
+        Assert.Equal(
+            expected,
+            registry.Find(ResourceKinds.Pods, "one", "p")!.Json.Number("metadata", "deletionGracePeriodSeconds")
+        );
         registry.Delete(ResourceKinds.Pods, "one", "p", new DeleteRequest(60));
-        Assert.Equal(expected, registry.Find(ResourceKinds.Pods, "one", "p")!.Json.Number("metadata", "deletionGracePeriodSeconds"));
+        Assert.Equal(
+            expected,
+            registry.Find(ResourceKinds.Pods, "one", "p")!.Json.Number("metadata", "deletionGracePeriodSeconds")
+        );
         Assert.True(registry.Delete(ResourceKinds.Pods, "one", "p", new DeleteRequest(0)).IsGone);
         Assert.Null(registry.Find(ResourceKinds.Pods, "one", "p"));
     }
@@ -156,7 +187,9 @@ public sealed class ObjectRegistryTests
     public void A_propagation_policy_keeps_the_owner(string propagation, string finalizer)
     {
         Make();
-        Assert.False(registry.Delete(ResourceKinds.StatefulSets, "one", "s", new DeleteRequest(Propagation: propagation)).IsGone);
+        Assert.False(
+            registry.Delete(ResourceKinds.StatefulSets, "one", "s", new DeleteRequest(Propagation: propagation)).IsGone
+        );
         Assert.Equal([finalizer], Get().Json.Texts("metadata", "finalizers"));
     }
 
@@ -165,8 +198,13 @@ public sealed class ObjectRegistryTests
     {
         registry.Delete(ResourceKinds.Namespaces, "", "one", new DeleteRequest());
         Assert.Equal("Terminating", registry.Find(ResourceKinds.Namespaces, "", "one")!.Json.Text("status", "phase"));
-        ApiException refusal = Assert.Throws<ApiException>(() => registry.Create(ResourceKinds.Services, "one", Service(), Write));
-        Assert.Equal("services \"s\" is forbidden: unable to create new content in namespace one because it is being terminated", refusal.Message);
+        ApiException refusal = Assert.Throws<ApiException>(() =>
+            registry.Create(ResourceKinds.Services, "one", Service(), Write)
+        );
+        Assert.Equal(
+            "services \"s\" is forbidden: unable to create new content in namespace one because it is being terminated",
+            refusal.Message
+        );
     }
 
     private static JsonObject Json(string text) => JsonNode.Parse(text)!.AsObject();
@@ -211,7 +249,9 @@ public sealed class ObjectRegistryTests
         registry.Create(
             ResourceKinds.Pods,
             "one",
-            Json("""{"metadata":{"name":"p"},"spec":{"nodeName":"n","terminationGracePeriodSeconds":12,"containers":[{"name":"c","image":"i"}]}}"""),
+            Json(
+                """{"metadata":{"name":"p"},"spec":{"nodeName":"n","terminationGracePeriodSeconds":12,"containers":[{"name":"c","image":"i"}]}}"""
+            ),
             Write
         );
 }

@@ -39,8 +39,14 @@ public sealed class ObjectStoreTests
             Write(name, "one");
         }
 
-        Assert.Equal(["one/a", "one/b", "one/c", "two/a", "two/b", "two/c"], store.List("", "pods").Items.Select(static item => item.Key.ToString()));
-        Assert.Equal(["two/a", "two/b", "two/c"], store.List("", "pods", "two").Items.Select(static item => item.Key.ToString()));
+        Assert.Equal(
+            ["one/a", "one/b", "one/c", "two/a", "two/b", "two/c"],
+            store.List("", "pods").Items.Select(static item => item.Key.ToString())
+        );
+        Assert.Equal(
+            ["two/a", "two/b", "two/c"],
+            store.List("", "pods", "two").Items.Select(static item => item.Key.ToString())
+        );
         Assert.Empty(store.List("apps", "statefulsets").Items);
     }
 
@@ -141,5 +147,6 @@ public sealed class ObjectStoreTests
 
     private static JsonObject Json(string name) => new() { ["metadata"] = new JsonObject { ["name"] = name } };
 
-    private StoredObject Write(string name, string namespaceName = "one") => store.Write(new ObjectKey("", "pods", namespaceName, name), null, Json(name))!;
+    private StoredObject Write(string name, string namespaceName = "one") =>
+        store.Write(new ObjectKey("", "pods", namespaceName, name), null, Json(name))!;
 }

@@ -17,7 +17,10 @@ public sealed class PodStreamTests
         api.CreatePod("consul-0");
         byte[] sent = new byte[3_000_000];
         new Random(1).NextBytes(sent);
-        using WebSocket socket = await api.ConnectAsync($"{Pod}/exec?command=sh&command=-c&command=cat%3Bexit+3&stdin=true&stdout=true", "v5.channel.k8s.io");
+        using WebSocket socket = await api.ConnectAsync(
+            $"{Pod}/exec?command=sh&command=-c&command=cat%3Bexit+3&stdin=true&stdout=true",
+            "v5.channel.k8s.io"
+        );
         Task<(byte[] Output, string Result)> answer = ReadAsync(socket);
         foreach (byte[] part in sent.Chunk(100_000))
         {
@@ -112,7 +115,9 @@ public sealed class PodStreamTests
 
     private static async Task SendAnswerAsync(NetworkStream connection, byte[] block, int megabytes)
     {
-        await connection.WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 200 OK\r\nContent-Length: {(long)megabytes * block.Length}\r\n\r\n"));
+        await connection.WriteAsync(
+            Encoding.ASCII.GetBytes($"HTTP/1.1 200 OK\r\nContent-Length: {(long)megabytes * block.Length}\r\n\r\n")
+        );
         for (int megabyte = 0; megabyte < megabytes; megabyte++)
         {
             await connection.WriteAsync(new byte[block.Length]);
@@ -120,7 +125,12 @@ public sealed class PodStreamTests
     }
 
     private static Task SendAsync(WebSocket socket, byte channel, byte[] data) =>
-        socket.SendAsync((byte[])[channel, .. data], WebSocketMessageType.Binary, endOfMessage: true, CancellationToken.None);
+        socket.SendAsync(
+            (byte[])[channel, .. data],
+            WebSocketMessageType.Binary,
+            endOfMessage: true,
+            CancellationToken.None
+        );
 
     // Returns the text of the output channel and of the result channel.
     private static async Task<(byte[] Output, string Result)> ReadAsync(WebSocket socket, int data = 1, int errors = 3)
@@ -128,7 +138,10 @@ public sealed class PodStreamTests
         var channels = new Dictionary<int, MemoryStream> { [data] = new(), [errors] = new() };
         byte[] buffer = new byte[64 * 1024];
         int channel = -1;
-        while (await socket.ReceiveAsync(buffer.AsMemory(), CancellationToken.None) is { MessageType: WebSocketMessageType.Binary } part)
+        while (
+            await socket.ReceiveAsync(buffer.AsMemory(), CancellationToken.None)
+                is { MessageType: WebSocketMessageType.Binary } part
+        )
         {
             int start = channel < 0 ? 1 : 0;
             channel = channel < 0 ? buffer[0] : channel;

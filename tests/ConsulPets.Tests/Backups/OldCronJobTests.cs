@@ -3,7 +3,9 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Tests.Backups;
 
-/// <summary>The check Backups for CronJobs whose temporary server can connect to the Vault of the service mesh.</summary>
+/// <summary>
+/// The check Backups for CronJobs whose temporary server can connect to the Vault of the service mesh.
+/// </summary>
 public sealed class OldCronJobTests : Operations.RevisionsTest
 {
     private const string Configuration = ".*/v1/connect/ca/configuration";
@@ -14,7 +16,12 @@ public sealed class OldCronJobTests : Operations.RevisionsTest
     public override async Task InitializeAsync()
     {
         await base.InitializeAsync();
-        Server.On("GET", "/apis/batch/v1", 200, """{"resources":[{"name":"cronjobs","kind":"CronJob","namespaced":true}]}""");
+        Server.On(
+            "GET",
+            "/apis/batch/v1",
+            200,
+            """{"resources":[{"name":"cronjobs","kind":"CronJob","namespaced":true}]}"""
+        );
         Set.PutSecret("backups", "RCLONE_CONFIG_SAFE_TYPE", "s3");
         UseCA("vault", WithToken);
     }
@@ -42,18 +49,34 @@ public sealed class OldCronJobTests : Operations.RevisionsTest
 
     [Theory]
     [InlineData("vault", """ "Address":"HTTP://10.0.0.9","Token":"t" """, true)]
-    [InlineData("vault", $$$"""{{{Http}}},"AuthMethod":{"Type":"approle","Params":{"role_id":"r","secret_id":"s"} }""", true)]
-    [InlineData("vault", $$$"""{{{Http}}},"auth_method":{"type":"kubernetes","params":{"role":"r","jwt":"j"} }""", true)]
+    [InlineData(
+        "vault",
+        $$$"""{{{Http}}},"AuthMethod":{"Type":"approle","Params":{"role_id":"r","secret_id":"s"} }""",
+        true
+    )]
+    [InlineData(
+        "vault",
+        $$$"""{{{Http}}},"auth_method":{"type":"kubernetes","params":{"role":"r","jwt":"j"} }""",
+        true
+    )]
     [InlineData("vault", $$$"""{{{Http}}},"AuthMethod":{"Type":"aws"}""", true)]
     [InlineData("vault", $$$"""{{{Http}}},"auth_method":{"type":"kubernetes","params":{"role":"r"} }""", false)]
-    [InlineData("vault", $$$"""{{{Http}}},"AuthMethod":{"Type":"approle","Params":{"role_id_file_path":"/run/secrets/r"} }""", false)]
+    [InlineData(
+        "vault",
+        $$$"""{{{Http}}},"AuthMethod":{"Type":"approle","Params":{"role_id_file_path":"/run/secrets/r"} }""",
+        false
+    )]
     [InlineData("vault", $$"""{{WithToken}},"CAFile":"" """, true)]
     [InlineData("vault", $$"""{{WithToken}},"CAFile":"/consul/vault-ca/tls.crt" """, false)]
     [InlineData("vault", """ "Address":"https://vault.vault:8200","Token":"t" """, false)]
     [InlineData("vault", """ "Address":"http://127.0.0.1:8200","Token":"t" """, false)]
     [InlineData("consul", WithToken, false)]
     [InlineData("aws-pca", "", false)]
-    public void Check_warns_only_if_the_temporary_server_can_log_in_to_Vault(string provider, string settings, bool warns)
+    public void Check_warns_only_if_the_temporary_server_can_log_in_to_Vault(
+        string provider,
+        string settings,
+        bool warns
+    )
     {
         AddCronJob();
         UseCA(provider, settings);
@@ -85,7 +108,12 @@ public sealed class OldCronJobTests : Operations.RevisionsTest
     public void CronJob_from_Git_is_not_left_as_it_is_if_it_can_harm_Vault()
     {
         AddCronJob();
-        Server.On("GET", "/apis/argoproj.io/v1alpha1", 200, """{"resources":[{"name":"applications","kind":"Application","namespaced":true}]}""");
+        Server.On(
+            "GET",
+            "/apis/argoproj.io/v1alpha1",
+            200,
+            """{"resources":[{"name":"applications","kind":"Application","namespaced":true}]}"""
+        );
         const string Application = """
             {
               "metadata": {"name":"shop","namespace":"argocd","managedFields":[{"manager":"argocd-application-controller"}]},
@@ -110,16 +138,23 @@ public sealed class OldCronJobTests : Operations.RevisionsTest
     private void AddCronJob(string recording = "0.5/backup.json", string? image = null)
     {
         JsonNode stored = JsonNode.Parse(File.ReadAllText(Repository.PathOf("tests", "released", recording)))!;
-        JsonObject job = stored["before"]!.AsArray().Single(static item => (string?)item!["kind"] == "CronJob")!.DeepClone().AsObject();
+        JsonObject job = stored["before"]!
+            .AsArray()
+            .Single(static item => (string?)item!["kind"] == "CronJob")!
+            .DeepClone()
+            .AsObject();
         job["apiVersion"] = "batch/v1";
         job["metadata"]!["namespace"] = "default";
         job["spec"]!["schedule"] = "17 * * * *";
-        Containers(job).First()["image"] = image ?? (string?)Set.Workload["spec"]!["template"]!["spec"]!["containers"]![0]!["image"];
+        Containers(job).First()["image"] = image
+            ?? (string?)Set.Workload["spec"]!["template"]!["spec"]!["containers"]![0]!["image"];
         Set.Cluster.Put("cronjobs", job);
     }
 
     private static IEnumerable<JsonNode> Containers(JsonObject job) =>
-        ((string[])["initContainers", "containers"]).SelectMany(list => job["spec"]!["jobTemplate"]!["spec"]!["template"]!["spec"]![list]?.AsArray() ?? [])!;
+        ((string[])["initContainers", "containers"]).SelectMany(list =>
+            job["spec"]!["jobTemplate"]!["spec"]!["template"]!["spec"]![list]?.AsArray() ?? []
+        )!;
 
     private string Schedule()
     {
@@ -133,8 +168,14 @@ public sealed class OldCronJobTests : Operations.RevisionsTest
 
     private (string Result, string Detail, string? Fix) Check()
     {
-        PSObject check = Assert.Single(Shell.Ok("Test-ConsulPetSet consul @kube | Where-Object Name -eq Backups").Output);
-        return ((string)check.Properties["Result"].Value, (string)check.Properties["Detail"].Value, (string?)check.Properties["Fix"].Value);
+        PSObject check = Assert.Single(
+            Shell.Ok("Test-ConsulPetSet consul @kube | Where-Object Name -eq Backups").Output
+        );
+        return (
+            (string)check.Properties["Result"].Value,
+            (string)check.Properties["Detail"].Value,
+            (string?)check.Properties["Fix"].Value
+        );
     }
 
     private void AssertNoQuestionToConsul()
@@ -143,6 +184,8 @@ public sealed class OldCronJobTests : Operations.RevisionsTest
         Assert.DoesNotContain(Harm, Check().Detail, StringComparison.Ordinal);
         int before = Server.Requests.Count;
         Check();
-        Assert.DoesNotContain(Server.Requests.Skip(before), static request => request.Path.EndsWith("ca/configuration", StringComparison.Ordinal));
+        Assert.DoesNotContain(Server.Requests.Skip(before), static request =>
+            request.Path.EndsWith("ca/configuration", StringComparison.Ordinal)
+        );
     }
 }

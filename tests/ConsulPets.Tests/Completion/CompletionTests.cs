@@ -64,13 +64,20 @@ public sealed class CompletionTests : FakeShellTest
     [InlineData("Test-ConsulUpgrade consul -Image ./")]
     [InlineData("Invoke-ConsulApi ./")]
     public void File_names_are_not_offered_for_other_values(string line) =>
-        Assert.Empty(Shell.Complete(line.Insert(line.IndexOf(' ', StringComparison.Ordinal), $" -KubeConfig '{Server.KubeConfig}'")));
+        Assert.Empty(
+            Shell.Complete(
+                line.Insert(line.IndexOf(' ', StringComparison.Ordinal), $" -KubeConfig '{Server.KubeConfig}'")
+            )
+        );
 
     // On a busy machine, the first answer can be too late for the first attempt.
     private void AssertCompletes(string line, params string[] expected)
     {
         string[] completed = [];
-        SpinWait.SpinUntil(() => (completed = Shell.Complete(line)).Length > 0 || expected.Length == 0, TimeSpan.FromSeconds(10));
+        SpinWait.SpinUntil(
+            () => (completed = Shell.Complete(line)).Length > 0 || expected.Length == 0,
+            TimeSpan.FromSeconds(10)
+        );
         Assert.Equal(expected, completed);
     }
 }

@@ -5,7 +5,8 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Tests.Contract;
 
 /// <summary>Rules for all cmdlets.</summary>
-public sealed class CmdletContractTests(CmdletContractTests.Session session) : IClassFixture<CmdletContractTests.Session>
+public sealed class CmdletContractTests(CmdletContractTests.Session session)
+    : IClassFixture<CmdletContractTests.Session>
 {
     private static readonly string[] Changing =
     [
@@ -79,7 +80,10 @@ public sealed class CmdletContractTests(CmdletContractTests.Session session) : I
             typeof(VerbsSecurity),
             typeof(VerbsOther),
         ];
-        Assert.Contains(cmdlet.Verb, groups.SelectMany(static group => group.GetFields()).Select(static field => field.GetValue(null)));
+        Assert.Contains(
+            cmdlet.Verb,
+            groups.SelectMany(static group => group.GetFields()).Select(static field => field.GetValue(null))
+        );
         Assert.DoesNotMatch("[^s]s$", cmdlet.Noun);
         Assert.Equal($"{cmdlet.Verb}{cmdlet.Noun}Command", cmdlet.ImplementingType.Name);
         Assert.Equal("ConsulPets.Commands", cmdlet.ImplementingType.Namespace);
@@ -127,8 +131,14 @@ public sealed class CmdletContractTests(CmdletContractTests.Session session) : I
         });
         Assert.All(cmdlet.ParameterSets, static set =>
         {
-            CommandParameterInfo[] fromPipeline = [.. set.Parameters.Where(static parameter => parameter.ValueFromPipeline)];
-            Assert.True(fromPipeline.Length <= 1, $"{set.Name}: {string.Join(", ", fromPipeline.Select(static parameter => parameter.Name))}");
+            CommandParameterInfo[] fromPipeline =
+            [
+                .. set.Parameters.Where(static parameter => parameter.ValueFromPipeline),
+            ];
+            Assert.True(
+                fromPipeline.Length <= 1,
+                $"{set.Name}: {string.Join(", ", fromPipeline.Select(static parameter => parameter.Name))}"
+            );
         });
         if (cmdlet.Parameters.TryGetValue("Namespace", out ParameterMetadata? space))
         {
@@ -154,7 +164,9 @@ public sealed class CmdletContractTests(CmdletContractTests.Session session) : I
         PSObject[] described = Each((object)help.parameters.parameter);
         Assert.All(ExportedCommands.Parameters(name), parameter =>
         {
-            PSObject page = Assert.Single(described, candidate => candidate.Properties["name"].Value.ToString() == parameter.Name);
+            PSObject page = Assert.Single(described, candidate =>
+                candidate.Properties["name"].Value.ToString() == parameter.Name
+            );
             Assert.NotNull(page.Properties["description"]?.Value);
         });
         Assert.True(Each((object)help.examples.example).Length >= 2);
@@ -165,19 +177,25 @@ public sealed class CmdletContractTests(CmdletContractTests.Session session) : I
     {
         // PowerShell inspects all public types on import, before it can load the engine.
         Assembly assembly = ExportedCommands.Cmdlets[0].ImplementingType.Assembly;
-        Assert.DoesNotContain(assembly.GetExportedTypes(), static type => type.GetInterfaces().Append(type.BaseType ?? type).Any(NeedsEngine));
+        Assert.DoesNotContain(assembly.GetExportedTypes(), static type =>
+            type.GetInterfaces().Append(type.BaseType ?? type).Any(NeedsEngine)
+        );
     }
 
     [Fact]
     public void Virtual_methods_have_no_value_types_of_the_engine()
     {
         // On Windows, .NET loads these types together with their class, and so during the import.
-        const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+        const BindingFlags Declared =
+            BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
         Assert.Empty(
             from type in ExportedCommands.Cmdlets[0].ImplementingType.Assembly.GetExportedTypes()
             from method in type.GetMethods(Declared)
             where method.IsVirtual
-            from used in method.GetParameters().Select(static parameter => parameter.ParameterType).Append(method.ReturnType)
+            from used in method
+                .GetParameters()
+                .Select(static parameter => parameter.ParameterType)
+                .Append(method.ReturnType)
             where (used.GetElementType() ?? used) is { IsValueType: true } value && NeedsEngine(value)
             select $"{type.Name}.{method.Name}: {used.Name}"
         );
@@ -189,13 +207,21 @@ public sealed class CmdletContractTests(CmdletContractTests.Session session) : I
         string manifest = File.ReadAllText(Repository.Manifest);
         string version = Regex.Match(manifest, @"ModuleVersion\s*=\s*'([^']+)'").Groups[1].Value;
         Assert.Equal(version, ExportedCommands.Cmdlets[0].ImplementingType.Assembly.GetName().Version!.ToString(3));
-        Assert.Contains($"## [{version}]", File.ReadAllText(Repository.PathOf("CHANGELOG.md")), StringComparison.Ordinal);
+        Assert.Contains(
+            $"## [{version}]",
+            File.ReadAllText(Repository.PathOf("CHANGELOG.md")),
+            StringComparison.Ordinal
+        );
     }
 
-    private static bool NeedsEngine(Type type) => type.Assembly.GetName().Name == "ConsulPets.Engine" || type.GenericTypeArguments.Any(NeedsEngine);
+    private static bool NeedsEngine(Type type) =>
+        type.Assembly.GetName().Name == "ConsulPets.Engine" || type.GenericTypeArguments.Any(NeedsEngine);
 
     private static PSObject[] Each(object value) =>
-        [.. LanguagePrimitives.GetEnumerable(value)?.Cast<object>().Select(PSObject.AsPSObject) ?? [PSObject.AsPSObject(value)]];
+        [
+            .. LanguagePrimitives.GetEnumerable(value)?.Cast<object>().Select(PSObject.AsPSObject)
+                ?? [PSObject.AsPSObject(value)],
+        ];
 
     /// <summary>Each session reads the whole help file, so the tests share one.</summary>
     public sealed class Session : IDisposable

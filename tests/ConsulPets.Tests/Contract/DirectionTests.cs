@@ -23,7 +23,10 @@ public sealed partial class DirectionTests
     [Fact]
     public void Shared_folders_import_no_feature() =>
         Assert.All(Shared, static folder =>
-            Assert.True(!Imports[folder].Except(Shared).Any(), $"{folder} imports {string.Join(", ", Imports[folder].Except(Shared))}")
+            Assert.True(
+                !Imports[folder].Except(Shared).Any(),
+                $"{folder} imports {string.Join(", ", Imports[folder].Except(Shared))}"
+            )
         );
 
     [Fact]
@@ -45,6 +48,9 @@ public sealed partial class DirectionTests
             )
             .FirstOrDefault(static circle => circle is not null);
 
-    [GeneratedRegex(@"^using (?:static )?ConsulPets\.(?:Engine\.)?(?<folder>\w+)", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
+    [GeneratedRegex(
+        @"^using (?:static )?ConsulPets\.(?:Engine\.)?(?<folder>\w+)",
+        RegexOptions.CultureInvariant | RegexOptions.Multiline
+    )]
     private static partial Regex Import();
 }

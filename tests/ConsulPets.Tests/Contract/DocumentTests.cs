@@ -20,7 +20,11 @@ public sealed partial class DocumentTests
                 "tests/benchmarks/README.md",
                 "tests/cluster/README.md",
             };
-            foreach (string page in Directory.EnumerateFiles(Repository.PathOf("docs"), "*.md", SearchOption.AllDirectories).Order())
+            foreach (
+                string page in Directory
+                    .EnumerateFiles(Repository.PathOf("docs"), "*.md", SearchOption.AllDirectories)
+                    .Order()
+            )
             {
                 documents.Add(Path.GetRelativePath(Repository.Root, page));
             }
@@ -36,12 +40,22 @@ public sealed partial class DocumentTests
         foreach (Match block in PowerShellBlock().Matches(File.ReadAllText(Repository.PathOf(document))))
         {
             ScriptBlockAst script = Parser.ParseInput(block.Groups[1].Value, out _, out ParseError[] errors);
-            Assert.True(errors.Length == 0, $"{document}: {string.Join(", ", errors.Select(static error => error.Message))}\n{block.Value}");
-            foreach (CommandAst command in script.FindAll(static node => node is CommandAst, searchNestedScriptBlocks: true).Cast<CommandAst>())
+            Assert.True(
+                errors.Length == 0,
+                $"{document}: {string.Join(", ", errors.Select(static error => error.Message))}\n{block.Value}"
+            );
+            foreach (
+                CommandAst command in script
+                    .FindAll(static node => node is CommandAst, searchNestedScriptBlocks: true)
+                    .Cast<CommandAst>()
+            )
             {
                 if (
                     command.GetCommandName() is { } name
-                    && (name.Contains("Consul", StringComparison.Ordinal) || name.Contains("StalePet", StringComparison.Ordinal))
+                    && (
+                        name.Contains("Consul", StringComparison.Ordinal)
+                        || name.Contains("StalePet", StringComparison.Ordinal)
+                    )
                     && name.Contains('-', StringComparison.Ordinal)
                 )
                 {
@@ -50,7 +64,9 @@ public sealed partial class DocumentTests
                     Assert.All(command.CommandElements.OfType<CommandParameterAst>(), parameter =>
                         Assert.True(
                             cmdlet.Parameters.ContainsKey(parameter.ParameterName)
-                                || cmdlet.Parameters.Values.Any(known => known.Aliases.Contains(parameter.ParameterName, StringComparer.OrdinalIgnoreCase)),
+                                || cmdlet.Parameters.Values.Any(known =>
+                                    known.Aliases.Contains(parameter.ParameterName, StringComparer.OrdinalIgnoreCase)
+                                ),
                             $"{document}: {name} has no -{parameter.ParameterName}"
                         )
                     );
@@ -63,7 +79,10 @@ public sealed partial class DocumentTests
     public void Command_table_lists_all_cmdlets() =>
         Assert.Equal(
             ExportedCommands.Cmdlets.Select(static cmdlet => cmdlet.Name).Order(),
-            CmdletRow().Matches(File.ReadAllText(Repository.PathOf("docs", "commands.md"))).Select(static row => row.Groups[1].Value).Order()
+            CmdletRow()
+                .Matches(File.ReadAllText(Repository.PathOf("docs", "commands.md")))
+                .Select(static row => row.Groups[1].Value)
+                .Order()
         );
 
     // build.ps1 cuts longer release notes.
@@ -72,7 +91,9 @@ public sealed partial class DocumentTests
     {
         string[] releases = File.ReadAllText(Repository.PathOf("CHANGELOG.md")).Split("\n## ")[1..];
         Assert.NotEmpty(releases);
-        Assert.All(releases, static release => Assert.True(release.Length <= 10_000, $"{release.Split('\n')[0]} has {release.Length} characters"));
+        Assert.All(releases, static release =>
+            Assert.True(release.Length <= 10_000, $"{release.Split('\n')[0]} has {release.Length} characters")
+        );
     }
 
     [Fact]
@@ -86,7 +107,9 @@ public sealed partial class DocumentTests
         Assert.Equal(
             [image],
             pages
-                .SelectMany(static page => ConsulImage().Matches(SampleOutput().Replace(File.ReadAllText(page), string.Empty)))
+                .SelectMany(static page =>
+                    ConsulImage().Matches(SampleOutput().Replace(File.ReadAllText(page), string.Empty))
+                )
                 .Select(static match => match.Value)
                 .Distinct()
         );
@@ -96,9 +119,12 @@ public sealed partial class DocumentTests
     [MemberData(nameof(Documents))]
     public void Shell_examples_use_existing_paths(string document)
     {
-        IEnumerable<string> examples = ShellBlock().Matches(File.ReadAllText(Repository.PathOf(document))).Select(static block => block.Value);
-        Assert.All(examples.SelectMany(static example => RepositoryPath().Matches(example)).Select(static path => path.Value), path =>
-            Assert.True(Path.Exists(Repository.PathOf(path)), $"{document} uses {path}, which does not exist")
+        IEnumerable<string> examples = ShellBlock()
+            .Matches(File.ReadAllText(Repository.PathOf(document)))
+            .Select(static block => block.Value);
+        Assert.All(
+            examples.SelectMany(static example => RepositoryPath().Matches(example)).Select(static path => path.Value),
+            path => Assert.True(Path.Exists(Repository.PathOf(path)), $"{document} uses {path}, which does not exist")
         );
     }
 
@@ -109,9 +135,13 @@ public sealed partial class DocumentTests
         string file = Repository.PathOf(document);
         Assert.All(FileLink().Matches(File.ReadAllText(file)), link =>
         {
-            string target = link.Groups["file"].Length == 0 ? file : Path.Combine(Path.GetDirectoryName(file)!, link.Groups["file"].Value);
+            string target =
+                link.Groups["file"].Length == 0
+                    ? file
+                    : Path.Combine(Path.GetDirectoryName(file)!, link.Groups["file"].Value);
             Assert.True(
-                Path.Exists(target) && (!link.Groups["anchor"].Success || Anchors(target).Contains(link.Groups["anchor"].Value)),
+                Path.Exists(target)
+                    && (!link.Groups["anchor"].Success || Anchors(target).Contains(link.Groups["anchor"].Value)),
                 $"{document} links to {link.Value[1..]}, which is not there"
             );
         });
@@ -124,8 +154,15 @@ public sealed partial class DocumentTests
         IEnumerable<string> pages = Directory
             .EnumerateFiles(Repository.PathOf("docs"), "*.md")
             .Select(static page => Path.GetFileName(page))
-            .Concat(Directory.EnumerateFiles(Repository.PathOf("docs", "runbooks")).Select(static page => $"runbooks/{Path.GetFileName(page)}"));
-        Assert.Equal(["README.md"], pages.Except(FileLink().Matches(index).Select(static link => link.Groups["file"].Value)));
+            .Concat(
+                Directory
+                    .EnumerateFiles(Repository.PathOf("docs", "runbooks"))
+                    .Select(static page => $"runbooks/{Path.GetFileName(page)}")
+            );
+        Assert.Equal(
+            ["README.md"],
+            pages.Except(FileLink().Matches(index).Select(static link => link.Groups["file"].Value))
+        );
     }
 
     // GitHub derives the anchor of a heading in this way.
@@ -133,7 +170,11 @@ public sealed partial class DocumentTests
         Heading()
             .Matches(File.ReadAllText(page))
             .Select(static heading => heading.Groups[1].Value.Replace(' ', '-'))
-            .Select(static heading => string.Concat(heading.Where(static c => char.IsLetterOrDigit(c) || c is '-' or '_').Select(char.ToLowerInvariant)));
+            .Select(static heading =>
+                string.Concat(
+                    heading.Where(static c => char.IsLetterOrDigit(c) || c is '-' or '_').Select(char.ToLowerInvariant)
+                )
+            );
 
     [GeneratedRegex("^#+ (.+)$", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
     private static partial Regex Heading();
@@ -150,10 +191,16 @@ public sealed partial class DocumentTests
     [GeneratedRegex("```(?:sh|bash)\\n[\\s\\S]*?```", RegexOptions.CultureInvariant)]
     private static partial Regex ShellBlock();
 
-    [GeneratedRegex(@"(?<![\w/.~-])(?:src|tests|module|docs)/[\w./-]+|\bConsulPets\.sln\b", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        @"(?<![\w/.~-])(?:src|tests|module|docs)/[\w./-]+|\bConsulPets\.sln\b",
+        RegexOptions.CultureInvariant
+    )]
     private static partial Regex RepositoryPath();
 
-    [GeneratedRegex(@"^\| \[([A-Za-z]+-[A-Za-z]+)\]\(cmdlets/\1\.md\) \|", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
+    [GeneratedRegex(
+        @"^\| \[([A-Za-z]+-[A-Za-z]+)\]\(cmdlets/\1\.md\) \|",
+        RegexOptions.CultureInvariant | RegexOptions.Multiline
+    )]
     private static partial Regex CmdletRow();
 
     [GeneratedRegex(@"\]\((?!https?:)(?<file>[^)#]*)(?:#(?<anchor>[^)]+))?\)", RegexOptions.CultureInvariant)]

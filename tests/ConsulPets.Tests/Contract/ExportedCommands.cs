@@ -9,7 +9,12 @@ public static class ExportedCommands
     private static readonly Lazy<IReadOnlyList<CmdletInfo>> All = new(static () =>
     {
         using var shell = new Shell();
-        return [.. shell.Ok("Get-Command -Module ConsulPets").Output.Select(static command => (CmdletInfo)command.BaseObject)];
+        return
+        [
+            .. shell
+                .Ok("Get-Command -Module ConsulPets")
+                .Output.Select(static command => (CmdletInfo)command.BaseObject),
+        ];
     });
 
     public static IReadOnlyList<CmdletInfo> Cmdlets => All.Value;
@@ -25,6 +30,7 @@ public static class ExportedCommands
     public static IEnumerable<ParameterMetadata> Parameters(string name) =>
         Find(name)
             .Parameters.Values.Where(static parameter =>
-                !Cmdlet.CommonParameters.Contains(parameter.Name) && !Cmdlet.OptionalCommonParameters.Contains(parameter.Name)
+                !Cmdlet.CommonParameters.Contains(parameter.Name)
+                && !Cmdlet.OptionalCommonParameters.Contains(parameter.Name)
             );
 }

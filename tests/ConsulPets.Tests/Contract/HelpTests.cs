@@ -23,11 +23,16 @@ public sealed partial class HelpTests
     {
         using var shell = new Shell();
         const string Errors =
-            "[enum]::GetValues([ConsulPets.ErrorId]) | ForEach-Object { \"$_ $([ConsulPets.ConsulPetsException]::new($_, '', '', $null).Kind)\" }";
-        MatchCollection rows = ErrorRow().Matches(File.ReadAllText(Repository.PathOf("docs", "about_ConsulPets_Errors.md")));
+            "[enum]::GetValues([ConsulPets.ErrorId]) | "
+            + "ForEach-Object { \"$_ $([ConsulPets.ConsulPetsException]::new($_, '', '', $null).Kind)\" }";
+        MatchCollection rows = ErrorRow()
+            .Matches(File.ReadAllText(Repository.PathOf("docs", "about_ConsulPets_Errors.md")));
         Assert.Equal(
             shell.Ok(Errors).Output.Select(static error => error.ToString()).Order(StringComparer.Ordinal),
-            rows.SelectMany(static row => row.Groups["ids"].Value.Split(", ").Select(id => $"{id} {row.Groups["category"]}")).Order(StringComparer.Ordinal)
+            rows.SelectMany(static row =>
+                    row.Groups["ids"].Value.Split(", ").Select(id => $"{id} {row.Groups["category"]}")
+                )
+                .Order(StringComparer.Ordinal)
         );
     }
 
@@ -71,7 +76,10 @@ public sealed partial class HelpTests
         ];
         Assert.All(Directory.EnumerateFiles(Repository.PathOf("docs", "cmdlets")), page =>
             Assert.All(SampleHeader().Matches(File.ReadAllText(page)), header =>
-                Assert.Contains(string.Join(' ', header.Groups[1].Value.Split(' ', StringSplitOptions.RemoveEmptyEntries)), views)
+                Assert.Contains(
+                    string.Join(' ', header.Groups[1].Value.Split(' ', StringSplitOptions.RemoveEmptyEntries)),
+                    views
+                )
             )
         );
     }
@@ -79,6 +87,9 @@ public sealed partial class HelpTests
     [GeneratedRegex(@"^(\w.*)\n-[- ]+$", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
     private static partial Regex SampleHeader();
 
-    [GeneratedRegex(@"^\| (?<ids>\w+(?:, \w+)*) \| (?<category>\w+) \| [^ |][^|]+\. \|$", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
+    [GeneratedRegex(
+        @"^\| (?<ids>\w+(?:, \w+)*) \| (?<category>\w+) \| [^ |][^|]+\. \|$",
+        RegexOptions.CultureInvariant | RegexOptions.Multiline
+    )]
     private static partial Regex ErrorRow();
 }

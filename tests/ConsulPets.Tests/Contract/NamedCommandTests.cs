@@ -11,7 +11,12 @@ public sealed partial class NamedCommandTests
         HashSet<string> exported = [.. ExportedCommands.Cmdlets.Select(static cmdlet => cmdlet.Name)];
         string[] named =
         [
-            .. Texts().SelectMany(static file => Named().Matches(File.ReadAllText(file)).Select(match => $"{match.Value} in {Path.GetFileName(file)}")),
+            .. Texts()
+                .SelectMany(static file =>
+                    Named()
+                        .Matches(File.ReadAllText(file))
+                        .Select(match => $"{match.Value} in {Path.GetFileName(file)}")
+                ),
         ];
         Assert.True(named.Length > 100, $"only {named.Length} names were found");
         Assert.Empty(named.Where(name => !exported.Contains(name.Split(' ')[0])).Distinct());
@@ -19,10 +24,17 @@ public sealed partial class NamedCommandTests
 
     private static IEnumerable<string> Texts() =>
         ((string[])["src/ConsulPets", "src/ConsulPets.Engine", "src/ConsulPets.Model", "src/ConsulPets.Sandbox"])
-            .SelectMany(static folder => Directory.EnumerateFiles(Repository.PathOf(folder), "*.cs", SearchOption.AllDirectories))
+            .SelectMany(static folder =>
+                Directory.EnumerateFiles(Repository.PathOf(folder), "*.cs", SearchOption.AllDirectories)
+            )
             .Concat(Directory.EnumerateFiles(Repository.PathOf("docs"), "*.md", SearchOption.AllDirectories))
             .Append(Repository.PathOf("README.md"))
-            .Where(static file => !file.Contains($"{Path.DirectorySeparatorChar}obj{Path.DirectorySeparatorChar}", StringComparison.Ordinal));
+            .Where(static file =>
+                !file.Contains(
+                    $"{Path.DirectorySeparatorChar}obj{Path.DirectorySeparatorChar}",
+                    StringComparison.Ordinal
+                )
+            );
 
     [GeneratedRegex(@"\b[A-Z][a-z]+-(?:Consul[A-Z][A-Za-z]+|StalePet|PetSetManifest)\b", RegexOptions.CultureInvariant)]
     private static partial Regex Named();

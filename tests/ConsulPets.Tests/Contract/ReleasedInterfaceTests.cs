@@ -1,8 +1,9 @@
 namespace ConsulPets.Tests.Contract;
 
 /// <summary>
-/// What a script for a released version can use: commands, parameters, aliases, accepted values, properties, results, checks, and error IDs. Since 0.4, also
-/// the order of properties and the numbers of values. Since 0.6, also the types of properties.
+/// What a script for a released version can use: commands, parameters, aliases, accepted values, properties, results,
+/// checks, and error IDs. Since 0.4, also the order of properties and the numbers of values. Since 0.6, also the types
+/// of properties.
 /// </summary>
 public sealed class ReleasedInterfaceTests
 {

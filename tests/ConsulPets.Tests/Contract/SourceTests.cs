@@ -10,11 +10,13 @@ public sealed partial class SourceTests
     [Fact]
     public void Source_lines_fit_160_columns() => Assert.Empty(Lines("src", static line => line.Length > Columns));
 
-    // An exception in such code ends the process, which is the user's shell. A task keeps its exception for the code that awaits it.
+    // An exception in such code ends the process, which is the user's shell. A task keeps its exception for the code
+    // that awaits it.
     [Theory]
     [InlineData("src/ConsulPets")]
     [InlineData("src/ConsulPets.Engine")]
-    public void Module_runs_background_work_only_in_tasks(string folder) => Assert.Empty(Lines(folder, UnguardedCallback().IsMatch));
+    public void Module_runs_background_work_only_in_tasks(string folder) =>
+        Assert.Empty(Lines(folder, UnguardedCallback().IsMatch));
 
     // Advice.Run and CommandScope put the values in quotes and add the location.
     [Fact]
@@ -26,7 +28,12 @@ public sealed partial class SourceTests
     private static IEnumerable<string> Lines(string folder, Func<string, bool> isWrong) =>
         Directory
             .EnumerateFiles(Repository.PathOf(folder), "*.cs", SearchOption.AllDirectories)
-            .Where(static file => !file.Contains($"{Path.DirectorySeparatorChar}obj{Path.DirectorySeparatorChar}", StringComparison.Ordinal))
+            .Where(static file =>
+                !file.Contains(
+                    $"{Path.DirectorySeparatorChar}obj{Path.DirectorySeparatorChar}",
+                    StringComparison.Ordinal
+                )
+            )
             .SelectMany(file => File.ReadLines(file).Where(isWrong).Select(line => $"{file}: {line}"));
 
     [GeneratedRegex(
@@ -38,6 +45,9 @@ public sealed partial class SourceTests
     [GeneratedRegex(@"^(?!\s*//).*run: (kubectl |\w+-(Consul|StalePet))", RegexOptions.CultureInvariant)]
     private static partial Regex PlainCommand();
 
-    [GeneratedRegex(@"\.(Try)?(Create|Replace|Merge|Patch\w*|Apply|Delete|Evict|Annotate)Async\(", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        @"\.(Try)?(Create|Replace|Merge|Patch\w*|Apply|Delete|Evict|Annotate)Async\(",
+        RegexOptions.CultureInvariant
+    )]
     private static partial Regex Write();
 }

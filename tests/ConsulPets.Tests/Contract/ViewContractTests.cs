@@ -11,20 +11,34 @@ public sealed class ViewContractTests
     public void Headings_are_properties_of_the_type()
     {
         Assembly model = Model();
-        XElement[] types = [.. XDocument.Load(Repository.PathOf("module", "ConsulPets.Types.ps1xml")).Descendants("Type")];
+        XElement[] types =
+        [
+            .. XDocument.Load(Repository.PathOf("module", "ConsulPets.Types.ps1xml")).Descendants("Type"),
+        ];
         var aliases = types.ToDictionary(
             static type => type.Element("Name")!.Value,
-            static type => type.Element("Members")!.Elements().Select(static member => member.Element("Name")!.Value).ToArray()
+            static type =>
+                type.Element("Members")!.Elements().Select(static member => member.Element("Name")!.Value).ToArray()
         );
         Assert.All(types.Elements("Members").Descendants("ReferencedMemberName"), member =>
-            Assert.NotNull(model.GetType(member.Ancestors("Type").Single().Element("Name")!.Value)!.GetProperty(member.Value))
+            Assert.NotNull(
+                model.GetType(member.Ancestors("Type").Single().Element("Name")!.Value)!.GetProperty(member.Value)
+            )
         );
         Assert.All(XDocument.Load(Repository.PathOf("module", "ConsulPets.Format.ps1xml")).Descendants("View"), view =>
         {
             Type type = model.GetType(view.Descendants("TypeName").Single().Value.Split('#')[0], throwOnError: true)!;
-            string[] known = [.. type.GetProperties().Select(static property => property.Name), .. aliases.GetValueOrDefault(type.FullName!, [])];
-            IEnumerable<XElement> headings = view.Elements("TableControl").Concat(view.Elements("ListControl")).Descendants("Label");
-            Assert.All(headings.Concat(view.Descendants("PropertyName")), heading => Assert.Contains(heading.Value, known));
+            string[] known =
+            [
+                .. type.GetProperties().Select(static property => property.Name),
+                .. aliases.GetValueOrDefault(type.FullName!, []),
+            ];
+            IEnumerable<XElement> headings = view.Elements("TableControl")
+                .Concat(view.Elements("ListControl"))
+                .Descendants("Label");
+            Assert.All(headings.Concat(view.Descendants("PropertyName")), heading =>
+                Assert.Contains(heading.Value, known)
+            );
         });
     }
 
@@ -59,8 +73,15 @@ public sealed class ViewContractTests
         string[] scripts =
         [
             .. new[] { "*.ps1", "*.psd1" }
-                .SelectMany(static pattern => Directory.EnumerateFiles(Repository.Root, pattern, SearchOption.AllDirectories))
-                .Where(static path => !path.Contains($"{Path.DirectorySeparatorChar}bin{Path.DirectorySeparatorChar}", StringComparison.Ordinal)),
+                .SelectMany(static pattern =>
+                    Directory.EnumerateFiles(Repository.Root, pattern, SearchOption.AllDirectories)
+                )
+                .Where(static path =>
+                    !path.Contains(
+                        $"{Path.DirectorySeparatorChar}bin{Path.DirectorySeparatorChar}",
+                        StringComparison.Ordinal
+                    )
+                ),
         ];
         Assert.NotEmpty(scripts);
         Assert.All(scripts, static script =>

@@ -6,9 +6,13 @@ namespace ConsulPets.Tests.Creation;
 
 public sealed class CopiedSetTests : FakeShellTest
 {
-    private const string Copy = "New-ConsulPetSet copy @kube -Manifest (Export-ConsulPetSet first @kube -IncludeSecret)";
+    private const string Copy =
+        "New-ConsulPetSet copy @kube -Manifest (Export-ConsulPetSet first @kube -IncludeSecret)";
 
-    private bool HasNewNames => X509Certificate2.CreateFromPem(Written("copy-server-secrets", "tls.crt")).MatchesHostname("copy-client.default.svc");
+    private bool HasNewNames =>
+        X509Certificate2
+            .CreateFromPem(Written("copy-server-secrets", "tls.crt"))
+            .MatchesHostname("copy-client.default.svc");
 
     public override async Task InitializeAsync()
     {

@@ -8,7 +8,11 @@ public sealed class FirstSetTests : FakeShellTest
     {
         ShellResult result = Shell.Ok("New-ConsulPetSet other @kube");
         Assert.Contains("http://other-client.default.svc:8500", Shell.Host.Screen, StringComparison.Ordinal);
-        Assert.Contains("\n  Protect-ConsulPetSet other -Gossip -Tls -Acl ", Shell.Host.Screen, StringComparison.Ordinal);
+        Assert.Contains(
+            "\n  Protect-ConsulPetSet other -Gossip -Tls -Acl ",
+            Shell.Host.Screen,
+            StringComparison.Ordinal
+        );
         Assert.Single(result.Output);
         Assert.Empty(result.Warnings);
     }
@@ -27,7 +31,8 @@ public sealed class FirstSetTests : FakeShellTest
     [Fact]
     public void New_secured_set_names_its_address_CA_and_token_in_the_information_stream()
     {
-        string notes = $"{Shell.Ok("$null = New-ConsulPetSet other -Secure @kube -InformationVariable notes; \"$notes\"")[0]}";
+        string notes =
+            $"{Shell.Ok("$null = New-ConsulPetSet other -Secure @kube -InformationVariable notes; \"$notes\"")[0]}";
         Assert.Matches("(?s)https://other-client.default.svc:8501.*ConfigMap 'other-ca'.*Secret 'other-token'", notes);
         Assert.DoesNotContain("Protect-", notes, StringComparison.Ordinal);
     }
@@ -49,7 +54,9 @@ public sealed class FirstSetTests : FakeShellTest
     [InlineData("Update-ConsulPetSet consul", "ephemeral-storage", "500m")]
     public void Tiny_request_is_accepted_with_a_note(string command, string resource, string amount)
     {
-        ShellResult result = Shell.Ok($"{command} -Resources @{{ requests = @{{ '{resource}' = '{amount}' }} }} @kube -WhatIf");
+        ShellResult result = Shell.Ok(
+            $"{command} -Resources @{{ requests = @{{ '{resource}' = '{amount}' }} }} @kube -WhatIf"
+        );
         Assert.Contains($"'{amount}' of requests.{resource}", Shell.Host.Screen, StringComparison.Ordinal);
         Assert.DoesNotContain(result.Warnings, warning => warning.Contains(amount, StringComparison.Ordinal));
     }
@@ -79,7 +86,9 @@ public sealed class FirstSetTests : FakeShellTest
     [InlineData("memory = '512M'; cpu = 2")]
     [InlineData("memory = '129e6'; cpu = 0; 'ephemeral-storage' = '500Ki'")]
     public void Valid_quantity_is_accepted(string amounts) =>
-        Assert.Null(Shell.Run($"New-ConsulPetSet other -Resources @{{ requests = @{{ {amounts} }} }} @kube -WhatIf").ErrorId);
+        Assert.Null(
+            Shell.Run($"New-ConsulPetSet other -Resources @{{ requests = @{{ {amounts} }} }} @kube -WhatIf").ErrorId
+        );
 
     [Fact]
     public void Token_can_be_text()

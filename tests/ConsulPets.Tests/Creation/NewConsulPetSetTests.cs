@@ -24,7 +24,9 @@ public sealed class NewConsulPetSetTests : FakeShellTest
     public void Server_configuration_can_repeat_other_parameters(string parameters)
     {
         Shell.Ok($"New-ConsulPetSet other {parameters} @kube -WhatIf");
-        Assert.Contains(Server.Requests, static request => request.Body?.Contains("dc2", StringComparison.Ordinal) == true);
+        Assert.Contains(Server.Requests, static request =>
+            request.Body?.Contains("dc2", StringComparison.Ordinal) == true
+        );
     }
 
     [Fact]
@@ -33,17 +35,28 @@ public sealed class NewConsulPetSetTests : FakeShellTest
         const string Command = "New-ConsulPetSet other -LicenseSecret license @kube";
         Assert.Equal("SecretIncomplete", Shell.Run(Command).ErrorId);
         Assert.Empty(Server.Writes);
-        Fake.Set.Cluster.Put("secrets", JsonNode.Parse("""{"metadata":{"name":"license","namespace":"default"},"data":{"consul.hclic":"YWJj"}}""")!.AsObject());
+        Fake.Set.Cluster.Put(
+            "secrets",
+            JsonNode
+                .Parse("""{"metadata":{"name":"license","namespace":"default"},"data":{"consul.hclic":"YWJj"}}""")!
+                .AsObject()
+        );
         Shell.Ok($"{Command}; {Command}; New-ConsulPetSet other @kube");
         Assert.Empty(Shell.Ok("Compare-ConsulPetSet other @kube").Output);
-        Assert.Contains("key: consul.hclic", string.Concat(Shell.Ok("Export-ConsulPetSet other @kube").Output), StringComparison.Ordinal);
+        Assert.Contains(
+            "key: consul.hclic",
+            string.Concat(Shell.Ok("Export-ConsulPetSet other @kube").Output),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void An_unknown_setting_of_Consul_causes_a_warning()
     {
         ShellResult result = Shell.Ok("New-ConsulPetSet other -ServerConfig @{ quantum_mode = 1 } @kube -WhatIf");
-        Assert.Contains(result.Warnings, static warning => warning.Contains("'quantum_mode'", StringComparison.Ordinal));
+        Assert.Contains(result.Warnings, static warning =>
+            warning.Contains("'quantum_mode'", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -51,9 +64,14 @@ public sealed class NewConsulPetSetTests : FakeShellTest
     {
         ExampleManifests.CopyTo(Fake);
         ShellResult planned = Shell.Ok("New-ConsulPetSet -Manifest $file -Name old @kube -WhatIf");
-        Assert.Contains(planned.Warnings, static warning => warning.Contains("containers[0].image", StringComparison.Ordinal));
-        Assert.DoesNotContain(Shell.Ok("New-ConsulPetSet -Manifest $file -Name old @kube -Image hashicorp/consul:1.21.4 -WhatIf").Warnings, static warning =>
+        Assert.Contains(planned.Warnings, static warning =>
             warning.Contains("containers[0].image", StringComparison.Ordinal)
+        );
+        Assert.DoesNotContain(
+            Shell
+                .Ok("New-ConsulPetSet -Manifest $file -Name old @kube -Image hashicorp/consul:1.21.4 -WhatIf")
+                .Warnings,
+            static warning => warning.Contains("containers[0].image", StringComparison.Ordinal)
         );
         Assert.Empty(Server.Writes);
         Assert.Contains("apply the Service old", Shell.Host.Screen, StringComparison.Ordinal);
@@ -83,12 +101,13 @@ public sealed class NewConsulPetSetTests : FakeShellTest
             { "-Manifest $folder/consul-petset.yml -Name old -Replicas 4", "EvenReplicas" },
             { "-Manifest $folder/consul-petset.yml -Name old -Replicas 0", "ParameterArgumentValidationError" },
             {
-                "-Manifest $folder/consul-petset.yml, @{ apiVersion = 'v1'; kind = 'ConfigMap'; metadata = @{ name = 'x'; namespace = 'elsewhere' } } -Name "
-                    + "old",
+                "-Manifest $folder/consul-petset.yml, @{ apiVersion = 'v1'; kind = 'ConfigMap'; "
+                    + "metadata = @{ name = 'x'; namespace = 'elsewhere' } } -Name old",
                 "ManifestNamespaceMismatch"
             },
             {
-                "-Manifest $folder/consul-petset.yml, @{ apiVersion = 'none.example/v1'; kind = 'Thing'; metadata = @{ name = 'x' } } -Name old",
+                "-Manifest $folder/consul-petset.yml, @{ apiVersion = 'none.example/v1'; kind = 'Thing'; "
+                    + "metadata = @{ name = 'x' } } -Name old",
                 "ManifestKindNotServed"
             },
             { "-Manifest $folder/consul-petset.yml -Name old -Datacenter east", "AmbiguousParameterSet" },

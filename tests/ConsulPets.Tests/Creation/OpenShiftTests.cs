@@ -22,21 +22,31 @@ public sealed class OpenShiftTests : FakeShellTest
     [InlineData("plain", "shop")]
     public void Export_moves_between_OpenShift_and_other_clusters(string from, string to)
     {
-        Server.On("GET", "/apis/policy/v1", 200, """{"resources":[{"name":"poddisruptionbudgets","kind":"PodDisruptionBudget","namespaced":true}]}""");
+        Server.On(
+            "GET",
+            "/apis/policy/v1",
+            200,
+            """{"resources":[{"name":"poddisruptionbudgets","kind":"PodDisruptionBudget","namespaced":true}]}"""
+        );
         AddNamespace("shop", Range);
         AddNamespace("plain", """ "labels": {} """);
         Shell.Ok(
-            $"$null = New-ConsulPetSet pets @kube -Namespace {from}; New-ConsulPetSet @kube -Namespace {to} -Manifest (Export-ConsulPetSet {from}/pets @kube)"
+            $"$null = New-ConsulPetSet pets @kube -Namespace {from}; "
+                + $"New-ConsulPetSet @kube -Namespace {to} -Manifest (Export-ConsulPetSet {from}/pets @kube)"
         );
         Assert.Equal(to == "plain", HasUser(to));
     }
 
     private void AddNamespace(string name, string metadata)
     {
-        namespaces[$"metadata.name={name}"] = $$"""{ "items": [{ "metadata": { "name": "{{name}}", {{metadata}} } }] }""";
-        Server.On("GET", "/api/v1/namespaces", call => call.AnswerAsync(200, namespaces[call.Parameter("fieldSelector")!]));
+        namespaces[$"metadata.name={name}"] =
+            $$"""{ "items": [{ "metadata": { "name": "{{name}}", {{metadata}} } }] }""";
+        Server.On("GET", "/api/v1/namespaces", call =>
+            call.AnswerAsync(200, namespaces[call.Parameter("fieldSelector")!])
+        );
     }
 
     private bool HasUser(string place) =>
-        Set.Cluster.Find(place, "statefulsets", "pets")!["spec"]!["template"]!["spec"]!["securityContext"]!["runAsUser"] is not null;
+        Set.Cluster.Find(place, "statefulsets", "pets")!["spec"]!["template"]!["spec"]!["securityContext"]!["runAsUser"]
+            is not null;
 }

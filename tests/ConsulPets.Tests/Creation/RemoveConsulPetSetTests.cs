@@ -15,13 +15,21 @@ public sealed class RemoveConsulPetSetTests : FakeShellTest
     [Theory]
     [InlineData("Remove-ConsulPetSet $sets")]
     [InlineData("$sets | Remove-ConsulPetSet")]
-    [InlineData("Remove-ConsulPetSet ($sets | ForEach-Object { [pscustomobject]@{ Name = $_.Name; KubeConfig = $_.KubeConfig } })")]
+    [InlineData(
+        "Remove-ConsulPetSet ($sets | ForEach-Object { [pscustomobject]@{ Name = $_.Name; "
+            + "KubeConfig = $_.KubeConfig } })"
+    )]
     public async Task Each_set_is_removed_in_its_own_cluster(string command)
     {
         await using FakeShell other = await FakeShell.StartAsync();
-        Shell.Ok($"$sets = (Get-ConsulPetSet @kube), (Get-ConsulPetSet -KubeConfig '{other.Server.KubeConfig}'); {command} -Confirm:$false");
+        Shell.Ok(
+            $"$sets = (Get-ConsulPetSet @kube), (Get-ConsulPetSet -KubeConfig '{other.Server.KubeConfig}'); "
+                + $"{command} -Confirm:$false"
+        );
         Assert.All([Server, other.Server], static server =>
-            Assert.Single(server.Writes, static write => write.Method == "DELETE" && write.Path.EndsWith("/statefulsets/consul", StringComparison.Ordinal))
+            Assert.Single(server.Writes, static write =>
+                write.Method == "DELETE" && write.Path.EndsWith("/statefulsets/consul", StringComparison.Ordinal)
+            )
         );
     }
 }

@@ -17,7 +17,12 @@ public sealed class CapacityTests : Operations.RevisionsTest
         await base.InitializeAsync();
         Set.PutSecret("consul-server-secrets", "secrets.json", new JsonObject { ["encrypt"] = Key }.ToJsonString());
         Set.Consul.GossipKeys[Set.Consul.PrimaryKey = Key] = 3;
-        Server.On("GET", ".*/agent/metrics", 200, $$"""{ {{Gauges}}, "Counters": [{ "Name": "consul.raft.apply", "Count": 5000, "Sum": 5000 }] }""");
+        Server.On(
+            "GET",
+            ".*/agent/metrics",
+            200,
+            $$"""{ {{Gauges}}, "Counters": [{ "Name": "consul.raft.apply", "Count": 5000, "Sum": 5000 }] }"""
+        );
     }
 
     [Theory]
@@ -43,7 +48,9 @@ public sealed class CapacityTests : Operations.RevisionsTest
     public void Memory_is_compared_with_the_limit_of_the_template()
     {
         Set.Change(static set =>
-            set["spec"]!["template"]!["spec"]!["containers"]![0]!["resources"] = JsonNode.Parse("""{"limits":{"cpu":"2","memory":"3Gi"}}""")
+            set["spec"]!["template"]!["spec"]!["containers"]![0]!["resources"] = JsonNode.Parse(
+                """{"limits":{"cpu":"2","memory":"3Gi"}}"""
+            )
         );
         Assert.StartsWith(
             "Update-ConsulPetSet consul -Resources @{ limits = @{ cpu = '2'; memory = '6Gi' } }",
@@ -53,5 +60,8 @@ public sealed class CapacityTests : Operations.RevisionsTest
     }
 
     private string Check(string name, string property) =>
-        Shell.Ok($"(Test-ConsulPetSet consul @kube | Where-Object Name -eq {name}).{property}").Output.Single().ToString();
+        Shell
+            .Ok($"(Test-ConsulPetSet consul @kube | Where-Object Name -eq {name}).{property}")
+            .Output.Single()
+            .ToString();
 }

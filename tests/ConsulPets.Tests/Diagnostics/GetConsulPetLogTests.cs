@@ -12,10 +12,13 @@ public sealed class GetConsulPetLogTests : FakeShellTest
         Server.On("GET", ".*/log", static async call =>
         {
             call.Context.Response.ContentLength = Both.Length;
-            await call.Context.Response.Body.WriteAsync(Encoding.UTF8.GetBytes(call.Parameter("follow") is null ? First : Both));
+            await call.Context.Response.Body.WriteAsync(
+                Encoding.UTF8.GetBytes(call.Parameter("follow") is null ? First : Both)
+            );
         });
         ShellResult result = Shell.Ok(
-            "Get-ConsulPetLog consul @kube -Pet consul-0 -Follow | ForEach-Object { $_.Message; if ($_.Message -eq 'second') { break } }"
+            "Get-ConsulPetLog consul @kube -Pet consul-0 -Follow | ForEach-Object { $_.Message; "
+                + "if ($_.Message -eq 'second') { break } }"
         );
         Assert.Equal("first second", string.Join(' ', result.Output));
     }

@@ -47,7 +47,10 @@ public sealed class MissingPermissionTests : Operations.RevisionsTest
         Assert.Equal(false, Shell.Ok("Test-ConsulPetSet consul @kube -Quiet").Output.Single().BaseObject);
 
         string report = Path.Combine(Server.Folder, "report.xml");
-        Assert.Equal("PetSetCheckFailed", Shell.Run($"Assert-ConsulPetSet consul @kube -ReportPath '{report}'").ErrorId);
+        Assert.Equal(
+            "PetSetCheckFailed",
+            Shell.Run($"Assert-ConsulPetSet consul @kube -ReportPath '{report}'").ErrorId
+        );
         Assert.Matches(@"Consul of .*\s+<error", File.ReadAllText(report));
         Assert.Contains("Unknown: Consul of default/consul", Shell.Host.Screen, StringComparison.Ordinal);
     }
@@ -55,12 +58,24 @@ public sealed class MissingPermissionTests : Operations.RevisionsTest
     private string[] Deny(string path)
     {
         string[] before = Results();
-        Server.FailNext(int.MaxValue, "GET", path, 403, Fakes.KubernetesStatus.Make(403, "Forbidden", Reason).ToJsonString());
+        Server.FailNext(
+            int.MaxValue,
+            "GET",
+            path,
+            403,
+            Fakes.KubernetesStatus.Make(403, "Forbidden", Reason).ToJsonString()
+        );
         string[] after = Results();
-        Assert.All(after.Except(before).Except(["Consul Unknown"]), static result => Assert.EndsWith(" Skipped", result, StringComparison.Ordinal));
+        Assert.All(after.Except(before).Except(["Consul Unknown"]), static result =>
+            Assert.EndsWith(" Skipped", result, StringComparison.Ordinal)
+        );
         return after;
     }
 
     private string[] Results() =>
-        [.. Shell.Ok("Test-ConsulPetSet consul @kube | ForEach-Object { $_.Name + ' ' + $_.Result }").Output.Select(static result => result.ToString())];
+        [
+            .. Shell
+                .Ok("Test-ConsulPetSet consul @kube | ForEach-Object { $_.Name + ' ' + $_.Result }")
+                .Output.Select(static result => result.ToString()),
+        ];
 }

@@ -17,7 +17,12 @@ public sealed class TestConsulPetSetTests : FakeShellTest
     public void Healthy_set_passes_all_checks()
     {
         IReadOnlyList<PSObject> checks = Shell.Ok("Test-ConsulPetSet consul @kube").Output;
-        Assert.All(checks, static check => Assert.True(Text(check, "Result") is "Passed" or "Skipped" || Text(check, "Name") is "Spread", check.ToString()));
+        Assert.All(checks, static check =>
+            Assert.True(
+                Text(check, "Result") is "Passed" or "Skipped" || Text(check, "Name") is "Spread",
+                check.ToString()
+            )
+        );
         Assert.Contains("Leader", checks.Select(static check => Text(check, "Name")));
         Assert.Equal(true, Assert.Single(Shell.Ok("Test-ConsulPetSet consul @kube -Quiet").Output).BaseObject);
         Assert.Empty(Server.Writes);
@@ -56,11 +61,15 @@ public sealed class TestConsulPetSetTests : FakeShellTest
         Set.Consul.SetMinQuorum(3);
         Assert.Equal(
             ["MinQuorum"],
-            Shell.Ok("Get-ConsulPetSet @kube | Test-ConsulPetSet | Where-Object { $_.Fix -like 'Set-*' }").Output.Select(static check => Text(check, "Name"))
+            Shell
+                .Ok("Get-ConsulPetSet @kube | Test-ConsulPetSet | Where-Object { $_.Fix -like 'Set-*' }")
+                .Output.Select(static check => Text(check, "Name"))
         );
         Assert.Equal(
             ["consul-0", "consul-1", "consul-2"],
-            Shell.Ok("Test-ConsulPetSet @kube | Where-Object Name -eq MinQuorum | Get-ConsulPet").Output.Select(static pet => Text(pet, "Name"))
+            Shell
+                .Ok("Test-ConsulPetSet @kube | Where-Object Name -eq MinQuorum | Get-ConsulPet")
+                .Output.Select(static pet => Text(pet, "Name"))
         );
     }
 
@@ -71,14 +80,20 @@ public sealed class TestConsulPetSetTests : FakeShellTest
         Set.Cluster.Remove("default", "poddisruptionbudgets", "consul");
         string[] lines =
         [
-            .. Shell.Show("Test-ConsulPetSet consul @kube 6>$null").Split('\n').Select(static line => line.TrimEnd()).Where(static line => line.Length > 0),
+            .. Shell
+                .Show("Test-ConsulPetSet consul @kube 6>$null")
+                .Split('\n')
+                .Select(static line => line.TrimEnd())
+                .Where(static line => line.Length > 0),
         ];
         Assert.Equal("   PetSet: default/consul", lines[0]);
         Assert.Matches("^Result +Name +Detail$", lines[1]);
         Assert.Matches("^Failed +Members +Failed in gossip: consul-2", lines[3]);
         Assert.Matches("^ +> Wait-ConsulPetSet consul -For Stable -KubeConfig", lines[4]);
         Assert.DoesNotContain(lines, static line => line.EndsWith('>'));
-        Assert.Contains(lines, static line => line.StartsWith("Passed  Leader          consul-0 is the leader", StringComparison.Ordinal));
+        Assert.Contains(lines, static line =>
+            line.StartsWith("Passed  Leader          consul-0 is the leader", StringComparison.Ordinal)
+        );
         Assert.All(lines, static line => Assert.True(line.Length <= 100, line));
         Assert.All(lines, static line => Assert.DoesNotContain("…", line, StringComparison.Ordinal));
     }
@@ -114,15 +129,28 @@ public sealed class TestConsulPetSetTests : FakeShellTest
                 ["rollingUpdate"] = new System.Text.Json.Nodes.JsonObject { ["partition"] = 2 },
             }
         );
-        string[] fixes = [.. Shell.Ok("(Test-ConsulPetSet consul @kube).Fix").Output.Select(static fix => fix?.ToString()).OfType<string>()];
+        string[] fixes =
+        [
+            .. Shell
+                .Ok("(Test-ConsulPetSet consul @kube).Fix")
+                .Output.Select(static fix => fix?.ToString())
+                .OfType<string>(),
+        ];
         Assert.True(fixes.Length >= 3, string.Join('\n', fixes));
         Assert.All(fixes, static fix =>
         {
             ScriptBlockAst script = Parser.ParseInput(fix, out _, out ParseError[] errors);
             Assert.True(errors.Length == 0, fix);
-            foreach (CommandAst command in script.FindAll(static node => node is CommandAst, searchNestedScriptBlocks: true).Cast<CommandAst>())
+            foreach (
+                CommandAst command in script
+                    .FindAll(static node => node is CommandAst, searchNestedScriptBlocks: true)
+                    .Cast<CommandAst>()
+            )
             {
-                if (ExportedCommands.Cmdlets.FirstOrDefault(cmdlet => cmdlet.Name == command.GetCommandName()) is { } known)
+                if (
+                    ExportedCommands.Cmdlets.FirstOrDefault(cmdlet => cmdlet.Name == command.GetCommandName()) is
+                    { } known
+                )
                 {
                     Assert.All(command.CommandElements.OfType<CommandParameterAst>(), parameter =>
                         Assert.Contains(parameter.ParameterName, known.Parameters.Keys)
@@ -130,7 +158,10 @@ public sealed class TestConsulPetSetTests : FakeShellTest
                 }
                 else
                 {
-                    Assert.Contains(command.GetCommandName(), new[] { "kubectl", "Where-Object", "Format-List", "Read-Host", "Set-ConsulAutopilot" });
+                    Assert.Contains(
+                        command.GetCommandName(),
+                        new[] { "kubectl", "Where-Object", "Format-List", "Read-Host", "Set-ConsulAutopilot" }
+                    );
                 }
             }
         });
@@ -138,5 +169,6 @@ public sealed class TestConsulPetSetTests : FakeShellTest
 
     private bool Quietly() => (bool)Shell.Ok("Test-ConsulPetSet consul @kube -Quiet").Output.Single().BaseObject;
 
-    private static string Text(PSObject item, string property) => item.Properties[property].Value?.ToString() ?? string.Empty;
+    private static string Text(PSObject item, string property) =>
+        item.Properties[property].Value?.ToString() ?? string.Empty;
 }

@@ -34,7 +34,11 @@ public sealed class UnfinishedRotationTests : IAsyncLifetime
             secret["metadata"]!["annotations"] = new JsonObject { ["consulpets.io/certificate-rotation"] = "true" }
         );
 
-        Assert.StartsWith("Update-ConsulServerCertificate consul", (string)Check("Certificates").Fix, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Update-ConsulServerCertificate consul",
+            (string)Check("Certificates").Fix,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -52,14 +56,18 @@ public sealed class UnfinishedRotationTests : IAsyncLifetime
         Add("consul-server-secrets", "gossip-keyring");
         Assert.Equal("Passed", (string)Check("GossipKey").Result);
 
-        set.Set.Consul.Members.Add(new FakeMember("agent-1", "10.244.9.1", FakePetSet.IdOf("91"), Status: 3) { Role = "node" });
+        set.Set.Consul.Members.Add(
+            new FakeMember("agent-1", "10.244.9.1", FakePetSet.IdOf("91"), Status: 3) { Role = "node" }
+        );
         Assert.Equal("Warning", (string)Check("GossipKey").Result);
 
         set.Shell.Ok("Update-ConsulGossipKey consul @kube");
         Assert.Equal("Passed", (string)Check("GossipKey").Result);
     }
 
-    private void Add(string secret, string entry) => set.Set.Cluster.Change("default", "secrets", secret, item => item["data"]![entry] = "b2xk");
+    private void Add(string secret, string entry) =>
+        set.Set.Cluster.Change("default", "secrets", secret, item => item["data"]![entry] = "b2xk");
 
-    private dynamic Check(string name) => set.Shell.Ok($"Test-ConsulPetSet consul @kube | Where-Object Name -eq {name}")[0];
+    private dynamic Check(string name) =>
+        set.Shell.Ok($"Test-ConsulPetSet consul @kube | Where-Object Name -eq {name}")[0];
 }

@@ -8,20 +8,40 @@ public sealed class WatchConsulPetSetTests : FakeShellTest
     [Fact]
     public void State_has_the_servers_and_who_changed_the_set()
     {
-        ShellResult result = Shell.Ok("Move-ConsulLeader consul @kube -To consul-2; Watch-ConsulPetSet consul @kube -For Stable");
+        ShellResult result = Shell.Ok(
+            "Move-ConsulLeader consul @kube -To consul-2; Watch-ConsulPetSet consul @kube -For Stable"
+        );
         Assert.Single(result.Output);
         Assert.Equal("Leader", (string)result[0].Servers[2].RaftRole);
         Assert.Equal(0, (long)result[0].Servers[0].LogLag);
-        Assert.Contains("Completed: Move-ConsulLeader", Shell.Show("Watch-ConsulPetSet consul @kube -For Stable"), StringComparison.Ordinal);
+        Assert.Contains(
+            "Completed: Move-ConsulLeader",
+            Shell.Show("Watch-ConsulPetSet consul @kube -For Stable"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public async Task Only_changes_are_written_and_failed_requests_do_not_end_the_command()
     {
         Set.Consul.Leader = null;
-        Server.FailNext(100, "GET", ".*/events", 403, KubernetesStatus.Make(403, "Forbidden", "forbidden").ToJsonString());
-        Server.FailNext(1, "GET", ".*/statefulsets/consul", 503, KubernetesStatus.Make(503, "ServiceUnavailable", "busy").ToJsonString());
-        using PowerShell watching = Shell.Create("Watch-ConsulPetSet consul @kube -For Leader | ForEach-Object { $_.NewEvents -join ', ' }");
+        Server.FailNext(
+            100,
+            "GET",
+            ".*/events",
+            403,
+            KubernetesStatus.Make(403, "Forbidden", "forbidden").ToJsonString()
+        );
+        Server.FailNext(
+            1,
+            "GET",
+            ".*/statefulsets/consul",
+            503,
+            KubernetesStatus.Make(503, "ServiceUnavailable", "busy").ToJsonString()
+        );
+        using PowerShell watching = Shell.Create(
+            "Watch-ConsulPetSet consul @kube -For Leader | ForEach-Object { $_.NewEvents -join ', ' }"
+        );
         Task<PSDataCollection<PSObject>> run = watching.InvokeAsync();
         await Server.ReceivedAsync(static request => request.Path.EndsWith("/events", StringComparison.Ordinal), 2);
         Set.Consul.Change(static consul => consul.Leader = consul.Peers[1].NodeId);
@@ -37,8 +57,14 @@ public sealed class WatchConsulPetSetTests : FakeShellTest
         Set.RemakesPods = false;
         Set.Cluster.Remove("default", "pods", "consul-1");
         dynamic state = Shell.Ok("Watch-ConsulPetSet consul @kube | ForEach-Object { $_; break }")[0];
-        Assert.Equal(("no Pod", 2, 0), ((string)state.Servers[1].Reason, (int)state.HealthyVoters, (int)state.FailureTolerance));
+        Assert.Equal(
+            ("no Pod", 2, 0),
+            ((string)state.Servers[1].Reason, (int)state.HealthyVoters, (int)state.FailureTolerance)
+        );
         Shell.Ok("Watch-ConsulPetSet consul @kube -TimeoutSeconds 1");
-        Assert.Equal("WaitTimedOut", Shell.Run("Watch-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 1").ErrorId);
+        Assert.Equal(
+            "WaitTimedOut",
+            Shell.Run("Watch-ConsulPetSet consul @kube -For Stable -TimeoutSeconds 1").ErrorId
+        );
     }
 }

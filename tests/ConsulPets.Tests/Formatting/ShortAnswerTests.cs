@@ -6,8 +6,14 @@ public sealed class ShortAnswerTests : FakeShellTest
     [Fact]
     public void Verdict_comes_first_and_is_not_output()
     {
-        Assert.Matches(@"^default/consul (is healthy|passes, but see .+): .*\d+ passed.*Test-ConsulService\.\n", Shell.Show("Test-ConsulPetSet @kube"));
-        Assert.Equal(["ConsulPetSetCheck"], Texts("Test-ConsulPetSet @kube | ForEach-Object { $_.GetType().Name }").Distinct());
+        Assert.Matches(
+            @"^default/consul (is healthy|passes, but see .+): .*\d+ passed.*Test-ConsulService\.\n",
+            Shell.Show("Test-ConsulPetSet @kube")
+        );
+        Assert.Equal(
+            ["ConsulPetSetCheck"],
+            Texts("Test-ConsulPetSet @kube | ForEach-Object { $_.GetType().Name }").Distinct()
+        );
         Assert.Equal(["True"], Texts("Test-ConsulPetSet @kube -Quiet 6>&1"));
     }
 
@@ -15,7 +21,10 @@ public sealed class ShortAnswerTests : FakeShellTest
     public void Verdict_names_the_checks_that_failed()
     {
         Set.Consul.Members[1] = Set.Consul.Members[1] with { Status = 4 };
-        Assert.Matches(@"^default/consul does not pass .*Members.*: \d+ failed", Texts("Test-ConsulPetSet @kube 6>&1")[0]);
+        Assert.Matches(
+            @"^default/consul does not pass .*Members.*: \d+ failed",
+            Texts("Test-ConsulPetSet @kube 6>&1")[0]
+        );
     }
 
     [Fact]
@@ -51,7 +60,9 @@ public sealed class ShortAnswerTests : FakeShellTest
     [Fact]
     public void No_result_has_an_array_of_strings()
     {
-        const string Script = "[ConsulPets.ConsulPet].Assembly.GetExportedTypes().GetProperties() | Where-Object PropertyType -eq ([string[]])";
+        const string Script =
+            "[ConsulPets.ConsulPet].Assembly.GetExportedTypes().GetProperties() | "
+            + "Where-Object PropertyType -eq ([string[]])";
         Assert.Empty(Texts(Script));
     }
 
@@ -65,7 +76,11 @@ public sealed class ShortAnswerTests : FakeShellTest
     [Fact]
     public void Name_of_a_set_in_place_of_a_snapshot_gets_a_suggestion()
     {
-        Assert.EndsWith("-PetSet consul", Shell.Run("Measure-ConsulSnapshot consul @kube").Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "-PetSet consul",
+            Shell.Run("Measure-ConsulSnapshot consul @kube").Errors[0].ErrorDetails.RecommendedAction,
+            StringComparison.Ordinal
+        );
         Shell.Run("1 | Restore-ConsulSnapshot consul @kube -WhatIf");
         Assert.Contains("specify: -PetSet consul", Shell.Host.Screen, StringComparison.Ordinal);
     }

@@ -35,14 +35,18 @@ public sealed class StoredResultTests : FakeShellTest
 
     [Theory]
     [InlineData("$copy = $list.Clone(); $copy[0] = 'x'; $copy; $list; $copy -is [string[]]")]
-    [InlineData("$list.GetLowerBound(0), $list.GetUpperBound(0), $list.GetLength(0), $list.GetLongLength(0), $list.Rank, $list.LongLength")]
+    [InlineData(
+        "$list.GetLowerBound(0), $list.GetUpperBound(0), $list.GetLength(0), $list.GetLongLength(0), "
+            + "$list.Rank, $list.LongLength"
+    )]
     [InlineData("$list.SetValue('x', 0); $list.Set(1, 'y'); $list.GetValue(1), $list.Get(0)")]
     [InlineData("$copy = 1, 2, 3; $list.CopyTo($copy, 1); $copy")]
     public void List_has_the_members_of_an_array(string script) =>
         Assert.Equal(Texts($"$list = $values.Target; {script}"), Texts($"$list = $check.Target; {script}"));
 
     [Fact]
-    public void List_can_grow() => Assert.Equal(["a; bc; d"], Texts("$check.Target.Add('d'); $check.Target.ToString()"));
+    public void List_can_grow() =>
+        Assert.Equal(["a; bc; d"], Texts("$check.Target.Add('d'); $check.Target.ToString()"));
 
     [Theory]
     [InlineData("$check")]
@@ -53,21 +57,29 @@ public sealed class StoredResultTests : FakeShellTest
     [Fact]
     public void Check_with_only_its_public_properties_prints_after_another_type()
     {
-        const string Script = "& { Get-ConsulPetSet @kube; [pscustomobject]($values + @{ PSTypeName = 'Deserialized.ConsulPets.ConsulPetSetCheck' }) }";
+        const string Script =
+            "& { Get-ConsulPetSet @kube; "
+            + "[pscustomobject]($values + @{ PSTypeName = 'Deserialized.ConsulPets.ConsulPetSetCheck' }) }";
         Assert.Contains("It is down.", Shell.Show(Start + Script), StringComparison.Ordinal);
     }
 
     [Fact]
     public void Stored_revision_prints_its_changes()
     {
-        const string Script = "Copy-Stored ([ConsulPets.ConsulRevision]@{ Changes = [string[]]'log_level'; Servers = [string[]]'consul-0' })";
+        const string Script =
+            "Copy-Stored ([ConsulPets.ConsulRevision]@{ Changes = [string[]]'log_level'; "
+            + "Servers = [string[]]'consul-0' })";
         Assert.Contains("log_level", Shell.Show(Start + Script), StringComparison.Ordinal);
     }
 
     // A hidden property is visible after Export-Clixml or a job, and makes Add-Member fail.
     [Fact]
     public void No_property_is_hidden() =>
-        Assert.DoesNotContain("IsHidden", File.ReadAllText(Repository.PathOf("module", "ConsulPets.Types.ps1xml")), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "IsHidden",
+            File.ReadAllText(Repository.PathOf("module", "ConsulPets.Types.ps1xml")),
+            StringComparison.Ordinal
+        );
 
     private string[] Texts(string script) => [.. Shell.Ok(Start + script).Output.Select(static item => $"{item}")];
 }

@@ -10,9 +10,19 @@ public sealed class TableAnswerTests() : FakeShellTest(Name)
     private const string Name = "consul-consul-server";
 
     [Theory]
-    [InlineData("containerStatuses", "{'waiting':{'reason':'CrashLoopBackOff','message':'back-off 5m'}}", "CrashLoopBackOff", "back-off 5m")]
+    [InlineData(
+        "containerStatuses",
+        "{'waiting':{'reason':'CrashLoopBackOff','message':'back-off 5m'}}",
+        "CrashLoopBackOff",
+        "back-off 5m"
+    )]
     [InlineData("containerStatuses", "{'terminated':{'reason':'OOMKilled','exitCode':137}}", "OOMKilled", "code 137")]
-    [InlineData("initContainerStatuses", "{'waiting':{'reason':'ErrImagePull','message':'not found'}}", "Init:ErrImagePull", "not found")]
+    [InlineData(
+        "initContainerStatuses",
+        "{'waiting':{'reason':'ErrImagePull','message':'not found'}}",
+        "Init:ErrImagePull",
+        "not found"
+    )]
     [InlineData("initContainerStatuses", "{'running':{}}", "Init:0/1", "has not finished")]
     [InlineData("initContainerStatuses", "{'terminated':{'reason':'Completed','exitCode':0}}", "Running", "not ready")]
     public void Server_shows_why_its_Pod_is_not_ready(string list, string state, string status, string message)
@@ -24,8 +34,15 @@ public sealed class TableAnswerTests() : FakeShellTest(Name)
         Shell.Host.Columns = 80;
 
         // A long status continues on the next line.
-        Assert.Matches($@"{Name}-1 +False +{status.Replace(":", @":(.*\n +)?", StringComparison.Ordinal)}\s", Shell.Show("Get-ConsulPet @kube"));
-        Assert.Contains(message, Assert.Single(Texts("(Get-ConsulPet @kube | Where-Object Message).Message")), StringComparison.Ordinal);
+        Assert.Matches(
+            $@"{Name}-1 +False +{status.Replace(":", @":(.*\n +)?", StringComparison.Ordinal)}\s",
+            Shell.Show("Get-ConsulPet @kube")
+        );
+        Assert.Contains(
+            message,
+            Assert.Single(Texts("(Get-ConsulPet @kube | Where-Object Message).Message")),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -54,13 +71,18 @@ public sealed class TableAnswerTests() : FakeShellTest(Name)
         string[] texts = [.. Shell.Ok(values, ("items", items)).Output.Select(static value => value.ToString())];
         string narrow = show(80);
         string wide = show(200);
-        Assert.All(texts.SelectMany(static text => text.Split(' ')), word => Assert.Contains(word, narrow, StringComparison.Ordinal));
+        Assert.All(texts.SelectMany(static text => text.Split(' ')), word =>
+            Assert.Contains(word, narrow, StringComparison.Ordinal)
+        );
         Assert.All(texts, text => Assert.Contains(text, wide, StringComparison.Ordinal));
 
         string show(int columns)
         {
             Shell.Host.Columns = columns;
-            return Shell.Show("[cultureinfo]::CurrentUICulture = [cultureinfo]::InvariantCulture; $items", ("items", items));
+            return Shell.Show(
+                "[cultureinfo]::CurrentUICulture = [cultureinfo]::InvariantCulture; $items",
+                ("items", items)
+            );
         }
     }
 
@@ -71,7 +93,10 @@ public sealed class TableAnswerTests() : FakeShellTest(Name)
     {
         const string Backup = $"{Name}-20261228T064629Z.snap";
         Shell.Host.Columns = 80;
-        string screen = Shell.Show($"$one = [ConsulPets.ConsulBackup]@{{ Name = '{Backup}'; Series = 'demo/1' }}; $one.PSTypeNames.Insert(0, '{view}'); $one");
+        string screen = Shell.Show(
+            $"$one = [ConsulPets.ConsulBackup]@{{ Name = '{Backup}'; Series = 'demo/1' }}; "
+                + $"$one.PSTypeNames.Insert(0, '{view}'); $one"
+        );
         Assert.All([Backup, "demo/1"], text => Assert.Contains(text, screen, StringComparison.Ordinal));
     }
 
@@ -81,7 +106,9 @@ public sealed class TableAnswerTests() : FakeShellTest(Name)
         foreach (int ordinal in new[] { 1, 2 })
         {
             Set.Consul.Members[ordinal] = Set.Consul.Members[ordinal] with { Status = 3 };
-            Set.Cluster.Change("default", "pods", Set.PodName(ordinal), static pod => pod["status"]!["containerStatuses"] = new JsonArray());
+            Set.Cluster.Change("default", "pods", Set.PodName(ordinal), static pod =>
+                pod["status"]!["containerStatuses"] = new JsonArray()
+            );
         }
 
         Assert.Contains("Members: Failed: Alive in gossip: 1 of 3 servers.", Texts("Test-ConsulPetSet @kube"));
@@ -90,7 +117,11 @@ public sealed class TableAnswerTests() : FakeShellTest(Name)
     [Fact]
     public void Checks_that_do_not_apply_are_skipped()
     {
-        Assert.Empty("Backups Certificates CA Wan".Split(' ').Except(Texts("(Test-ConsulPetSet @kube | Where-Object Result -eq Skipped).Name")));
+        Assert.Empty(
+            "Backups Certificates CA Wan"
+                .Split(' ')
+                .Except(Texts("(Test-ConsulPetSet @kube | Where-Object Result -eq Skipped).Name"))
+        );
         Assert.Equal(["True"], Texts("Test-ConsulPetSet @kube -Quiet"));
     }
 
@@ -114,7 +145,10 @@ public sealed class TableAnswerTests() : FakeShellTest(Name)
     public void Long_log_line_is_shortened_only_in_the_view()
     {
         PSObject entry = Shell
-            .Ok("[ConsulPets.ConsulPetLogEntry]@{ PetSet = 'consul'; Pet = 'consul-0'; Container = 'consul'; Message = 'a' * 100000 }")
+            .Ok(
+                "[ConsulPets.ConsulPetLogEntry]@{ PetSet = 'consul'; Pet = 'consul-0'; Container = 'consul'; "
+                    + "Message = 'a' * 100000 }"
+            )
             .Output[0];
 
         Assert.InRange(Shell.Show("$entry", ("entry", entry)).Length, 8000, 9000);

@@ -28,7 +28,10 @@ public sealed class TableColorTests
         };
         using Process process = Process.Start(start)!;
         string screen = await process.StandardOutput.ReadToEndAsync();
-        Assert.Equal(["Failed", "NoLeader", "False"], Regex.Matches(screen, @"(?<=\e\[31;1m)\w+").Select(static match => match.Value));
+        Assert.Equal(
+            ["Failed", "NoLeader", "False"],
+            Regex.Matches(screen, @"(?<=\e\[31;1m)\w+").Select(static match => match.Value)
+        );
         Assert.Equal(2, Regex.Count(screen, "NoLeader"));
     }
 }

@@ -116,7 +116,10 @@ public sealed class ViewTests
         fake.Set.AddStaleMember(12);
         PSObject[] items = [.. fake.Shell.Ok(command).Output];
         const string Copy =
-            "$items | ForEach-Object { [Management.Automation.PSSerializer]::Deserialize([Management.Automation.PSSerializer]::Serialize($_)) }";
+            "$items | "
+            + "ForEach-Object { "
+            + "[Management.Automation.PSSerializer]::Deserialize([Management.Automation.PSSerializer]::Serialize($_)) "
+            + "}";
         Assert.Equal(show("$items"), show(Copy));
 
         // The age can change between the two.
@@ -127,7 +130,9 @@ public sealed class ViewTests
     public async Task Objects_contain_namespace_context_and_kubeconfig()
     {
         await using FakeShell fake = await FakeShell.StartAsync();
-        foreach (string command in new[] { "Get-ConsulPetSet", "Get-ConsulPet", "Get-ConsulMember", "Get-ConsulRaftPeer" })
+        foreach (
+            string command in new[] { "Get-ConsulPetSet", "Get-ConsulPet", "Get-ConsulMember", "Get-ConsulRaftPeer" }
+        )
         {
             dynamic item = fake.Shell.Ok($"{command} @kube").Output[0];
             Assert.Equal("default", (string)item.Namespace);
@@ -139,5 +144,10 @@ public sealed class ViewTests
     }
 
     private static string[] Lines(string screen) =>
-        [.. screen.Split('\n').Select(static line => line.TrimEnd()).Where(static line => line.Length > 0 && !Regex.IsMatch(line, "^ +(PetSet|Namespace): "))];
+        [
+            .. screen
+                .Split('\n')
+                .Select(static line => line.TrimEnd())
+                .Where(static line => line.Length > 0 && !Regex.IsMatch(line, "^ +(PetSet|Namespace): ")),
+        ];
 }

@@ -35,7 +35,9 @@ public sealed class AdoptedImageTests : IAsyncLifetime
     {
         // The rollout waits for this server, and so does not complete.
         set.Set.Consul.Fail(1);
-        const string Update = "Update-ConsulPetSet consul @kube -Image hashicorp/consul:1.22.7 -SkipSnapshot -Force -Confirm:$false -TimeoutSeconds 1";
+        const string Update =
+            "Update-ConsulPetSet consul @kube -Image hashicorp/consul:1.22.7 -SkipSnapshot -Force "
+            + "-Confirm:$false -TimeoutSeconds 1";
         Assert.Equal("WaitTimedOut", set.Shell.Run(Update).ErrorId);
         set.Set.OrphanPods();
         set.Remove();
@@ -78,6 +80,10 @@ public sealed class AdoptedImageTests : IAsyncLifetime
         set.Remove();
 
         Assert.Equal(error, set.Shell.Run($"{Adopt} -Image {image} -WhatIf").ErrorId);
-        Assert.Contains("no snapshot is saved", Assert.Single(set.Shell.Ok($"{Adopt} -Image {image} -Force").Warnings), StringComparison.Ordinal);
+        Assert.Contains(
+            "no snapshot is saved",
+            Assert.Single(set.Shell.Ok($"{Adopt} -Image {image} -Force").Warnings),
+            StringComparison.Ordinal
+        );
     }
 }

@@ -38,12 +38,25 @@ public abstract record TestedCell(string[] Commands) : Cell(Commands)
 
     protected abstract void Check(HazardSet set, string command, string planBefore);
 
-    /// <summary>Runs a command, and returns its writes except those of its Lease, its Events, and its helper Pods.</summary>
-    protected static (ShellResult Result, FakeRequest[] Writes) Confirm(HazardSet set, string command, string confirm = "-Confirm:$false")
+    /// <summary>
+    /// Runs a command, and returns its writes except those of its Lease, its Events, and its helper Pods.
+    /// </summary>
+    protected static (ShellResult Result, FakeRequest[] Writes) Confirm(
+        HazardSet set,
+        string command,
+        string confirm = "-Confirm:$false"
+    )
     {
         int before = set.Server.Writes.Count;
         ShellResult result = set.Shell.Run($"{command} {confirm} -TimeoutSeconds 5");
-        return (result, [.. set.Server.Writes.Skip(before).Where(static write => !Regex.IsMatch(write.Path, "/(leases|events)|/pods$|-image-check$"))]);
+        return (
+            result,
+            [
+                .. set
+                    .Server.Writes.Skip(before)
+                    .Where(static write => !Regex.IsMatch(write.Path, "/(leases|events)|/pods$|-image-check$")),
+            ]
+        );
     }
 }
 
@@ -69,7 +82,9 @@ public sealed record Says(string Pattern, params string[] Commands) : TestedCell
     }
 }
 
-/// <summary>The commands send a request before they stop a server or delete a volume. The request is denied, which ends them.</summary>
+/// <summary>
+/// The commands send a request before they stop a server or delete a volume. The request is denied, which ends them.
+/// </summary>
 public sealed record FirstSends(string Method, string Path, params string[] Commands) : TestedCell(Commands)
 {
     protected override void Check(HazardSet set, string command, string planBefore)
@@ -84,14 +99,19 @@ public sealed record FirstSends(string Method, string Path, params string[] Comm
         (ShellResult result, FakeRequest[] writes) = Confirm(set, command);
 
         Assert.True(isSent, string.Concat(result.Errors));
-        Assert.DoesNotContain(writes, static write => Regex.IsMatch(write.Path, @"/(pods|persistentvolumeclaims)/[\w-]+(/eviction)?$"));
+        Assert.DoesNotContain(writes, static write =>
+            Regex.IsMatch(write.Path, @"/(pods|persistentvolumeclaims)/[\w-]+(/eviction)?$")
+        );
     }
 }
 
-/// <summary>The hazard appears while the commands wait at their prompt. They fail with an error ID, and change nothing.</summary>
+/// <summary>
+/// The hazard appears while the commands wait at their prompt. They fail with an error ID, and change nothing.
+/// </summary>
 public sealed record RefusedAfterPrompt(string ErrorId, params string[] Commands) : TestedCell(Commands)
 {
-    protected override void Add(HazardSet set, Action<HazardSet> hazard) => set.Shell.Host.OnQuestion = () => hazard(set);
+    protected override void Add(HazardSet set, Action<HazardSet> hazard) =>
+        set.Shell.Host.OnQuestion = () => hazard(set);
 
     protected override void Check(HazardSet set, string command, string planBefore)
     {

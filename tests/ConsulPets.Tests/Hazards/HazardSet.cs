@@ -7,8 +7,8 @@ using ConsulPets.Fakes;
 namespace ConsulPets.Tests.Hazards;
 
 /// <summary>
-/// A healthy set that New-ConsulPetSet has created with TLS and a gossip key, on which every command of <see cref="HazardTable"/> can make its plan.
-/// Its methods add one hazard each.
+/// A healthy set that New-ConsulPetSet has created with TLS and a gossip key, on which every command of
+/// <see cref="HazardTable"/> can make its plan. Its methods add one hazard each.
 /// </summary>
 public sealed class HazardSet : IAsyncDisposable
 {
@@ -37,7 +37,11 @@ public sealed class HazardSet : IAsyncDisposable
     public FakePetSet Set => fake.Set;
 
     private FakeApiServer Expired =>
-        expired ??= Task.Run(static () => FakeApiServer.StartAsync(new() { Certificate = FakeServerCertificate.Expired })).GetAwaiter().GetResult();
+        expired ??= Task.Run(static () =>
+                FakeApiServer.StartAsync(new() { Certificate = FakeServerCertificate.Expired })
+            )
+            .GetAwaiter()
+            .GetResult();
 
     public static async Task<HazardSet> StartAsync() => new(await FakeShell.StartAsync(replicas: 0));
 
@@ -63,11 +67,20 @@ public sealed class HazardSet : IAsyncDisposable
     /// <summary>The servers run Consul Enterprise, with the license in a Secret.</summary>
     public void AddLicense()
     {
-        Set.Cluster.Put("secrets", Parse("""{"metadata":{"name":"license","namespace":"default"},"data":{"key":"MDI="}}"""));
-        JsonNode variable = Parse("""{"name":"CONSUL_LICENSE","valueFrom":{"secretKeyRef":{"name":"license","key":"key"}}}""");
-        Set.Change(set => set["spec"]!["template"]!["spec"]!["containers"]![0]!["env"]!.AsArray().Add(variable.DeepClone()));
+        Set.Cluster.Put(
+            "secrets",
+            Parse("""{"metadata":{"name":"license","namespace":"default"},"data":{"key":"MDI="}}""")
+        );
+        JsonNode variable = Parse(
+            """{"name":"CONSUL_LICENSE","valueFrom":{"secretKeyRef":{"name":"license","key":"key"}}}"""
+        );
+        Set.Change(set =>
+            set["spec"]!["template"]!["spec"]!["containers"]![0]!["env"]!.AsArray().Add(variable.DeepClone())
+        );
         Set.Cluster.Change(Space, "controllerrevisions", "consul-r1", revision =>
-            revision["data"]!["spec"]!["template"]!["spec"]!["containers"]![0]!["env"]!.AsArray().Add(variable.DeepClone())
+            revision["data"]!["spec"]!["template"]!["spec"]!["containers"]![0]!["env"]!
+                .AsArray()
+                .Add(variable.DeepClone())
         );
         for (int index = 0; index < Servers.Length; index++)
         {
@@ -76,7 +89,12 @@ public sealed class HazardSet : IAsyncDisposable
     }
 
     public void EndLicense() =>
-        Server.On("GET", ".*/v1/operator/license", 200, """{"License":{"expiration_time":"2020-01-01T00:00:00Z","termination_time":"2020-01-02T00:00:00Z"}}""");
+        Server.On(
+            "GET",
+            ".*/v1/operator/license",
+            200,
+            """{"License":{"expiration_time":"2020-01-01T00:00:00Z","termination_time":"2020-01-02T00:00:00Z"}}"""
+        );
 
     /// <summary>Another client writes a template that each new Pod gets.</summary>
     public void WriteTemplate(Action<JsonNode> change)
@@ -89,18 +107,26 @@ public sealed class HazardSet : IAsyncDisposable
         AddRevision();
     }
 
-    public void WriteImage(string image) => WriteTemplate(template => template["spec"]!["containers"]![0]!["image"] = image);
+    public void WriteImage(string image) =>
+        WriteTemplate(template => template["spec"]!["containers"]![0]!["image"] = image);
 
     /// <summary>Another client edits the configuration in place, and Consul rejects it.</summary>
     public void BreakFiles()
     {
-        JsonNode owners = Parse("""{"all":[{"manager":"helm","time":"2099-01-01T00:00:00Z","fieldsV1":{"f:data":{"f:server.json":{}}}}]}""")["all"]!;
-        Set.Cluster.Change(Space, "configmaps", "consul-server", map => map["metadata"]!["managedFields"] = owners.DeepClone());
+        JsonNode owners = Parse(
+            """{"all":[{"manager":"helm","time":"2099-01-01T00:00:00Z","fieldsV1":{"f:data":{"f:server.json":{}}}}]}"""
+        )["all"]!;
+        Set.Cluster.Change(Space, "configmaps", "consul-server", map =>
+            map["metadata"]!["managedFields"] = owners.DeepClone()
+        );
         Server.On("POST", $"/api/v1/namespaces/{Space}/pods", call =>
         {
-            const string Output = @"Consul v1.21.4\nConfig validation failed: failed to parse server.json: invalid config key raft_trailing_log";
+            const string Output =
+                @"Consul v1.21.4\nConfig validation failed: failed to parse server.json: invalid config key raft_trailing_log";
             JsonObject pod = call.Json();
-            pod["status"] = Parse($$"""{"containerStatuses":[{"name":"task","state":{"terminated":{"exitCode":0,"message":"{{Output}}"} } }]}""");
+            pod["status"] = Parse(
+                $$"""{"containerStatuses":[{"name":"task","state":{"terminated":{"exitCode":0,"message":"{{Output}}"} } }]}"""
+            );
             return call.AnswerAsync(call.Request.IsDryRun ? pod : Set.Cluster.Put("pods", pod).DeepClone(), 201);
         });
     }
@@ -108,7 +134,8 @@ public sealed class HazardSet : IAsyncDisposable
     /// <summary>Adds the set "green", whose two servers have joined through the Service of this one.</summary>
     public void AddOtherSet()
     {
-        const string Shared = "-GossipKeySecret consul-server-secrets -CASecret consul-ca -ServerConfig @{ retry_join = @('consul') }";
+        const string Shared =
+            "-GossipKeySecret consul-server-secrets -CASecret consul-ca -ServerConfig @{ retry_join = @('consul') }";
         Shell.Ok($"New-ConsulPetSet green @kube -Image {Image} -Replicas 2 -Force {Shared}");
         for (int ordinal = 0; ordinal < 2; ordinal++)
         {
@@ -129,7 +156,9 @@ public sealed class HazardSet : IAsyncDisposable
     public void AddDatacenter(string primary)
     {
         Set.Consul.Settings["PrimaryDatacenter"] = primary;
-        Set.Consul.WanMembers.Add(new("west-0.west", "10.245.0.1", FakePetSet.IdOf("west-0")) { Datacenter = "west", Port = 8302 });
+        Set.Consul.WanMembers.Add(
+            new("west-0.west", "10.245.0.1", FakePetSet.IdOf("west-0")) { Datacenter = "west", Port = 8302 }
+        );
         var keys = new Dictionary<string, int> { [Set.Consul.PrimaryKey] = 3 };
         var pools = ((string[])["dc1", "west"]).Select(name => new
         {
@@ -145,7 +174,12 @@ public sealed class HazardSet : IAsyncDisposable
     /// <summary>Argo CD applies the set, and reverts changes by itself.</summary>
     public void AddController()
     {
-        Server.On("GET", "/apis/argoproj.io/v1alpha1", 200, """{"resources":[{"name":"applications","kind":"Application","namespaced":true}]}""");
+        Server.On(
+            "GET",
+            "/apis/argoproj.io/v1alpha1",
+            200,
+            """{"resources":[{"name":"applications","kind":"Application","namespaced":true}]}"""
+        );
         Set.Cluster.Put(
             "applications",
             Parse(
@@ -177,18 +211,26 @@ public sealed class HazardSet : IAsyncDisposable
         });
     }
 
-    /// <summary>Somebody deletes the claims, or only the first ones. Kubernetes keeps them while their Pods exist.</summary>
-    public void MarkClaims(int count = 3) => ChangeClaims(count, static claim => claim["metadata"]!["deletionTimestamp"] = "2026-11-22T20:00:00Z");
+    /// <summary>
+    /// Somebody deletes the claims, or only the first ones. Kubernetes keeps them while their Pods exist.
+    /// </summary>
+    public void MarkClaims(int count = 3) =>
+        ChangeClaims(count, static claim => claim["metadata"]!["deletionTimestamp"] = "2026-11-22T20:00:00Z");
 
     public void LetPodsOwnClaims() =>
-        ChangeClaims(Servers.Length, static claim => claim["metadata"]!["ownerReferences"] = JsonNode.Parse("""[{"kind":"Pod","uid":"pod"}]"""));
+        ChangeClaims(Servers.Length, static claim =>
+            claim["metadata"]!["ownerReferences"] = JsonNode.Parse("""[{"kind":"Pod","uid":"pod"}]""")
+        );
 
-    public void DeleteClaims() => Array.ForEach(Servers, server => Set.Cluster.Remove(Space, "persistentvolumeclaims", $"data-{server}"));
+    public void DeleteClaims() =>
+        Array.ForEach(Servers, server => Set.Cluster.Remove(Space, "persistentvolumeclaims", $"data-{server}"));
 
     /// <summary>The claims are mounted beside the folder into which Consul writes.</summary>
     public void MoveDataOffClaims() =>
         Array.ForEach(Servers, server =>
-            Set.Cluster.Change(Space, "pods", server, static pod => pod["spec"]!["containers"]![0]!["volumeMounts"]![0]!["mountPath"] = "/data")
+            Set.Cluster.Change(Space, "pods", server, static pod =>
+                pod["spec"]!["containers"]![0]!["volumeMounts"]![0]!["mountPath"] = "/data"
+            )
         );
 
     /// <summary>Makes consul-0 the only server.</summary>
@@ -213,9 +255,14 @@ public sealed class HazardSet : IAsyncDisposable
         Server.On("GET", ".*/v1/agent/self", call =>
         {
             string pod = call.Request.Path.Split(':')[1];
-            string voters = string.Join(' ', Set.Consul.Peers.Select(static peer => $"{{Suffrage:Voter ID:{peer.NodeId} Address:{peer.Address}}}"));
+            string voters = string.Join(
+                ' ',
+                Set.Consul.Peers.Select(static peer => $"{{Suffrage:Voter ID:{peer.NodeId} Address:{peer.Address}}}")
+            );
             (string id, string index, string configuration) =
-                pod == Servers[0] ? (FakePetSet.IdOf(pod), "42", $"[{voters}]") : (FakePetSet.IdOf($"new-{pod}"), "0", "[]");
+                pod == Servers[0]
+                    ? (FakePetSet.IdOf(pod), "42", $"[{voters}]")
+                    : (FakePetSet.IdOf($"new-{pod}"), "0", "[]");
             var raft = new
             {
                 state = "Follower",
@@ -248,17 +295,24 @@ public sealed class HazardSet : IAsyncDisposable
             ["name"] = name,
             ["namespace"] = Space,
             ["labels"] = owner["spec"]!["selector"]!["matchLabels"]!.DeepClone(),
-            ["ownerReferences"] = new JsonArray(new JsonObject { ["uid"] = (string?)owner["metadata"]!["uid"], ["controller"] = true }),
+            ["ownerReferences"] = new JsonArray(
+                new JsonObject { ["uid"] = (string?)owner["metadata"]!["uid"], ["controller"] = true }
+            ),
         };
 
     private void ChangeClaims(int count, Action<JsonObject> change) =>
-        Array.ForEach(Servers[..count], server => Set.Cluster.Change(Space, "persistentvolumeclaims", $"data-{server}", change));
+        Array.ForEach(Servers[..count], server =>
+            Set.Cluster.Change(Space, "persistentvolumeclaims", $"data-{server}", change)
+        );
 
     private void Create()
     {
         Set.RemakesPods = false;
         Set.Cluster.Remove(Space, "statefulsets", "consul");
-        Shell.Ok($"New-ConsulPetSet consul @kube -Image {Image} -Tls -GossipEncryption -StorageClass standard -Annotation @{{ team = 'old' }}");
+        Shell.Ok(
+            $"New-ConsulPetSet consul @kube -Image {Image} -Tls -GossipEncryption -StorageClass standard "
+                + "-Annotation @{ team = 'old' }"
+        );
         AddRevision();
         Set.Change(static set => set["spec"]!["template"]!["metadata"]!["annotations"]!["team"] = "new");
         AddRevision();
@@ -268,18 +322,24 @@ public sealed class HazardSet : IAsyncDisposable
             Set.Cluster.Change(Space, "pods", Servers[ordinal], pod =>
             {
                 pod["metadata"]!["labels"]!["controller-revision-hash"] = $"consul-r{revisions}";
-                pod["spec"]!["containers"]![0]!["ports"]!.AsArray().Add(new JsonObject { ["name"] = "https", ["containerPort"] = 8501 });
+                pod["spec"]!["containers"]![0]!["ports"]!
+                    .AsArray()
+                    .Add(new JsonObject { ["name"] = "https", ["containerPort"] = 8501 });
             });
         }
 
         Set.Consul.Leader = FakePetSet.IdOf(Servers[0]);
-        byte[] secrets = Convert.FromBase64String((string)Set.Cluster.Find(Space, "secrets", ServerSecrets)!["data"]!["secrets.json"]!);
+        byte[] secrets = Convert.FromBase64String(
+            (string)Set.Cluster.Find(Space, "secrets", ServerSecrets)!["data"]!["secrets.json"]!
+        );
         Set.Consul.PrimaryKey = (string)JsonNode.Parse(secrets)!["encrypt"]!;
         Set.Consul.GossipKeys[Set.Consul.PrimaryKey] = 3;
         Server.On("GET", ".*/v1/catalog/nodes", 200, "[]");
 
         // The fake cannot run a program in a Pod, so the servers seem not to respond to that.
-        Server.On("GET", ".*/exec", static call => call.StatusAsync(503, "ServiceUnavailable", "error dialing backend"));
+        Server.On("GET", ".*/exec", static call =>
+            call.StatusAsync(503, "ServiceUnavailable", "error dialing backend")
+        );
     }
 
     private void AddRevision()
@@ -287,7 +347,10 @@ public sealed class HazardSet : IAsyncDisposable
         string name = $"consul-r{++revisions}";
         Set.Change(set => set["status"] = new JsonObject { ["observedGeneration"] = 100, ["updateRevision"] = name });
         JsonObject workload = Set.Workload;
-        var data = new JsonObject { ["spec"] = new JsonObject { ["template"] = workload["spec"]!["template"]!.DeepClone() } };
+        var data = new JsonObject
+        {
+            ["spec"] = new JsonObject { ["template"] = workload["spec"]!["template"]!.DeepClone() },
+        };
         Set.Cluster.Put(
             "controllerrevisions",
             new()

@@ -14,7 +14,9 @@ public sealed class HazardTests
         {
             foreach ((int index, Cell cell) in hazard.Cells.Index().Where(static one => one.Item is TestedCell))
             {
-                Array.ForEach(Tier.IsQuick ? cell.Commands[..1] : cell.Commands, command => cells.Add(hazard.Name, command, index));
+                Array.ForEach(Tier.IsQuick ? cell.Commands[..1] : cell.Commands, command =>
+                    cells.Add(hazard.Name, command, index)
+                );
             }
         }
 
@@ -28,7 +30,9 @@ public sealed class HazardTests
         IEnumerable<string> changing = ExportedCommands
             .Cmdlets.Select(static cmdlet => cmdlet.Name)
             .Where(static name => ExportedCommands.Attribute(name).SupportsShouldProcess);
-        IEnumerable<string> filled = Row(hazard).Cells.SelectMany(static cell => cell.Commands).Select(static command => command.Split(' ')[0]);
+        IEnumerable<string> filled = Row(hazard)
+            .Cells.SelectMany(static cell => cell.Commands)
+            .Select(static command => command.Split(' ')[0]);
         Assert.Equal(changing.Order(), filled.Distinct().Order());
     }
 

@@ -3,7 +3,9 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Tests.Hazards;
 
-/// <summary>Servers whose data does not outlive their Pods. <see cref="HazardTable"/> has the refusals before the prompt.</summary>
+/// <summary>
+/// Servers whose data does not outlive their Pods. <see cref="HazardTable"/> has the refusals before the prompt.
+/// </summary>
 public sealed class LastCopyTests : IAsyncLifetime
 {
     private const string Check = "Test-ConsulPetSet consul @kube | Where-Object Name -eq Volumes";
@@ -36,7 +38,9 @@ public sealed class LastCopyTests : IAsyncLifetime
         set.Server.On("GET", ".*/persistentvolumeclaims", call =>
         {
             set.MarkClaims(set.Shell.Host.Questions.Count == 0 ? 0 : 3);
-            return call.AnswerAsync(new JsonObject { ["items"] = new JsonArray([.. set.Set.Cluster.All("persistentvolumeclaims")]) });
+            return call.AnswerAsync(
+                new JsonObject { ["items"] = new JsonArray([.. set.Set.Cluster.All("persistentvolumeclaims")]) }
+            );
         });
 
         Assert.Equal("DataWouldBeLost", set.Shell.Run("Remove-ConsulPetSet consul @kube -Confirm").ErrorId);
@@ -48,7 +52,11 @@ public sealed class LastCopyTests : IAsyncLifetime
     public void Removal_promises_only_the_claims_that_remain()
     {
         set.MarkClaims(1);
-        Assert.Contains("The data in data-consul-1, data-consul-2 remains.", Plan("Remove-ConsulPetSet consul"), StringComparison.Ordinal);
+        Assert.Contains(
+            "The data in data-consul-1, data-consul-2 remains.",
+            Plan("Remove-ConsulPetSet consul"),
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -68,7 +76,9 @@ public sealed class LastCopyTests : IAsyncLifetime
         set.KeepOneServer();
         set.DeleteClaims();
         set.Set.Change(static one => one["spec"]!.AsObject().Remove("volumeClaimTemplates"));
-        set.Set.Cluster.Change("default", "pods", "consul-0", static pod => pod["spec"]!["volumes"] = JsonNode.Parse("""[{"name":"data","emptyDir":{}}]"""));
+        set.Set.Cluster.Change("default", "pods", "consul-0", static pod =>
+            pod["spec"]!["volumes"] = JsonNode.Parse("""[{"name":"data","emptyDir":{}}]""")
+        );
         Assert.Contains("all data is lost", Plan("Restart-ConsulPetSet consul"), StringComparison.Ordinal);
     }
 

@@ -3,7 +3,9 @@ using static ConsulPets.Tests.Hazards.ServiceHazards;
 
 namespace ConsulPets.Tests.Hazards;
 
-/// <summary>Selectors that leave servers out. <see cref="HazardTable"/> has the plans and the refusals of each command.</summary>
+/// <summary>
+/// Selectors that leave servers out. <see cref="HazardTable"/> has the plans and the refusals of each command.
+/// </summary>
 public sealed class ServiceSelectorTests : IAsyncLifetime
 {
     private const string Check = "Test-ConsulPetSet consul @kube | Where-Object Name -eq Serving";
@@ -21,7 +23,10 @@ public sealed class ServiceSelectorTests : IAsyncLifetime
     [Theory]
     [InlineData(PodName, "consul-1")]
     [InlineData(Serving, "true")]
-    public void Temporary_selector_is_reported_never_exported_and_restored_by_an_update_without_changes(string label, string value)
+    public void Temporary_selector_is_reported_never_exported_and_restored_by_an_update_without_changes(
+        string label,
+        string value
+    )
     {
         string export = Text(Export);
         set.NarrowService(label, value);
@@ -43,9 +48,13 @@ public sealed class ServiceSelectorTests : IAsyncLifetime
     {
         StartRestart();
         int version = 1;
-        const string Spec = """{"holderIdentity":"other","leaseDurationSeconds":15,"renewTime":"2001-01-01T00:00:00Z"}""";
+        const string Spec =
+            """{"holderIdentity":"other","leaseDurationSeconds":15,"renewTime":"2001-01-01T00:00:00Z"}""";
         set.Server.On("GET", Lease, call =>
-            call.AnswerAsync(200, $$"""{"metadata":{"resourceVersion":"{{(isRenewed ? ++version : version)}}"},"spec":{{Spec}} }""")
+            call.AnswerAsync(
+                200,
+                $$"""{"metadata":{"resourceVersion":"{{(isRenewed ? ++version : version)}}"},"spec":{{Spec}} }"""
+            )
         );
 
         Assert.Equal(result, Text($"({Check}).Result"));
@@ -69,7 +78,10 @@ public sealed class ServiceSelectorTests : IAsyncLifetime
         set.NarrowService();
         Forbid("PATCH", ".*/services/consul-client");
 
-        Assert.Equal("ServiceWouldBeEmpty", set.Shell.Run("Restart-ConsulPet consul-1 @kube -Confirm:$false -TimeoutSeconds 5").ErrorId);
+        Assert.Equal(
+            "ServiceWouldBeEmpty",
+            set.Shell.Run("Restart-ConsulPet consul-1 @kube -Confirm:$false -TimeoutSeconds 5").ErrorId
+        );
         Assert.NotNull(set.Set.Cluster.Find("default", "pods", "consul-1"));
         set.Shell.Ok("Restart-ConsulPet consul-2 @kube -Confirm:$false -TimeoutSeconds 5");
     }
@@ -79,7 +91,11 @@ public sealed class ServiceSelectorTests : IAsyncLifetime
     [InlineData("consul", "-Label @{ tier = 'a' }", "ServiceWouldBeEmpty")]
     [InlineData("consul-client", "-Label @{ tier = 'a' } -Canary", null)]
     [InlineData("consul-client", "-Label @{ other = 'a' }", null)]
-    public void Change_of_a_label_is_refused_only_if_a_Service_loses_all_servers(string service, string change, string? error)
+    public void Change_of_a_label_is_refused_only_if_a_Service_loses_all_servers(
+        string service,
+        string change,
+        string? error
+    )
     {
         set.AddLabel("tier", "b");
         set.Select("tier", "b", service);
@@ -93,7 +109,9 @@ public sealed class ServiceSelectorTests : IAsyncLifetime
         set.AddLabel("tier", "b");
         set.AddOtherSet();
         set.Change("pods", "green-0", static pod => pod["metadata"]!["labels"]!["tier"] = "b");
-        set.Change("services", "consul-client", static service => service["spec"]!["selector"] = new JsonObject { ["tier"] = "b" });
+        set.Change("services", "consul-client", static service =>
+            service["spec"]!["selector"] = new JsonObject { ["tier"] = "b" }
+        );
 
         set.Shell.Ok($"{Update} -Label @{{ tier = $null }} -WhatIf");
     }
@@ -103,7 +121,11 @@ public sealed class ServiceSelectorTests : IAsyncLifetime
     [InlineData("Update-ConsulPetSet", Serving, "ServiceWouldBeEmpty")]
     [InlineData("Restart-ConsulPetSet", Serving, "PetSetIsUpdating")]
     [InlineData("Suspend-ConsulPetSet", Serving, "PetSetIsUpdating")]
-    public void Template_from_which_another_tool_has_removed_a_selected_label_is_not_rolled_out(string command, string label, string error)
+    public void Template_from_which_another_tool_has_removed_a_selected_label_is_not_rolled_out(
+        string command,
+        string label,
+        string error
+    )
     {
         set.AddLabel(label, "true");
         set.Select(label, "true");
@@ -133,7 +155,8 @@ public sealed class ServiceSelectorTests : IAsyncLifetime
 
     private string Text(string script) => string.Concat(set.Shell.Ok(script).Output);
 
-    private void Forbid(string method, string path) => set.Server.On(method, path, static call => call.StatusAsync(403, "Forbidden", "Permission denied"));
+    private void Forbid(string method, string path) =>
+        set.Server.On(method, path, static call => call.StatusAsync(403, "Forbidden", "Permission denied"));
 
     // The restart ends at its first eviction, and stays unfinished.
     private void StartRestart()
@@ -141,6 +164,8 @@ public sealed class ServiceSelectorTests : IAsyncLifetime
         Forbid("POST", ".*/eviction");
         set.Shell.Run("Restart-ConsulPetSet consul @kube -Confirm:$false -TimeoutSeconds 5");
         set.NarrowService();
-        set.Change("pods", "consul-2", static pod => pod["metadata"]!["annotations"] = new JsonObject { ["consulpets.io/outside-service"] = "true" });
+        set.Change("pods", "consul-2", static pod =>
+            pod["metadata"]!["annotations"] = new JsonObject { ["consulpets.io/outside-service"] = "true" }
+        );
     }
 }

@@ -77,7 +77,9 @@ public sealed class ChangingTests : FakeShellTest
         Shell.Ok("New-ConsulPetSet consul @kube -PurgeVolumes -Confirm:$false");
         Assert.Equal(
             3,
-            Server.Writes.Count(static write => write is { Method: "DELETE" } && write.Path.Contains("persistentvolumeclaims", StringComparison.Ordinal))
+            Server.Writes.Count(static write =>
+                write is { Method: "DELETE" } && write.Path.Contains("persistentvolumeclaims", StringComparison.Ordinal)
+            )
         );
         Assert.Single(Shell.Host.Questions);
     }
@@ -90,7 +92,9 @@ public sealed class ChangingTests : FakeShellTest
         Assert.DoesNotContain(Set.Consul.Members, static member => member.Name == "consul-7");
         Assert.Equal(3, Set.Consul.Members.Count);
         Assert.Equal(3, Set.Consul.Peers.Count);
-        Assert.All(Server.Writes, static write => Assert.EndsWith("/proxy/v1/agent/force-leave/consul-7", write.Path, StringComparison.Ordinal));
+        Assert.All(Server.Writes, static write =>
+            Assert.EndsWith("/proxy/v1/agent/force-leave/consul-7", write.Path, StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -102,7 +106,10 @@ public sealed class ChangingTests : FakeShellTest
         Assert.Contains("-IncludeVolume", Assert.Single(result.Warnings), StringComparison.Ordinal);
         Assert.Empty(Server.Writes);
         Shell.Ok("Find-StalePet @kube -IntervalSeconds 2 | Remove-StalePet -IncludeVolume -Confirm:$false");
-        Assert.Equal("/api/v1/namespaces/default/persistentvolumeclaims/data-consul-4", Assert.Single(Server.Writes).Path);
+        Assert.Equal(
+            "/api/v1/namespaces/default/persistentvolumeclaims/data-consul-4",
+            Assert.Single(Server.Writes).Path
+        );
     }
 
     [Fact]
@@ -127,7 +134,9 @@ public sealed class ChangingTests : FakeShellTest
     public async Task Ctrl_C_stops_a_command_that_waits(string command)
     {
         var never = new TaskCompletionSource();
-        bool waitsByItself = command.StartsWith("Wait", StringComparison.Ordinal) || command.StartsWith("Find", StringComparison.Ordinal);
+        bool waitsByItself =
+            command.StartsWith("Wait", StringComparison.Ordinal)
+            || command.StartsWith("Find", StringComparison.Ordinal);
         Set.AddClaim(4);
         if (waitsByItself)
         {
@@ -169,7 +178,11 @@ public sealed class ChangingTests : FakeShellTest
     }
 
     public static TheoryData<string> RaftCommands =>
-        ["Set-ConsulAutopilot consul @kube -MinQuorum 3", "Move-ConsulLeader consul @kube -To consul-2", $"Remove-ConsulRaftPeer {FakePetSet.LostPeer} @kube"];
+        [
+            "Set-ConsulAutopilot consul @kube -MinQuorum 3",
+            "Move-ConsulLeader consul @kube -To consul-2",
+            $"Remove-ConsulRaftPeer {FakePetSet.LostPeer} @kube",
+        ];
 
     [Theory]
     [MemberData(nameof(RaftCommands))]
@@ -179,8 +192,8 @@ public sealed class ChangingTests : FakeShellTest
         string plan = Shell.Show($"{command} -WhatIf");
         Assert.Empty(Server.Writes);
         Assert.Matches(
-            "What if: default/consul\n  1 (set MinQuorum to 3 \\(was 2\\)|transfer leadership from consul-0 to consul-2 \\(as requested\\)|remove the Raft voter "
-                + ".* 4 -> 3 voters, tolerance 0 -> 1)",
+            "What if: default/consul\n  1 (set MinQuorum to 3 \\(was 2\\)|transfer leadership from consul-0 to "
+                + "consul-2 \\(as requested\\)|remove the Raft voter .* 4 -> 3 voters, tolerance 0 -> 1)",
             plan
         );
     }

@@ -9,10 +9,18 @@ public sealed class CommandEventTests : FakeShellTest
 {
     private const string Restart = "Restart-ConsulPet consul-1 @kube -Confirm:$false";
 
-    private JsonNode[] Events => [.. Server.Requests.Where(static request => request.IsEvent).Select(static request => JsonNode.Parse(request.Body)!)];
+    private JsonNode[] Events =>
+        [
+            .. Server
+                .Requests.Where(static request => request.IsEvent)
+                .Select(static request => JsonNode.Parse(request.Body)!),
+        ];
 
     [Theory]
-    [InlineData("New-ConsulPetSet other -ServerConfig @{ node_meta = @{ a = 'private' } }", "New-ConsulPetSet -ServerConfig ...")]
+    [InlineData(
+        "New-ConsulPetSet other -ServerConfig @{ node_meta = @{ a = 'private' } }",
+        "New-ConsulPetSet -ServerConfig ..."
+    )]
     [InlineData("Restart-ConsulPet consul-1", "Restart-ConsulPet consul-1")]
     [InlineData("Remove-ConsulPetSet consul -PurgeVolumes", "Remove-ConsulPetSet -PurgeVolumes")]
     [InlineData("Set-ConsulAutopilot consul -MinQuorum 3", "Set-ConsulAutopilot -MinQuorum 3")]
@@ -23,7 +31,10 @@ public sealed class CommandEventTests : FakeShellTest
         Assert.Empty(Events);
         Shell.Ok($"{command} @kube -Confirm:$false");
         string text = $"{recorded} ({Environment.UserName}@{Environment.MachineName})";
-        Assert.Equal([$"Started: {text}", $"Completed: {text}"], Events.Select(static item => (string)item["message"]!));
+        Assert.Equal(
+            [$"Started: {text}", $"Completed: {text}"],
+            Events.Select(static item => (string)item["message"]!)
+        );
         Assert.All(Events, static item => Assert.NotEmpty((string)item["involvedObject"]!["uid"]!));
     }
 
@@ -69,18 +80,23 @@ public sealed class CommandEventTests : FakeShellTest
         Set.RemakesPods = false;
         using PowerShell running = Shell.Create($"{Restart} -Wait");
         running.BeginInvoke();
-        await Server.ReceivedAsync(static request => request.IsWrite && request.Path.EndsWith("/eviction", StringComparison.Ordinal));
+        await Server.ReceivedAsync(static request =>
+            request.IsWrite && request.Path.EndsWith("/eviction", StringComparison.Ordinal)
+        );
         await Task.Run(running.Stop);
         Assert.Equal(["CommandStarted", "CommandInterrupted"], Events.Select(static item => (string)item["reason"]!));
     }
 
     [Fact]
     public void Every_command_that_asks_records_its_change_unless_it_writes_only_files() =>
-        Assert.DoesNotContain(Directory.EnumerateFiles(Repository.PathOf("src", "ConsulPets"), "*.cs", SearchOption.AllDirectories), static file =>
-            Path.GetFileName(file).Split("Consul")[0] is not ("Save" or "Export" or "ClusterCmdlet.cs")
-            && File.ReadAllText(file).Contains("await ConfirmAsync(", StringComparison.Ordinal)
-            && !File.ReadAllText(file).Contains(".RecordAsync(", StringComparison.Ordinal)
+        Assert.DoesNotContain(
+            Directory.EnumerateFiles(Repository.PathOf("src", "ConsulPets"), "*.cs", SearchOption.AllDirectories),
+            static file =>
+                Path.GetFileName(file).Split("Consul")[0] is not ("Save" or "Export" or "ClusterCmdlet.cs")
+                && File.ReadAllText(file).Contains("await ConfirmAsync(", StringComparison.Ordinal)
+                && !File.ReadAllText(file).Contains(".RecordAsync(", StringComparison.Ordinal)
         );
 
-    private void Forbid(string path) => Server.FailNext(100, "POST", path, 403, KubernetesStatus.Make(403, "Forbidden", "forbidden").ToJsonString());
+    private void Forbid(string path) =>
+        Server.FailNext(100, "POST", path, 403, KubernetesStatus.Make(403, "Forbidden", "forbidden").ToJsonString());
 }

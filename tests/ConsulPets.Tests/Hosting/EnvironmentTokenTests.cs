@@ -4,12 +4,16 @@ using ConsulPets.Fakes;
 
 namespace ConsulPets.Tests.Hosting;
 
-/// <summary>Which namespaces receive the credentials in the environment. Each script is its own token, so the requests show which ones sent it.</summary>
+/// <summary>
+/// Which namespaces receive the credentials in the environment. Each script is its own token, so the requests show
+/// which ones sent it.
+/// </summary>
 [Collection(EnvironmentVariables.Collection)]
 public sealed class EnvironmentTokenTests : FakeShellTest
 {
     // The session has no Select-Object.
-    private const string Copy = "ForEach-Object { [pscustomobject]@{ Name = $_.Name; Namespace = $_.Namespace; KubeConfig = $_.KubeConfig } }";
+    private const string Copy =
+        "ForEach-Object { [pscustomobject]@{ Name = $_.Name; Namespace = $_.Namespace; KubeConfig = $_.KubeConfig } }";
 
     [Fact]
     public void Token_is_not_sent_into_a_namespace_that_only_AllNamespaces_found()
@@ -26,8 +30,10 @@ public sealed class EnvironmentTokenTests : FakeShellTest
             "Get-ConsulPet -A @kube | Restart-ConsulPet -WhatIf",
             "Restart-ConsulPet -InputObject (Get-ConsulPet -A @kube) -WhatIf",
             "Get-ConsulPet -PetSet (Get-ConsulPetSet -A @kube)",
-            "$all = Get-ConsulPetSet -A @kube; Get-ConsulPetSet -Namespace team @kube -Token $own; $all | Get-ConsulPet",
-            "$all = Get-ConsulPet -A @kube; Get-ConsulPetSet -Namespace team @kube -Token $own; $all | Restart-ConsulPet -WhatIf",
+            "$all = Get-ConsulPetSet -A @kube; Get-ConsulPetSet -Namespace team @kube -Token $own; "
+                + "$all | Get-ConsulPet",
+            "$all = Get-ConsulPet -A @kube; Get-ConsulPetSet -Namespace team @kube -Token $own; "
+                + "$all | Restart-ConsulPet -WhatIf",
         ];
         string[] named =
         [
@@ -35,20 +41,27 @@ public sealed class EnvironmentTokenTests : FakeShellTest
             "Get-ConsulPetSet -A @kube; Get-ConsulPet -PetSet team/other @kube",
             "Get-ConsulPetSet -A @kube | Get-ConsulPet -Namespace team",
             $"Get-ConsulPetSet -A @kube; Get-ConsulPetSet -Namespace team @kube -Token $own | {Copy} | Get-ConsulPet",
-            "$mine = Get-ConsulPetSet -Namespace team @kube -Token $own; Get-ConsulPetSet -A @kube; $mine | Get-ConsulPet",
+            "$mine = Get-ConsulPetSet -Namespace team @kube -Token $own; Get-ConsulPetSet -A @kube; "
+                + "$mine | Get-ConsulPet",
         ];
         Assert.Equal(named, Sent([.. found, .. named]).Except(["own"]));
     }
 
     [Fact]
-    public void Token_is_sent_into_the_namespace_of_the_context() => Assert.Single(Sent("Get-ConsulPetSet -A @kube | Get-ConsulPet"));
+    public void Token_is_sent_into_the_namespace_of_the_context() =>
+        Assert.Single(Sent("Get-ConsulPetSet -A @kube | Get-ConsulPet"));
 
     [Fact]
     public void Set_in_another_namespace_receives_its_own_token()
     {
         var other = new FakePetSet(Server, 3, "other", "team");
         other.PutSecret("other-token", "token", "of-the-set");
-        other.Change(static set => set["metadata"]!["annotations"] = new System.Text.Json.Nodes.JsonObject { ["consulpets.io/token-secret"] = "other-token" });
+        other.Change(static set =>
+            set["metadata"]!["annotations"] = new System.Text.Json.Nodes.JsonObject
+            {
+                ["consulpets.io/token-secret"] = "other-token",
+            }
+        );
         Assert.Equal(["of-the-set"], Sent("Get-ConsulPetSet -A @kube | Get-ConsulRaftPeer"));
     }
 
@@ -61,10 +74,16 @@ public sealed class EnvironmentTokenTests : FakeShellTest
         var other = new FakePetSet(Server, 1, "other", "team");
         agent.On("GET", "/v1/(?<path>.+)", call => other.Consul.AnswerAsync("other-0", call["path"], call));
         _ = new FakePortForward(Server, agent.Address);
-        Sent($"$env:CONSUL_HTTP_AUTH = 'me:sesame'; Get-ConsulPetSet {place} @kube | Connect-ConsulPetSet -Via PortForward");
+        Sent(
+            $"$env:CONSUL_HTTP_AUTH = 'me:sesame'; Get-ConsulPetSet {place} @kube | "
+                + "Connect-ConsulPetSet -Via PortForward"
+        );
         Assert.NotEmpty(agent.Requests);
         string password = $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes("me:sesame"))}";
-        Assert.Equal(isSent, agent.Requests.Any(request => request.Headers.GetValueOrDefault("authorization") == password));
+        Assert.Equal(
+            isSent,
+            agent.Requests.Any(request => request.Headers.GetValueOrDefault("authorization") == password)
+        );
     }
 
     [Theory]
@@ -76,9 +95,17 @@ public sealed class EnvironmentTokenTests : FakeShellTest
     {
         new FakePetSet(Server, 3, "other", "team").Consul.IsFiltered = true;
         using var token = new EnvironmentVariables(("CONSUL_HTTP_TOKEN", "mine"));
-        var output = Shell.Run($"$ErrorActionPreference = 'Stop'; try {{ {command} }} catch {{ \"$_ $($_.Exception.RecommendedAction)\" }}").Output;
+        var output = Shell
+            .Run(
+                "$ErrorActionPreference = 'Stop'; "
+                    + $"try {{ {command} }} catch {{ \"$_ $($_.Exception.RecommendedAction)\" }}"
+            )
+            .Output;
         Assert.NotEmpty(output);
-        Assert.Equal(isWithheld, Regex.IsMatch(string.Join(' ', output), "CONSUL_HTTP_TOKEN .*was withheld.*-Namespace team"));
+        Assert.Equal(
+            isWithheld,
+            Regex.IsMatch(string.Join(' ', output), "CONSUL_HTTP_TOKEN .*was withheld.*-Namespace team")
+        );
     }
 
     private string[] Sent(params string[] scripts)
@@ -87,9 +114,17 @@ public sealed class EnvironmentTokenTests : FakeShellTest
         Shell.Ok(
             "$own = [Net.NetworkCredential]::new('', 'own').SecurePassword\n"
                 + string.Concat(
-                    scripts.Select(static script => $"$env:CONSUL_HTTP_TOKEN = '{script.Replace("'", "''", StringComparison.Ordinal)}'; {script}\n")
+                    scripts.Select(static script =>
+                        $"$env:CONSUL_HTTP_TOKEN = '{script.Replace("'", "''", StringComparison.Ordinal)}'; {script}\n"
+                    )
                 )
         );
-        return [.. Server.Requests.Select(static request => request.Headers.GetValueOrDefault("x-consul-token")).OfType<string>().Distinct()];
+        return
+        [
+            .. Server
+                .Requests.Select(static request => request.Headers.GetValueOrDefault("x-consul-token"))
+                .OfType<string>()
+                .Distinct(),
+        ];
     }
 }

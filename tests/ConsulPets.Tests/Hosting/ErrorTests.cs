@@ -10,8 +10,20 @@ public sealed class ErrorTests : FakeShellTest
     public static TheoryData<string, Action<FakeShell>, string, string, ErrorCategory> Faults =>
         new()
         {
-            { "missing pet set", static _ => { }, "Get-ConsulPetSet none-such @kube", "PetSetNotFound", ErrorCategory.ObjectNotFound },
-            { "missing server", static _ => { }, "Get-ConsulPet none-such @kube", "PetNotFound", ErrorCategory.ObjectNotFound },
+            {
+                "missing pet set",
+                static _ => { },
+                "Get-ConsulPetSet none-such @kube",
+                "PetSetNotFound",
+                ErrorCategory.ObjectNotFound
+            },
+            {
+                "missing server",
+                static _ => { },
+                "Get-ConsulPet none-such @kube",
+                "PetNotFound",
+                ErrorCategory.ObjectNotFound
+            },
             {
                 "restart of a missing server",
                 static _ => { },
@@ -19,9 +31,27 @@ public sealed class ErrorTests : FakeShellTest
                 "PetNotFound",
                 ErrorCategory.ObjectNotFound
             },
-            { "missing member", static _ => { }, "Get-ConsulMember none-such @kube", "MemberNotFound", ErrorCategory.ObjectNotFound },
-            { "missing context", static _ => { }, "Get-ConsulPetSet @kube -Context none-such", "ContextNotFound", ErrorCategory.ObjectNotFound },
-            { "missing kubeconfig", static _ => { }, "Get-ConsulPetSet -KubeConfig /none/such", "KubeConfigNotFound", ErrorCategory.ObjectNotFound },
+            {
+                "missing member",
+                static _ => { },
+                "Get-ConsulMember none-such @kube",
+                "MemberNotFound",
+                ErrorCategory.ObjectNotFound
+            },
+            {
+                "missing context",
+                static _ => { },
+                "Get-ConsulPetSet @kube -Context none-such",
+                "ContextNotFound",
+                ErrorCategory.ObjectNotFound
+            },
+            {
+                "missing kubeconfig",
+                static _ => { },
+                "Get-ConsulPetSet -KubeConfig /none/such",
+                "KubeConfigNotFound",
+                ErrorCategory.ObjectNotFound
+            },
             {
                 "no permission for the proxy",
                 static fake => fake.Set.ProxyIsForbidden = true,
@@ -99,8 +129,20 @@ public sealed class ErrorTests : FakeShellTest
                 "ConsulResultsFiltered",
                 ErrorCategory.PermissionDenied
             },
-            { "even number of servers", static _ => { }, "New-ConsulPetSet other @kube -Replicas 2", "EvenReplicas", ErrorCategory.InvalidArgument },
-            { "invalid name", static _ => { }, "New-ConsulPetSet My_Set @kube", "NameInvalid", ErrorCategory.InvalidArgument },
+            {
+                "even number of servers",
+                static _ => { },
+                "New-ConsulPetSet other @kube -Replicas 2",
+                "EvenReplicas",
+                ErrorCategory.InvalidArgument
+            },
+            {
+                "invalid name",
+                static _ => { },
+                "New-ConsulPetSet My_Set @kube",
+                "NameInvalid",
+                ErrorCategory.InvalidArgument
+            },
             {
                 "missing storage class",
                 static _ => { },
@@ -115,7 +157,13 @@ public sealed class ErrorTests : FakeShellTest
                 "LeftoverVolumes",
                 ErrorCategory.ResourceExists
             },
-            { "pet set with other values", static _ => { }, "New-ConsulPetSet consul @kube -Replicas 5", "PetSetExists", ErrorCategory.ResourceExists },
+            {
+                "pet set with other values",
+                static _ => { },
+                "New-ConsulPetSet consul @kube -Replicas 5",
+                "PetSetExists",
+                ErrorCategory.ResourceExists
+            },
             {
                 "-AdoptVolumes with -PurgeVolumes",
                 static _ => { },
@@ -137,10 +185,34 @@ public sealed class ErrorTests : FakeShellTest
                 "WaitTimedOut",
                 ErrorCategory.OperationTimeout
             },
-            { "invalid address", static _ => { }, "Get-ConsulMember -Address 'no such address'", "AddressInvalid", ErrorCategory.InvalidArgument },
-            { "unreachable address", static _ => { }, "Get-ConsulMember -Address 127.0.0.1:1", "ConsulUnreachable", ErrorCategory.ConnectionError },
-            { "no setting", static _ => { }, "Set-ConsulAutopilot consul @kube", "AutopilotValueInvalid", ErrorCategory.InvalidArgument },
-            { "negative minimum", static _ => { }, "Set-ConsulAutopilot consul @kube -MinQuorum -1", "AutopilotValueInvalid", ErrorCategory.InvalidArgument },
+            {
+                "invalid address",
+                static _ => { },
+                "Get-ConsulMember -Address 'no such address'",
+                "AddressInvalid",
+                ErrorCategory.InvalidArgument
+            },
+            {
+                "unreachable address",
+                static _ => { },
+                "Get-ConsulMember -Address 127.0.0.1:1",
+                "ConsulUnreachable",
+                ErrorCategory.ConnectionError
+            },
+            {
+                "no setting",
+                static _ => { },
+                "Set-ConsulAutopilot consul @kube",
+                "AutopilotValueInvalid",
+                ErrorCategory.InvalidArgument
+            },
+            {
+                "negative minimum",
+                static _ => { },
+                "Set-ConsulAutopilot consul @kube -MinQuorum -1",
+                "AutopilotValueInvalid",
+                ErrorCategory.InvalidArgument
+            },
             {
                 "duration of zero",
                 static _ => { },
@@ -176,10 +248,34 @@ public sealed class ErrorTests : FakeShellTest
                 "ConsulPermissionDenied",
                 ErrorCategory.PermissionDenied
             },
-            { "missing pet set", static _ => { }, "Set-ConsulAutopilot none-such @kube -MinQuorum 1", "PetSetNotFound", ErrorCategory.ObjectNotFound },
-            { "ambiguous pet set, autopilot", AddSet, "Set-ConsulAutopilot @kube -MinQuorum 1", "PetSetAmbiguous", ErrorCategory.InvalidArgument },
-            { "ambiguous pet set, leader", AddSet, "Move-ConsulLeader @kube", "PetSetAmbiguous", ErrorCategory.InvalidArgument },
-            { "ambiguous pet set, peer", AddSet, "Remove-ConsulRaftPeer x @kube -Confirm:$false", "PetSetAmbiguous", ErrorCategory.InvalidArgument },
+            {
+                "missing pet set",
+                static _ => { },
+                "Set-ConsulAutopilot none-such @kube -MinQuorum 1",
+                "PetSetNotFound",
+                ErrorCategory.ObjectNotFound
+            },
+            {
+                "ambiguous pet set, autopilot",
+                AddSet,
+                "Set-ConsulAutopilot @kube -MinQuorum 1",
+                "PetSetAmbiguous",
+                ErrorCategory.InvalidArgument
+            },
+            {
+                "ambiguous pet set, leader",
+                AddSet,
+                "Move-ConsulLeader @kube",
+                "PetSetAmbiguous",
+                ErrorCategory.InvalidArgument
+            },
+            {
+                "ambiguous pet set, peer",
+                AddSet,
+                "Remove-ConsulRaftPeer x @kube -Confirm:$false",
+                "PetSetAmbiguous",
+                ErrorCategory.InvalidArgument
+            },
             {
                 "no pet set",
                 static fake => fake.Set.Cluster.Remove("default", "statefulsets", "consul"),
@@ -194,7 +290,13 @@ public sealed class ErrorTests : FakeShellTest
                 "ConsulUnreachable",
                 ErrorCategory.ConnectionError
             },
-            { "missing server", static _ => { }, "Move-ConsulLeader consul @kube -To none-such", "PetNotFound", ErrorCategory.ObjectNotFound },
+            {
+                "missing server",
+                static _ => { },
+                "Move-ConsulLeader consul @kube -To none-such",
+                "PetNotFound",
+                ErrorCategory.ObjectNotFound
+            },
             {
                 "unhealthy server as leader",
                 static fake => fake.Set.Consul.Fail(2),
@@ -230,7 +332,13 @@ public sealed class ErrorTests : FakeShellTest
                 "RaftPeerHasPod",
                 ErrorCategory.InvalidOperation
             },
-            { "missing Raft ID", static _ => { }, "Remove-ConsulRaftPeer none-such @kube -Confirm:$false", "RaftPeerNotFound", ErrorCategory.ObjectNotFound },
+            {
+                "missing Raft ID",
+                static _ => { },
+                "Remove-ConsulRaftPeer none-such @kube -Confirm:$false",
+                "RaftPeerNotFound",
+                ErrorCategory.ObjectNotFound
+            },
         };
 
     [Theory]
@@ -263,7 +371,13 @@ public sealed class ErrorTests : FakeShellTest
 
     [Theory]
     [MemberData(nameof(Faults))]
-    public void Error_respects_ErrorAction(string fault, Action<FakeShell> arrange, string command, string errorId, ErrorCategory category)
+    public void Error_respects_ErrorAction(
+        string fault,
+        Action<FakeShell> arrange,
+        string command,
+        string errorId,
+        ErrorCategory category
+    )
     {
         ArgumentNullException.ThrowIfNull(arrange);
         arrange(Fake);
@@ -271,7 +385,10 @@ public sealed class ErrorTests : FakeShellTest
         Assert.True(stopped.Output.Count == 0, fault);
         Assert.Contains(errorId, stopped.ErrorId, StringComparison.Ordinal);
         Assert.Equal(category, stopped.Errors[0].CategoryInfo.Category);
-        Assert.Equal("went on", Shell.Run($"try {{ {command} -ErrorAction SilentlyContinue }} catch {{ }}; 'went on'").Output[^1].ToString());
+        Assert.Equal(
+            "went on",
+            Shell.Run($"try {{ {command} -ErrorAction SilentlyContinue }} catch {{ }}; 'went on'").Output[^1].ToString()
+        );
     }
 
     [Fact]
@@ -279,15 +396,23 @@ public sealed class ErrorTests : FakeShellTest
     {
         Set.ProxyIsForbidden = true;
         ErrorRecord error = Shell.Run("Get-ConsulMember @kube").Errors[0];
-        Assert.Contains("not allowed to get pods/proxy in namespace 'default'", error.ErrorDetails.Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "not allowed to get pods/proxy in namespace 'default'",
+            error.ErrorDetails.Message,
+            StringComparison.Ordinal
+        );
         Assert.Contains("verb 'get' on 'pods/proxy'", error.ErrorDetails.RecommendedAction, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Expired_client_certificate_is_reported_with_its_date()
     {
-        await using FakeApiServer strict = await FakeApiServer.StartAsync(new FakeApiServerOptions { DemandClientCertificate = true });
-        string expired = strict.WriteKubeConfig(new FakeKubeConfigOptions { FileName = "expired", Account = FakeAccount.ExpiredClientCertificate });
+        await using FakeApiServer strict = await FakeApiServer.StartAsync(
+            new FakeApiServerOptions { DemandClientCertificate = true }
+        );
+        string expired = strict.WriteKubeConfig(
+            new FakeKubeConfigOptions { FileName = "expired", Account = FakeAccount.ExpiredClientCertificate }
+        );
         ShellResult result = Shell.Run("Get-ConsulPetSet -KubeConfig $expired", ("expired", expired));
         Assert.Equal("ClientCertificateExpired", result.ErrorId);
         Assert.Equal(ErrorCategory.AuthenticationError, result.Errors[0].CategoryInfo.Category);
@@ -325,7 +450,12 @@ public sealed class ErrorTests : FakeShellTest
         ShellResult result = Shell.Run("Restart-ConsulPet none-such, consul-2 @kube -PetSet consul -Confirm:$false");
         Assert.Equal("PetNotFound", result.ErrorId);
         Assert.Single(result.Errors);
-        string[] taken = [.. Server.Changes.Select(static write => write.Path).Where(static path => path.Contains("/pods/", StringComparison.Ordinal))];
+        string[] taken =
+        [
+            .. Server
+                .Changes.Select(static write => write.Path)
+                .Where(static path => path.Contains("/pods/", StringComparison.Ordinal)),
+        ];
         Assert.EndsWith("/pods/consul-2/eviction", Assert.Single(taken), StringComparison.Ordinal);
     }
 
@@ -337,16 +467,20 @@ public sealed class ErrorTests : FakeShellTest
         const string Secret = "s3cr3t-token-of-the-test";
         var token = new System.Net.NetworkCredential(string.Empty, Secret).SecurePassword;
         ShellResult result = Shell.Run(
-            "Get-ConsulMember @kube -Token $token -Verbose -Debug 4>&1 5>&1; Find-StalePet @kube -Token $token -IntervalSeconds 2 | Remove-StalePet -Token "
-                + "$token -Confirm:$false -Verbose -Debug 4>&1 5>&1",
+            "Get-ConsulMember @kube -Token $token -Verbose -Debug 4>&1 5>&1; Find-StalePet @kube -Token $token "
+                + "-IntervalSeconds 2 | Remove-StalePet -Token $token -Confirm:$false -Verbose -Debug 4>&1 5>&1",
             ("token", token)
         );
         Assert.Equal(Secret, Set.Consul.LastToken);
         string everything =
-            string.Join('\n', result.Output) + string.Join('\n', result.Errors.Select(static error => $"{error} {error.Exception}")) + Shell.Host.Screen;
+            string.Join('\n', result.Output)
+            + string.Join('\n', result.Errors.Select(static error => $"{error} {error.Exception}"))
+            + Shell.Host.Screen;
         Assert.Equal("ConsulPermissionDenied", result.ErrorId);
         Assert.DoesNotContain(Secret, everything, StringComparison.Ordinal);
-        Assert.All(Server.Requests, static request => Assert.DoesNotContain(Secret, request.PathAndQuery, StringComparison.Ordinal));
+        Assert.All(Server.Requests, static request =>
+            Assert.DoesNotContain(Secret, request.PathAndQuery, StringComparison.Ordinal)
+        );
     }
 
     [Theory]
@@ -383,5 +517,6 @@ public sealed class ErrorTests : FakeShellTest
         fake.Set.Cluster.Put("statefulsets", other);
     }
 
-    private static string Status(int code, string reason) => KubernetesStatus.Make(code, reason, "User \"reader\" cannot do this").ToJsonString();
+    private static string Status(int code, string reason) =>
+        KubernetesStatus.Make(code, reason, "User \"reader\" cannot do this").ToJsonString();
 }

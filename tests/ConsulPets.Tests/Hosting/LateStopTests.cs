@@ -3,7 +3,9 @@ using ConsulPets.Tests.Snapshots;
 
 namespace ConsulPets.Tests.Hosting;
 
-/// <summary>After Ctrl-C, PowerShell rejects all output at once, and then calls StopProcessing for one command after the other.</summary>
+/// <summary>
+/// After Ctrl-C, PowerShell rejects all output at once, and then calls StopProcessing for one command after the other.
+/// </summary>
 public sealed class LateStopTests : SnapshotFilesTest
 {
     private readonly TaskCompletionSource response = new();
@@ -25,10 +27,14 @@ public sealed class LateStopTests : SnapshotFilesTest
         Server.Delay("POST", ".*/events", lastEvent.Task);
         response.SetResult();
 
-        // The command waits only 5 seconds for this Event. After an await of ReceivedAsync, the test might wait longer for a thread.
+        // The command waits only 5 seconds for this Event. After an await of ReceivedAsync, the test might wait longer
+        // for a thread.
         Assert.True(
             SpinWait.SpinUntil(
-                () => Server.Requests.Any(static request => request.Body.Contains("CommandFailed", StringComparison.Ordinal)),
+                () =>
+                    Server.Requests.Any(static request =>
+                        request.Body.Contains("CommandFailed", StringComparison.Ordinal)
+                    ),
                 TimeSpan.FromMinutes(2)
             )
         );
@@ -41,13 +47,16 @@ public sealed class LateStopTests : SnapshotFilesTest
     {
         Server.Delay("GET", ".*/v1/snapshot", response.Task);
         PowerShell running = Shell.Create(
-            $"& $send -Path $file -OnStop $onStop | Restore-ConsulSnapshot -PetSet consul @kube -PreviousPath '{Folder}' -SkipTest -Force -Confirm:$false",
+            "& $send -Path $file -OnStop $onStop | Restore-ConsulSnapshot -PetSet consul @kube -PreviousPath "
+                + $"'{Folder}' -SkipTest -Force -Confirm:$false",
             ("send", new CmdletInfo("Send-Path", typeof(SendPathCommand))),
             ("file", Repository.PathOf("tests", "released", "0.2", "snapshot.snap")),
             ("onStop", onStop)
         );
         running.BeginInvoke();
-        Assert.True(SpinWait.SpinUntil(() => Directory.GetFiles(Folder, "*previous*").Length > 0, TimeSpan.FromMinutes(2)));
+        Assert.True(
+            SpinWait.SpinUntil(() => Directory.GetFiles(Folder, "*previous*").Length > 0, TimeSpan.FromMinutes(2))
+        );
         return running;
     }
 

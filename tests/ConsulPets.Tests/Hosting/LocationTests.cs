@@ -9,7 +9,10 @@ public sealed class LocationTests : FolderTest
     [Fact]
     public void Relative_KUBECONFIG_follows_the_location_and_a_session_keeps_its_file()
     {
-        File.Copy(Server.WriteKubeConfig(new FakeKubeConfigOptions { FileName = "other", Context = "other" }), Path.Combine(Folder, "config"));
+        File.Copy(
+            Server.WriteKubeConfig(new FakeKubeConfigOptions { FileName = "other", Context = "other" }),
+            Path.Combine(Folder, "config")
+        );
         string[] lines = Run(
             $"{Cd(Server.Folder)} (Get-ConsulPetSet).Context; {Cd(Folder)} (Get-ConsulPetSet).Context; "
                 + $"$null = Connect-ConsulPetSet consul; {Cd(Server.Folder)} (Get-ConsulPetSet).Context",
@@ -24,7 +27,8 @@ public sealed class LocationTests : FolderTest
         string other = Server.WriteKubeConfig(new FakeKubeConfigOptions { FileName = "other", Context = "other" });
         string current = Path.Combine(Folder, "current");
         string[] lines = Run(
-            $"$null = Connect-ConsulPetSet consul; [IO.File]::WriteAllText('{current}', 'current-context: other'); (Get-ConsulPetSet).Context",
+            $"$null = Connect-ConsulPetSet consul; [IO.File]::WriteAllText('{current}', 'current-context: "
+                + "other'); (Get-ConsulPetSet).Context",
             ("KUBECONFIG", string.Join(Path.PathSeparator, current, Server.KubeConfig, other))
         );
         Assert.Equal(["fake"], lines);
@@ -38,7 +42,8 @@ public sealed class LocationTests : FolderTest
         File.Copy(Server.KubeConfig, Path.Combine(Folder, "config"));
         string[] lines = Run(
             $"{Cd(Folder)} $line = 'Get-ConsulPetSet {parameter} -Context '; "
-                + "foreach ($try in 1..50) { if ('fake' -in (TabExpansion2 $line $line.Length).CompletionMatches.CompletionText) { 'completed'; break } }",
+                + "foreach ($try in 1..50) { if ('fake' -in (TabExpansion2 $line "
+                + "$line.Length).CompletionMatches.CompletionText) { 'completed'; break } }",
             ("KUBECONFIG", variable)
         );
         Assert.Equal(["completed"], lines);
@@ -59,7 +64,9 @@ public sealed class LocationTests : FolderTest
     [UnixFact]
     public void Credential_plugin_runs_in_the_location()
     {
-        string config = Server.WriteKubeConfig(new FakeKubeConfigOptions { FileName = "exec", Account = FakeAccount.ExecPlugin });
+        string config = Server.WriteKubeConfig(
+            new FakeKubeConfigOptions { FileName = "exec", Account = FakeAccount.ExecPlugin }
+        );
         File.AppendAllText(Path.Combine(Server.Folder, "plugin.sh"), "echo here > plugin-ran\n");
         Shell.Ok($"{Cd(Folder)} Get-ConsulPetSet -KubeConfig '{config}'");
         Assert.Equal("here\n", Read("plugin-ran"));

@@ -24,7 +24,10 @@ public sealed class LogTests : FakeShellTest
             $"Wait-ConsulPetSet {Options} -For Stable -ProgressAction Ignore; Wait-ConsulPetSet {Options} -For Leader",
             isAzure
         );
-        Assert.Matches(@"^\[\d\d:\d\d:\d\d\] Waiting until default/consul has a leader: .*no leader", isAzure ? output : errors);
+        Assert.Matches(
+            @"^\[\d\d:\d\d:\d\d\] Waiting until default/consul has a leader: .*no leader",
+            isAzure ? output : errors
+        );
         Assert.Empty(isAzure ? errors : output);
     }
 
@@ -35,8 +38,8 @@ public sealed class LogTests : FakeShellTest
         Set.Cluster.Remove("default", "statefulsets", "consul");
         Array.ForEach(["consul-0", "consul-1", "consul-2"], pod => Set.Cluster.Remove("default", "pods", pod));
         (string output, _) = await RunAsync(
-            "foreach ($command in 'Remove-ConsulPetSet', 'New-ConsulPetSet') { "
-                + "try { & $command consul @kube -PurgeVolumes } catch { $_.FullyQualifiedErrorId + $_.ErrorDetails.RecommendedAction } }"
+            "foreach ($command in 'Remove-ConsulPetSet', 'New-ConsulPetSet') { try { & $command consul @kube "
+                + "-PurgeVolumes } catch { $_.FullyQualifiedErrorId + $_.ErrorDetails.RecommendedAction } }"
         );
         Assert.Matches(@"(ConfirmationRequired.*-Confirm:\$false.*\n){2}", output);
         Assert.Empty(Server.Writes);
@@ -73,7 +76,8 @@ public sealed class LogTests : FakeShellTest
     public async Task Script_can_ask_for_the_verdict()
     {
         (string output, _) = await RunAsync(
-            "$null = Test-ConsulPetSet @kube -InformationAction Continue; $null = Test-ConsulPetSet @kube -InformationVariable verdict; $verdict.MessageData"
+            "$null = Test-ConsulPetSet @kube -InformationAction Continue; "
+                + "$null = Test-ConsulPetSet @kube -InformationVariable verdict; $verdict.MessageData"
         );
         Assert.Matches(@"^(default/consul .* passed.*\n){2}$", output);
     }
@@ -133,8 +137,12 @@ public sealed class LogTests : FakeShellTest
 
     private async Task<(string Output, string Errors)> RunAsync(string script, bool isAzure = false)
     {
-        string prepared = $"$kube = @{{ KubeConfig = '{Server.KubeConfig}' }}; Import-Module '{Repository.Manifest}'; {script}";
-        var start = new ProcessStartInfo("dotnet", [await JobStep.PowerShell, "-NoProfile", "-NonInteractive", "-Command", prepared])
+        string prepared =
+            $"$kube = @{{ KubeConfig = '{Server.KubeConfig}' }}; Import-Module '{Repository.Manifest}'; {script}";
+        var start = new ProcessStartInfo(
+            "dotnet",
+            [await JobStep.PowerShell, "-NoProfile", "-NonInteractive", "-Command", prepared]
+        )
         {
             WorkingDirectory = Repository.Root,
             RedirectStandardOutput = true,

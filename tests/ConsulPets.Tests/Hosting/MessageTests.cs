@@ -9,8 +9,20 @@ public sealed class MessageTests : FakeShellTest
     [Theory]
     [InlineData("Restart-ConsulPet consul-0 @kube", "context 'fake'", "'default'", "consul-0", "leader")]
     [InlineData("Restart-ConsulPetSet consul @kube", "context 'fake'", "'default'", "consul-0", "leader")]
-    [InlineData("Update-ConsulPetSet consul -Image hashicorp/consul:1.22.0 @kube", "context 'fake'", "'default'", "1.21.4", "1.22.0")]
-    [InlineData("Remove-ConsulPetSet consul -PurgeVolumes @kube", "context 'fake'", "'default'", "data-consul-0", "cannot be undone")]
+    [InlineData(
+        "Update-ConsulPetSet consul -Image hashicorp/consul:1.22.0 @kube",
+        "context 'fake'",
+        "'default'",
+        "1.21.4",
+        "1.22.0"
+    )]
+    [InlineData(
+        "Remove-ConsulPetSet consul -PurgeVolumes @kube",
+        "context 'fake'",
+        "'default'",
+        "data-consul-0",
+        "cannot be undone"
+    )]
     public void Prompt_names_the_cluster_and_the_consequences(string command, params string[] expected)
     {
         Shell.Host.Answer = 2; // Yes, Yes to All, No, No to All, Suspend
@@ -44,7 +56,8 @@ public sealed class MessageTests : FakeShellTest
         Assert.Contains("stopped at 2 of 3", Shell.Host.Screen, StringComparison.Ordinal);
         Assert.Contains("run the command again", Shell.Host.Screen, StringComparison.OrdinalIgnoreCase);
 
-        static bool HasCount(ProgressRecord record) => record.StatusDescription.StartsWith("2 of 3, 0:", StringComparison.Ordinal);
+        static bool HasCount(ProgressRecord record) =>
+            record.StatusDescription.StartsWith("2 of 3, 0:", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -52,7 +65,9 @@ public sealed class MessageTests : FakeShellTest
     {
         Set.Consul.Leader = null;
         Shell.Run("Wait-ConsulPetSet consul @kube -For Leader -TimeoutSeconds 3");
-        Assert.Contains(Shell.Host.Progress, static record => record.StatusDescription.Contains("0:02", StringComparison.Ordinal));
+        Assert.Contains(Shell.Host.Progress, static record =>
+            record.StatusDescription.Contains("0:02", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
@@ -60,8 +75,14 @@ public sealed class MessageTests : FakeShellTest
     {
         await using FakeShell suspended = await FakeShell.StartAsync(replicas: 0);
         suspended.Shell.Run("Wait-ConsulPetSet consul @kube -For Leader -TimeoutSeconds 2");
-        Assert.Single(suspended.Shell.Host.Screen.Split('\n'), static line => line.Contains("Resume-ConsulPetSet consul", StringComparison.Ordinal));
-        Assert.EndsWith("the set is suspended", suspended.Shell.Host.Progress[0].StatusDescription, StringComparison.Ordinal);
+        Assert.Single(suspended.Shell.Host.Screen.Split('\n'), static line =>
+            line.Contains("Resume-ConsulPetSet consul", StringComparison.Ordinal)
+        );
+        Assert.EndsWith(
+            "the set is suspended",
+            suspended.Shell.Host.Progress[0].StatusDescription,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -74,12 +95,24 @@ public sealed class MessageTests : FakeShellTest
     [Fact]
     public void Suggested_command_works_when_it_is_pasted()
     {
-        string action = Assert.Single(Shell.Run("Restart-ConsulPet consul @kube").Errors).ErrorDetails.RecommendedAction;
-        Assert.EndsWith($"run: Get-ConsulPet -PetSet consul -KubeConfig {Server.KubeConfig}", action, StringComparison.Ordinal);
+        string action = Assert
+            .Single(Shell.Run("Restart-ConsulPet consul @kube").Errors)
+            .ErrorDetails.RecommendedAction;
+        Assert.EndsWith(
+            $"run: Get-ConsulPet -PetSet consul -KubeConfig {Server.KubeConfig}",
+            action,
+            StringComparison.Ordinal
+        );
         Assert.Equal(3, Shell.Ok(action.Split("run: ")[1]).Output.Count);
 
-        string other = Assert.Single(Shell.Run("Get-ConsulPet web-0 @kube -Namespace other").Errors).ErrorDetails.RecommendedAction;
-        Assert.EndsWith($"run: Get-ConsulPet -Namespace other -KubeConfig {Server.KubeConfig}", other, StringComparison.Ordinal);
+        string other = Assert
+            .Single(Shell.Run("Get-ConsulPet web-0 @kube -Namespace other").Errors)
+            .ErrorDetails.RecommendedAction;
+        Assert.EndsWith(
+            $"run: Get-ConsulPet -Namespace other -KubeConfig {Server.KubeConfig}",
+            other,
+            StringComparison.Ordinal
+        );
     }
 
     /// <summary>The command would change a set of the same name in the current context.</summary>

@@ -10,24 +10,34 @@ public sealed class MistakenNameTests : FakeShellTest
     [InlineData("./x.snap consul", "x.snap")]
     [InlineData("./", "Z.snap")]
     public void Snapshot_is_saved_to_a_path_in_the_first_position(string arguments, string file) =>
-        Assert.Matches($"Save a snapshot of default/consul to '.*{file}'", Shell.Show($"Save-ConsulSnapshot {arguments} @kube -WhatIf"));
+        Assert.Matches(
+            $"Save a snapshot of default/consul to '.*{file}'",
+            Shell.Show($"Save-ConsulSnapshot {arguments} @kube -WhatIf")
+        );
 
     [Theory]
     [InlineData("consul")]
     [InlineData("consul, consul-1")]
     [InlineData("default/consul -AllNamespaces")]
-    public void Name_of_a_pet_set_lists_its_servers(string arguments) => Assert.Equal(3, Shell.Ok($"Get-ConsulPet {arguments} @kube").Output.Count);
+    public void Name_of_a_pet_set_lists_its_servers(string arguments) =>
+        Assert.Equal(3, Shell.Ok($"Get-ConsulPet {arguments} @kube").Output.Count);
 
     [Fact]
     public void Name_of_a_server_gets_its_log()
     {
         Server.On("GET", ".*/log", 200, "2026-01-02T03:04:05.1Z first\n");
         Assert.Single(Shell.Ok("Get-ConsulPetLog consul-1 @kube").Output);
-        Assert.Contains(Server.Requests, static request => request.Path.EndsWith("/consul-1/log", StringComparison.Ordinal));
+        Assert.Contains(Server.Requests, static request =>
+            request.Path.EndsWith("/consul-1/log", StringComparison.Ordinal)
+        );
     }
 
     [Theory]
-    [InlineData("Restart-ConsulPetSet consul-0", "PetSetNotFound", "is a server of the pet set 'consul'.*Restart-ConsulPet,")]
+    [InlineData(
+        "Restart-ConsulPetSet consul-0",
+        "PetSetNotFound",
+        "is a server of the pet set 'consul'.*Restart-ConsulPet,"
+    )]
     [InlineData("Remove-ConsulPetSet consul-0", "PetSetNotFound", "is a server of the pet set 'consul'")]
     [InlineData("Move-ConsulLeader consul-1", "PetSetNotFound", "run: Move-ConsulLeader consul -To consul-1 ")]
     [InlineData("Restart-ConsulPet consul", "PetNotFound", "Restart-ConsulPetSet")]
@@ -46,15 +56,35 @@ public sealed class MistakenNameTests : FakeShellTest
     }
 
     [Theory]
-    [InlineData(200, "hashicorp/consul:2.1.0", "", "is a Deployment.* -dev, so each restart loses all data.*New-ConsulPetSet")]
+    [InlineData(
+        200,
+        "hashicorp/consul:2.1.0",
+        "",
+        "is a Deployment.* -dev, so each restart loses all data.*New-ConsulPetSet"
+    )]
     [InlineData(200, "hashicorp/consul:2.1.0", "agent -dev -client=0.0.0.0", "is a Deployment.* -dev")]
-    [InlineData(200, "hashicorp/consul:2.1.0", "agent -server", "is a Deployment, which ConsulPets does not manage. To create")]
+    [InlineData(
+        200,
+        "hashicorp/consul:2.1.0",
+        "agent -server",
+        "is a Deployment, which ConsulPets does not manage. To create"
+    )]
     [InlineData(200, "nginx", "", "has no StatefulSet or DaemonSet 'mesh'")]
     [InlineData(403, "hashicorp/consul:2.1.0", "", "has no StatefulSet or DaemonSet 'mesh'")]
-    public void Error_names_a_Deployment_of_Consul_if_the_account_can_read_it(int status, string image, string arguments, string expected)
+    public void Error_names_a_Deployment_of_Consul_if_the_account_can_read_it(
+        int status,
+        string image,
+        string arguments,
+        string expected
+    )
     {
         string container = $$"""{"name":"main","image":"{{image}}","args":["{{arguments}}"]}""";
-        Server.On("GET", ".*/deployments/mesh", status, """{"metadata":{"name":"mesh"},"spec":{"template":{"spec":{"containers":[""" + container + "]}}}}");
+        Server.On(
+            "GET",
+            ".*/deployments/mesh",
+            status,
+            """{"metadata":{"name":"mesh"},"spec":{"template":{"spec":{"containers":[""" + container + "]}}}}"
+        );
 
         ShellResult result = Shell.Run("Test-ConsulPetSet mesh @kube");
 

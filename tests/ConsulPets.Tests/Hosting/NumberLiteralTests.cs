@@ -14,7 +14,10 @@ public sealed class NumberLiteralTests : FakeShellTest
 
     [Theory]
     [InlineData("1.10, 30s, 007, 512mb, 5", """[1.10,"30s","007","512mb",5]""")]
-    [InlineData("@{ TTL = 30s; Checks = @(@{ Interval = 5s }); Version = 1.10 }", """{"Checks":[{"Interval":"5s"}],"TTL":"30s","Version":1.10}""")]
+    [InlineData(
+        "@{ TTL = 30s; Checks = @(@{ Interval = 5s }); Version = 1.10 }",
+        """{"Checks":[{"Interval":"5s"}],"TTL":"30s","Version":1.10}"""
+    )]
     [InlineData("([ordered]@{ TTL = 30s })", """{"TTL":"30s"}""")]
     [InlineData("([pscustomobject]@{ TTL = 30s })", """{"TTL":"30s"}""")]
     [InlineData("@{ A = 1kb; B = 0x10; C = 1.0; D = [int16]80 }", """{"A":1024,"B":16,"C":1,"D":80}""")]
@@ -54,7 +57,10 @@ public sealed class NumberLiteralTests : FakeShellTest
 
     [Fact]
     public void Names_in_a_list_keep_their_text() =>
-        Assert.Equal(["007", "1.10"], Shell.Run("Get-ConsulPet 007, 1.10 @kube").Errors.Select(static error => error.TargetObject));
+        Assert.Equal(
+            ["007", "1.10"],
+            Shell.Run("Get-ConsulPet 007, 1.10 @kube").Errors.Select(static error => error.TargetObject)
+        );
 
     private string? Send(string body)
     {

@@ -7,10 +7,15 @@ public sealed class PipelineTests : FakeShellTest
     [Fact]
     public void Servers_from_the_pipeline_restart_one_after_another()
     {
-        Assert.Equal(3, Shell.Ok("Get-ConsulPet @kube | Restart-ConsulPet -Wait -PassThru -Confirm:$false").Output.Count);
+        Assert.Equal(
+            3,
+            Shell.Ok("Get-ConsulPet @kube | Restart-ConsulPet -Wait -PassThru -Confirm:$false").Output.Count
+        );
         string[] restarted =
         [
-            .. Server.Writes.Where(static write => write.Path.EndsWith("/eviction", StringComparison.Ordinal)).Select(static write => write.Path),
+            .. Server
+                .Writes.Where(static write => write.Path.EndsWith("/eviction", StringComparison.Ordinal))
+                .Select(static write => write.Path),
         ];
         Assert.Equal(3, restarted.Distinct().Count());
     }
@@ -27,7 +32,9 @@ public sealed class PipelineTests : FakeShellTest
         Assert.Empty(Server.Requests);
     }
 
-    /// <summary>PowerShell binds only the namespace of these objects, so the command would use any pet set in it.</summary>
+    /// <summary>
+    /// PowerShell binds only the namespace of these objects, so the command would use any pet set in it.
+    /// </summary>
     [Theory]
     [InlineData("Get-ConsulPet consul-1 @kube | Test-ConsulQuorum")]
     [InlineData("Get-ConsulPet consul-1 @kube | Move-ConsulLeader")]

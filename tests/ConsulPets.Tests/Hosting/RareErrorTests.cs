@@ -21,7 +21,8 @@ public sealed class RareErrorTests : Operations.RevisionsTest
     }
 
     [Fact]
-    public void Certificate_is_not_replaced_without_its_Secret() => Refused("Update-ConsulServerCertificate consul", "CertificateNotManaged");
+    public void Certificate_is_not_replaced_without_its_Secret() =>
+        Refused("Update-ConsulServerCertificate consul", "CertificateNotManaged");
 
     [Fact]
     public void Export_of_two_namespaces_is_refused()
@@ -31,7 +32,12 @@ public sealed class RareErrorTests : Operations.RevisionsTest
         other["metadata"]!["uid"] = "another";
         Set.Cluster.Put("statefulsets", other);
         string path = Path.Combine(Server.Folder, "both.yaml");
-        Assert.Equal("ExportNeedsOneNamespace", Shell.Run("'default/consul', 'other/consul' | Export-ConsulPetSet -Path $path @kube", ("path", path)).ErrorId);
+        Assert.Equal(
+            "ExportNeedsOneNamespace",
+            Shell
+                .Run("'default/consul', 'other/consul' | Export-ConsulPetSet -Path $path @kube", ("path", path))
+                .ErrorId
+        );
     }
 
     [Fact]

@@ -13,8 +13,13 @@ public sealed class RowTests : FakeShellTest
     [InlineData("Get-ConsulRaftPeer -PetSet $row")]
     public void Row_specifies_a_pet_set(string command)
     {
-        Shell.Ok($"$row = [pscustomobject]@{{ Name = 'consul'; Namespace = 'default'; Context = '' }}; {command} @kube");
-        Assert.Equal("PetSetNotFound", Shell.Run($"$row = [pscustomobject]@{{ Name = 'none' }}; {command} @kube").ErrorId);
+        Shell.Ok(
+            $"$row = [pscustomobject]@{{ Name = 'consul'; Namespace = 'default'; Context = '' }}; {command} @kube"
+        );
+        Assert.Equal(
+            "PetSetNotFound",
+            Shell.Run($"$row = [pscustomobject]@{{ Name = 'none' }}; {command} @kube").ErrorId
+        );
     }
 
     [Theory]
@@ -24,13 +29,21 @@ public sealed class RowTests : FakeShellTest
     [InlineData("$rows[1, 2] | New-ConsulPetSet -WhatIf")]
     [InlineData("Remove-ConsulPetSet $rows -WhatIf")]
     public void Rows_without_any_value_are_skipped(string command) =>
-        Shell.Ok($"$rows = foreach ($name in 'consul', '', '') {{ [pscustomobject]@{{ Name = $name; Namespace = '' }} }}; {command} @kube");
+        Shell.Ok(
+            "$rows = foreach ($name in 'consul', '', '') { [pscustomobject]@{ Name = $name; "
+                + $"Namespace = '' }} }}; {command} @kube"
+        );
 
     [Fact]
     public void Unused_column_of_a_parameter_causes_a_warning()
     {
-        ShellResult result = Shell.Ok("[pscustomobject]@{ Name = 'consul'; TimeoutSeconds = '9'; Owner = 'me' } | Restart-ConsulPetSet @kube -WhatIf");
-        Assert.Contains(result.Warnings, static warning => warning.Contains("'TimeoutSeconds'", StringComparison.Ordinal));
+        ShellResult result = Shell.Ok(
+            "[pscustomobject]@{ Name = 'consul'; TimeoutSeconds = '9'; "
+                + "Owner = 'me' } | Restart-ConsulPetSet @kube -WhatIf"
+        );
+        Assert.Contains(result.Warnings, static warning =>
+            warning.Contains("'TimeoutSeconds'", StringComparison.Ordinal)
+        );
         Assert.DoesNotContain(result.Warnings, static warning => warning.Contains("Owner", StringComparison.Ordinal));
     }
 
@@ -46,7 +59,11 @@ public sealed class RowTests : FakeShellTest
         Assert.Matches("(?s)east, 5 servers, consul:1.9.2.*west, 3 servers.*north, 3 servers", Shell.Host.Screen);
         Assert.Contains(
             "orient",
-            Assert.Single(Server.Requests, static request => request.Body?.Contains("verify_outgoing", StringComparison.Ordinal) == true).Body,
+            Assert
+                .Single(Server.Requests, static request =>
+                    request.Body?.Contains("verify_outgoing", StringComparison.Ordinal) == true
+                )
+                .Body,
             StringComparison.Ordinal
         );
         Assert.Contains(
@@ -70,27 +87,44 @@ public sealed class RowTests : FakeShellTest
     [InlineData("[pscustomobject]@{ 'Name;Replicas' = 'a;5' } | New-ConsulPetSet", "-Delimiter")]
     [InlineData("[IO.DirectoryInfo]'base' | New-ConsulPetSet", "-Manifest")]
     [InlineData("[pscustomobject]@{ Name = ''; Namespace = 'default' } | Remove-ConsulPetSet", "empty")]
-    [InlineData("[pscustomobject]@{ Name = 'consul'; PetSet = 'x'; Context = '' } | Remove-ConsulPetSet", "not a pet set")]
+    [InlineData(
+        "[pscustomobject]@{ Name = 'consul'; PetSet = 'x'; Context = '' } | Remove-ConsulPetSet",
+        "not a pet set"
+    )]
     [InlineData("Remove-ConsulPetSet @([pscustomobject]@{ Name = '' })", "empty")]
     [InlineData("New-ConsulPetSet", "No name")]
     [InlineData("[pscustomobject]@{ Namespace = 'shop'; Replicas = '3' } | New-ConsulPetSet", "no column Name")]
     public void Unclear_input_is_refused(string command, string cause)
     {
-        Assert.Contains(cause, $"{Assert.Single(Shell.Run($"{command} @kube -WhatIf").Errors)}", StringComparison.Ordinal);
+        Assert.Contains(
+            cause,
+            $"{Assert.Single(Shell.Run($"{command} @kube -WhatIf").Errors)}",
+            StringComparison.Ordinal
+        );
         Assert.Empty(Server.Requests);
     }
 
     [Theory]
-    [InlineData("[pscustomobject]@{ Name = 'consul'; Namespace = 'default' } | Remove-ConsulPetSet -Namespace test", "PetSetNotFound")]
+    [InlineData(
+        "[pscustomobject]@{ Name = 'consul'; Namespace = 'default' } | Remove-ConsulPetSet -Namespace test",
+        "PetSetNotFound"
+    )]
     [InlineData("Remove-ConsulPetSet ([pscustomobject]@{ Name = 'consul'; Context = 'staging' })", "ContextNotFound")]
     [InlineData("Restart-ConsulPetSet ([pscustomobject]@{ Name = 'consul'; Context = 'staging' })", "ContextNotFound")]
     [InlineData("[pscustomobject]@{ Namespace = 'default' } | Save-ConsulSnapshot", null)]
-    [InlineData("[pscustomobject]@{ Name = 'a'; Secure = 'true' } | New-ConsulPetSet -CACertificate none -CAKey none", "TlsFileUnreadable")]
-    public void Row_and_parameters_are_combined(string command, string? error) => Assert.Equal(error, Shell.Run($"{command} @kube -WhatIf").ErrorId);
+    [InlineData(
+        "[pscustomobject]@{ Name = 'a'; Secure = 'true' } | New-ConsulPetSet -CACertificate none -CAKey none",
+        "TlsFileUnreadable"
+    )]
+    public void Row_and_parameters_are_combined(string command, string? error) =>
+        Assert.Equal(error, Shell.Run($"{command} @kube -WhatIf").ErrorId);
 
     [Fact]
     public void Row_without_a_name_causes_a_warning() =>
-        Assert.Contains(Shell.Ok("[pscustomobject]@{ Namespace = 'default'; Secure = 'true' } | New-ConsulPetSet a @kube -WhatIf").Warnings, static warning =>
-            warning.Contains("property Name", StringComparison.Ordinal)
+        Assert.Contains(
+            Shell
+                .Ok("[pscustomobject]@{ Namespace = 'default'; Secure = 'true' } | New-ConsulPetSet a @kube -WhatIf")
+                .Warnings,
+            static warning => warning.Contains("property Name", StringComparison.Ordinal)
         );
 }

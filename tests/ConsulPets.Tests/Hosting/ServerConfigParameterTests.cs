@@ -12,7 +12,9 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     {
         Write("{\r\n  // Why?\r\n  \"log_level\": \"TRACE\",\r\n}");
         Shell.Ok($"New-ConsulPetSet other -ServerConfig {value} @kube -WhatIf");
-        Assert.Contains(Server.Requests, static request => request.Body?.Contains("TRACE", StringComparison.Ordinal) == true);
+        Assert.Contains(Server.Requests, static request =>
+            request.Body?.Contains("TRACE", StringComparison.Ordinal) == true
+        );
     }
 
     [Fact]
@@ -20,8 +22,14 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     {
         const string Command = "New-ConsulPetSet other -Resources $json @kube -WhatIf";
         Shell.Ok(Command, ("json", "\uFEFF{ // Why?\n\"limits\": { \"memory\": \"777Mi\", }, }"));
-        Assert.Contains(Server.Requests, static request => request.Body?.Contains("777Mi", StringComparison.Ordinal) == true);
-        Assert.Contains("line 2, column 3", $"{Shell.Run(Command, ("json", "{\n  limits")).Errors[0]}", StringComparison.Ordinal);
+        Assert.Contains(Server.Requests, static request =>
+            request.Body?.Contains("777Mi", StringComparison.Ordinal) == true
+        );
+        Assert.Contains(
+            "line 2, column 3",
+            $"{Shell.Run(Command, ("json", "{\n  limits")).Errors[0]}",
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -50,11 +58,18 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     public void Settings_that_stop_a_server_are_refused(string text, string cause)
     {
         Write(text);
-        foreach (string command in (string[])["New-ConsulPetSet other -ServerConfig $text", "Update-ConsulPetSet consul -ServerConfig $file"])
+        foreach (
+            string command in (string[])
+                ["New-ConsulPetSet other -ServerConfig $text", "Update-ConsulPetSet consul -ServerConfig $file"]
+        )
         {
             ShellResult result = Shell.Run($"{command} @kube -WhatIf");
             Assert.Equal("ServerConfigInvalid", result.ErrorId);
-            Assert.Contains(cause, $"{result.Errors[0]} {result.Errors[0].ErrorDetails.RecommendedAction}", StringComparison.Ordinal);
+            Assert.Contains(
+                cause,
+                $"{result.Errors[0]} {result.Errors[0].ErrorDetails.RecommendedAction}",
+                StringComparison.Ordinal
+            );
         }
     }
 
@@ -69,14 +84,25 @@ public sealed class ServerConfigParameterTests : FakeShellTest
         );
 
     [Theory]
-    [InlineData("@{ server_rejoin_age_max = '1h30m'; raft_prevote_disabled = $true; raft_boltdb = @{ NoFreelistSync = $true } }", 0)]
-    [InlineData("@{ telemetry = @(@{ 'disable_compat_1.9' = $true }); autopilot = @{ redundancy_zone_tag = 'zone' }; log_file = $null }", 0)]
+    [InlineData(
+        "@{ server_rejoin_age_max = '1h30m'; raft_prevote_disabled = $true; "
+            + "raft_boltdb = @{ NoFreelistSync = $true } }",
+        0
+    )]
+    [InlineData(
+        "@{ telemetry = @(@{ 'disable_compat_1.9' = $true }); "
+            + "autopilot = @{ redundancy_zone_tag = 'zone' }; log_file = $null }",
+        0
+    )]
     [InlineData("@{ limits = @{ quantum_rate = 1 } }", 1)]
     [InlineData("@{ ports = @{ http3 = 1 }; log_levels = 'x' } -Image hashicorp/consul:2.9.0", 2)]
     public void Settings_of_other_versions_are_accepted(string value, int warnings)
     {
         ShellResult result = Shell.Ok($"New-ConsulPetSet other -ServerConfig {value} @kube -WhatIf");
-        Assert.Equal(warnings, result.Warnings.Count(static warning => warning.Contains("-ServerConfig", StringComparison.Ordinal)));
+        Assert.Equal(
+            warnings,
+            result.Warnings.Count(static warning => warning.Contains("-ServerConfig", StringComparison.Ordinal))
+        );
     }
 
     [Theory]
@@ -86,7 +112,10 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     {
         Shell.Ok($"New-ConsulPetSet other -Acl -ServerConfig {value} @kube -WhatIf");
 
-        Assert.Matches("default_policy[^}]*token_ttl", string.Concat(Server.Requests.Select(static request => request.Body)));
+        Assert.Matches(
+            "default_policy[^}]*token_ttl",
+            string.Concat(Server.Requests.Select(static request => request.Body))
+        );
     }
 
     [Theory]
@@ -111,20 +140,36 @@ public sealed class ServerConfigParameterTests : FakeShellTest
     }
 
     [Theory]
-    [InlineData("@{ server = $true; bootstrap = $false; node_name = $null; data_dir = '/consul/data'; client_addr = '0.0.0.0' }", 0)]
-    [InlineData("@{ ports = @{ http = 8500; dns = -1; serf_wan = -1; grpc = 8502 }; advertise_addr_wan = '{{ GetPrivateIP }}' }", 0)]
+    [InlineData(
+        "@{ server = $true; bootstrap = $false; node_name = $null; data_dir = '/consul/data'; "
+            + "client_addr = '0.0.0.0' }",
+        0
+    )]
+    [InlineData(
+        "@{ ports = @{ http = 8500; dns = -1; serf_wan = -1; grpc = 8502 }; "
+            + "advertise_addr_wan = '{{ GetPrivateIP }}' }",
+        0
+    )]
     [InlineData("@{ client_addr = '127.0.0.1'; addresses = @{ http = '0.0.0.0' } }", 0)]
     [InlineData("@{ ports = @{ http = 8500 }; verify_outgoing = $false; acl = @{ enabled = $false } } -Secure", 0)]
     [InlineData("@{ verify_incoming = $true; tls = @{ https = @{ verify_incoming = $false } } } -Tls", 0)]
-    [InlineData("@{ server = $false; data_dir = '/opt/consul'; bind_addr = '10.0.0.1'; advertise_addr = '10.0.0.1' }", 4)]
+    [InlineData(
+        "@{ server = $false; data_dir = '/opt/consul'; bind_addr = '10.0.0.1'; advertise_addr = '10.0.0.1' }",
+        4
+    )]
     [InlineData("@{ node_name = 'only' } -Replicas 1", 1)]
     [InlineData("@{ ports = @{ dns = 8653; serf_wan = 8303 } }", 0)]
     [InlineData("@{ ports = @{ dns = 53 } }", 1)]
     public void Harmless_values_of_such_settings_are_accepted_without_a_warning(string value, int remarks)
     {
         ShellResult result = Shell.Ok($"New-ConsulPetSet other -ServerConfig {value} @kube -WhatIf -Verbose");
-        Assert.DoesNotContain(result.Warnings, static warning => warning.Contains("-ServerConfig", StringComparison.Ordinal));
-        Assert.Equal(remarks, result.Verbose.Count(static line => line.StartsWith("-ServerConfig sets", StringComparison.Ordinal)));
+        Assert.DoesNotContain(result.Warnings, static warning =>
+            warning.Contains("-ServerConfig", StringComparison.Ordinal)
+        );
+        Assert.Equal(
+            remarks,
+            result.Verbose.Count(static line => line.StartsWith("-ServerConfig sets", StringComparison.Ordinal))
+        );
     }
 
     private void Write(string text)

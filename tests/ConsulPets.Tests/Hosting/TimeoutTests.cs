@@ -14,7 +14,10 @@ public sealed class TimeoutTests : FakeShellTest
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
         string address = $"https://{silent.LocalEndpoint}";
-        File.WriteAllText(Server.KubeConfig, Regex.Replace(File.ReadAllText(Server.KubeConfig), @"https?://[\w.]+:\d+", address));
+        File.WriteAllText(
+            Server.KubeConfig,
+            Regex.Replace(File.ReadAllText(Server.KubeConfig), @"https?://[\w.]+:\d+", address)
+        );
         string message = Assert.Single(Shell.Run(command, ("address", address)).Errors).Exception.Message;
         Assert.Contains($"no response within {seconds} seconds", message, StringComparison.Ordinal);
     }

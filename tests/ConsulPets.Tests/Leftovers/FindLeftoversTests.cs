@@ -23,19 +23,29 @@ public sealed class FindLeftoversTests : FakeShellTest
         Server.On("GET", ".*/v1/catalog/nodes", 200, $"[{Node}]");
         Server.On("GET", ".*/v1/catalog/node-services/lost-virtual", 200, Services);
         Server.On("GET", "/api/v1/nodes", 200, """{"items":[{"metadata":{"name":"node-1"}}]}""");
-        Server.On("GET", Pods, 200, """{"items":[{"metadata":{"namespace":"default","name":"consul-0","uid":"server"}}]}""");
+        Server.On(
+            "GET",
+            Pods,
+            200,
+            """{"items":[{"metadata":{"namespace":"default","name":"consul-0","uid":"server"}}]}"""
+        );
     }
 
     [Fact]
     public void Leftovers_are_searched_only_with_Kind()
     {
         Assert.Empty(Shell.Ok("Find-StalePet consul @kube -IntervalSeconds 2 -SingleCluster").Output);
-        Assert.DoesNotContain(Server.Requests, static request => request.Path == Pods || request.Path.Contains("/v1/catalog/", StringComparison.Ordinal));
+        Assert.DoesNotContain(Server.Requests, static request =>
+            request.Path == Pods || request.Path.Contains("/v1/catalog/", StringComparison.Ordinal)
+        );
         Assert.Equal(["web-0-web", "lost-virtual"], Names(Shell.Ok(Find)));
     }
 
     [Theory]
-    [InlineData(410, """{"kind":"Status","reason":"Expired","message":"The provided continue parameter is too old","code":410}""")]
+    [InlineData(
+        410,
+        """{"kind":"Status","reason":"Expired","message":"The provided continue parameter is too old","code":410}"""
+    )]
     [InlineData(404, "404 page not found")]
     [InlineData(200, "{}")]
     [InlineData(200, "<html>Sign in</html>")]
@@ -67,10 +77,13 @@ public sealed class FindLeftoversTests : FakeShellTest
     {
         Server.On("GET", "/api/v1/namespaces/shop/pods", 200, "{}");
         Assert.NotEmpty(Shell.Run($"{Find} | Remove-StalePet -Confirm:$false").Errors);
-        Assert.DoesNotContain(Server.Requests, static request => request.Path.EndsWith("/v1/txn", StringComparison.Ordinal));
+        Assert.DoesNotContain(Server.Requests, static request =>
+            request.Path.EndsWith("/v1/txn", StringComparison.Ordinal)
+        );
     }
 
-    // Teleport removes a Pod from a list, and denies the request for it. The role of version 0.4 only lacks the permission.
+    // Teleport removes a Pod from a list, and denies the request for it. The role of version 0.4 only lacks the
+    // permission.
     [Theory]
     [InlineData(200, "{}", "MemberNotStale")]
     [InlineData(403, """{"allowed":false,"denied":true}""", "KubernetesForbidden")]
@@ -80,15 +93,28 @@ public sealed class FindLeftoversTests : FakeShellTest
     public void Empty_list_alone_does_not_prove_that_a_Pod_is_gone(int status, string review, string? error)
     {
         Server.On("GET", "/api/v1/namespaces/shop/pods", 200, """{"items":[]}""");
-        const string Forbidden = """{"kind":"Status","reason":"Forbidden","message":"pods is forbidden: User \"fake-user\" cannot get resource \"pods\""}""";
-        Server.On("GET", "/api/v1/namespaces/shop/pods/web-0", status, status == 403 ? Forbidden : """{"metadata":{"uid":"now"}}""");
+        const string Forbidden =
+            """{"kind":"Status","reason":"Forbidden","message":"pods is forbidden: User \"fake-user\" cannot get resource \"pods\""}""";
+        Server.On(
+            "GET",
+            "/api/v1/namespaces/shop/pods/web-0",
+            status,
+            status == 403 ? Forbidden : """{"metadata":{"uid":"now"}}"""
+        );
         Server.On("POST", ".*/selfsubjectaccessreviews", 201, $$"""{"status":{{review}}}""");
         Server.On("PUT", ".*/v1/txn", 200, "{}");
-        const string Remove = "Find-StalePet consul @kube -IntervalSeconds 2 -Kind Service -SingleCluster | Remove-StalePet";
+        const string Remove =
+            "Find-StalePet consul @kube -IntervalSeconds 2 -Kind Service -SingleCluster | Remove-StalePet";
         Assert.Equal(error, Shell.Run($"{Remove} -WhatIf").ErrorId);
         Assert.Equal(error, Shell.Run($"{Remove} -Confirm:$false").ErrorId);
-        Assert.Equal(error is null, Server.Requests.Any(static request => request.Path.EndsWith("/v1/txn", StringComparison.Ordinal)));
-        Assert.Equal(error is null, Shell.Host.Screen.Contains("Removed 1 stale item (Service: 1).", StringComparison.Ordinal));
+        Assert.Equal(
+            error is null,
+            Server.Requests.Any(static request => request.Path.EndsWith("/v1/txn", StringComparison.Ordinal))
+        );
+        Assert.Equal(
+            error is null,
+            Shell.Host.Screen.Contains("Removed 1 stale item (Service: 1).", StringComparison.Ordinal)
+        );
     }
 
     [Theory]
@@ -97,7 +123,12 @@ public sealed class FindLeftoversTests : FakeShellTest
     [InlineData("Unknown", 0)]
     public void Pod_in_a_final_phase_is_dead(string phase, int count)
     {
-        Server.On("GET", Pods, 200, $$$"""{"items":[{"metadata":{"namespace":"shop","name":"web-0","uid":"now"},"status":{"phase":"{{{phase}}}"}}]}""");
+        Server.On(
+            "GET",
+            Pods,
+            200,
+            $$$"""{"items":[{"metadata":{"namespace":"shop","name":"web-0","uid":"now"},"status":{"phase":"{{{phase}}}"}}]}"""
+        );
         Assert.Equal(count, Names(Shell.Ok(Find)).Count(static name => name == "web-0-web"));
     }
 
@@ -110,7 +141,11 @@ public sealed class FindLeftoversTests : FakeShellTest
 
     [Fact]
     public void Name_of_a_set_is_answered_with_the_pipeline() =>
-        Assert.Contains("Find-StalePet consul | Remove-StalePet", $"{Shell.Run("Remove-StalePet consul @kube").Errors[0]}", StringComparison.Ordinal);
+        Assert.Contains(
+            "Find-StalePet consul | Remove-StalePet",
+            $"{Shell.Run("Remove-StalePet consul @kube").Errors[0]}",
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public void Node_stays_with_a_warning_if_Consul_reports_hidden_instances()
@@ -159,31 +194,50 @@ public sealed class FindLeftoversTests : FakeShellTest
     public void Node_stays_if_it_is_in_use_after_the_search(bool hasInstance, string reason)
     {
         Shell.Set("found", Shell.Ok(Find).Output[^1]);
-        Server.On("GET", ".*/v1/catalog/node-services/lost-virtual", 200, hasInstance ? Services : $$"""{"Node":{{Node}},"Services":[]}""");
+        Server.On(
+            "GET",
+            ".*/v1/catalog/node-services/lost-virtual",
+            200,
+            hasInstance ? Services : $$"""{"Node":{{Node}},"Services":[]}"""
+        );
         Server.On("GET", "/api/v1/nodes", 200, """{"items":[{"metadata":{"name":"lost"}}]}""");
         Server.On("GET", "/api/v1/nodes/lost", 200, """{"metadata":{"name":"lost"}}""");
 
         ShellResult result = Shell.Run("$found | Remove-StalePet -Confirm:$false");
 
         Assert.Contains(reason, $"{Assert.Single(result.Errors)}", StringComparison.Ordinal);
-        Assert.DoesNotContain(Server.Requests, static request => request.Path.EndsWith("/v1/txn", StringComparison.Ordinal));
+        Assert.DoesNotContain(Server.Requests, static request =>
+            request.Path.EndsWith("/v1/txn", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
     public void Instance_that_changed_after_the_search_is_reported()
     {
         Shell.Set("found", Shell.Ok(Find).Output[0]);
-        Server.On("PUT", ".*/v1/txn", 409, """{"Errors":[{"OpIndex":0,"What":"failed to delete service, index is stale"}]}""");
+        Server.On(
+            "PUT",
+            ".*/v1/txn",
+            409,
+            """{"Errors":[{"OpIndex":0,"What":"failed to delete service, index is stale"}]}"""
+        );
 
         ShellResult result = Shell.Run("$found | Remove-StalePet -Confirm:$false");
 
-        Assert.Contains("changed or removed after the search", $"{Assert.Single(result.Errors)}", StringComparison.Ordinal);
+        Assert.Contains(
+            "changed or removed after the search",
+            $"{Assert.Single(result.Errors)}",
+            StringComparison.Ordinal
+        );
     }
 
-    private static IEnumerable<string> Names(ShellResult result) => result.Output.Select(static item => item.ToString());
+    private static IEnumerable<string> Names(ShellResult result) =>
+        result.Output.Select(static item => item.ToString());
 
     private void OnSecondPage(int status, string body) =>
         Server.On("GET", Pods, call =>
-            call.Parameter("continue") is null ? call.AnswerAsync(200, """{"metadata":{"continue":"next"},"items":[]}""") : call.AnswerAsync(status, body)
+            call.Parameter("continue") is null
+                ? call.AnswerAsync(200, """{"metadata":{"continue":"next"},"items":[]}""")
+                : call.AnswerAsync(status, body)
         );
 }

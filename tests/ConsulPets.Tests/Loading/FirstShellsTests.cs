@@ -1,6 +1,8 @@
 namespace ConsulPets.Tests.Loading;
 
-/// <summary>Tests run in parallel, so several of them open the first shells of their process at the same time.</summary>
+/// <summary>
+/// Tests run in parallel, so several of them open the first shells of their process at the same time.
+/// </summary>
 [Trait(Tier.Trait, Tier.CI)]
 public sealed class FirstShellsTests
 {

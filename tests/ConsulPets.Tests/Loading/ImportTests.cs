@@ -11,7 +11,10 @@ public sealed class ImportTests
     private const string FirstUse = "Get-ConsulPetSet -KubeConfig /none/such; ";
 
     private static string OtherYamlDotNet =>
-        typeof(ImportTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(static attribute => attribute.Key == "OtherYamlDotNet").Value!;
+        typeof(ImportTests)
+            .Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
+            .Single(static attribute => attribute.Key == "OtherYamlDotNet")
+            .Value!;
 
     [Fact]
     public void Import_loads_only_the_two_assemblies_of_the_module()
@@ -22,20 +25,30 @@ public sealed class ImportTests
             || line.Contains("KubernetesClient", StringComparison.Ordinal)
             || line.Contains("YamlDotNet", StringComparison.Ordinal)
         );
-        Assert.Contains(loaded, static line => line.StartsWith("loaded: Default: ConsulPets ", StringComparison.Ordinal));
+        Assert.Contains(loaded, static line =>
+            line.StartsWith("loaded: Default: ConsulPets ", StringComparison.Ordinal)
+        );
     }
 
     [Fact]
     public void First_command_loads_the_engine_in_its_own_context()
     {
         // A native image loads a dependency only when it calls it, so the script requests this one as the Engine would.
-        const string Request = "\n[Runtime.Loader.AssemblyLoadContext]::All.Where{ $_.Name -eq 'ConsulPets' }.LoadFromAssemblyName('KubernetesClient.Aot')";
+        const string Request =
+            "\n[Runtime.Loader.AssemblyLoadContext]::All.Where{ $_.Name -eq 'ConsulPets' "
+            + "}.LoadFromAssemblyName('KubernetesClient.Aot')";
         string[] lines = FreshProcess.Run(Import + FirstUse + Request);
         Assert.Contains(lines, static line => line.StartsWith("error: KubeConfigNotFound", StringComparison.Ordinal));
         string[] loaded = Ours(lines);
-        Assert.Contains(loaded, static line => line.StartsWith("loaded: ConsulPets: ConsulPets.Engine ", StringComparison.Ordinal));
-        Assert.Contains(loaded, static line => line.StartsWith("loaded: ConsulPets: KubernetesClient", StringComparison.Ordinal));
-        Assert.DoesNotContain(loaded, static line => line.StartsWith("loaded: Default: KubernetesClient", StringComparison.Ordinal));
+        Assert.Contains(loaded, static line =>
+            line.StartsWith("loaded: ConsulPets: ConsulPets.Engine ", StringComparison.Ordinal)
+        );
+        Assert.Contains(loaded, static line =>
+            line.StartsWith("loaded: ConsulPets: KubernetesClient", StringComparison.Ordinal)
+        );
+        Assert.DoesNotContain(loaded, static line =>
+            line.StartsWith("loaded: Default: KubernetesClient", StringComparison.Ordinal)
+        );
         Assert.Single(loaded, static line => line.Contains(" ConsulPets.Model ", StringComparison.Ordinal));
     }
 
@@ -49,8 +62,12 @@ public sealed class ImportTests
         {
             string[] lines = FreshProcess.Run(Import + $"Get-ConsulPetSet -KubeConfig '{config}'", OtherYamlDotNet);
             Assert.Contains(lines, static line => line.StartsWith("error: ContextNotFound", StringComparison.Ordinal));
-            Assert.Contains(lines, static line => line.StartsWith("loaded: Default: YamlDotNet 16.", StringComparison.Ordinal));
-            Assert.Contains(lines, static line => line.StartsWith("loaded: ConsulPets: YamlDotNet 18.", StringComparison.Ordinal));
+            Assert.Contains(lines, static line =>
+                line.StartsWith("loaded: Default: YamlDotNet 16.", StringComparison.Ordinal)
+            );
+            Assert.Contains(lines, static line =>
+                line.StartsWith("loaded: ConsulPets: YamlDotNet 18.", StringComparison.Ordinal)
+            );
         }
         finally
         {
@@ -70,8 +87,14 @@ public sealed class ImportTests
                 + "(Get-Command -Module ConsulPets).Count; "
                 + FirstUse
         );
-        Assert.Contains(Contract.ExportedCommands.Cmdlets.Count.ToString(System.Globalization.CultureInfo.InvariantCulture), lines);
-        Assert.Equal(2, lines.Count(static line => line.StartsWith("error: KubeConfigNotFound", StringComparison.Ordinal)));
+        Assert.Contains(
+            Contract.ExportedCommands.Cmdlets.Count.ToString(System.Globalization.CultureInfo.InvariantCulture),
+            lines
+        );
+        Assert.Equal(
+            2,
+            lines.Count(static line => line.StartsWith("error: KubeConfigNotFound", StringComparison.Ordinal))
+        );
     }
 
     [Fact]
@@ -79,7 +102,10 @@ public sealed class ImportTests
     public void Cmdlets_work_after_the_module_was_removed_and_imported()
     {
         string[] lines = FreshProcess.Run(Import + FirstUse + "Remove-Module ConsulPets; " + Import + FirstUse);
-        Assert.Equal(2, lines.Count(static line => line.StartsWith("error: KubeConfigNotFound", StringComparison.Ordinal)));
+        Assert.Equal(
+            2,
+            lines.Count(static line => line.StartsWith("error: KubeConfigNotFound", StringComparison.Ordinal))
+        );
     }
 
     [UnixFact]
@@ -91,7 +117,9 @@ public sealed class ImportTests
         {
             Directory.CreateSymbolicLink(Path.Combine(folder, "ConsulPets"), Repository.Root.TrimEnd('/'));
             string[] lines = FreshProcess.Run(FirstUse, null, ("PSModulePath", folder));
-            Assert.Contains(lines, static line => line.StartsWith("error: KubeConfigNotFound", StringComparison.Ordinal));
+            Assert.Contains(lines, static line =>
+                line.StartsWith("error: KubeConfigNotFound", StringComparison.Ordinal)
+            );
         }
         finally
         {
@@ -107,14 +135,17 @@ public sealed class ImportTests
         try
         {
             Copy(Repository.Root, copy);
-            foreach (string engine in Directory.EnumerateFiles(copy, "ConsulPets.Engine.dll", SearchOption.AllDirectories))
+            foreach (
+                string engine in Directory.EnumerateFiles(copy, "ConsulPets.Engine.dll", SearchOption.AllDirectories)
+            )
             {
                 File.Delete(engine);
             }
 
             string[] lines = FreshProcess.Run($"Import-Module '{copy}/ConsulPets.psd1'; {FirstUse} 'still here'");
             Assert.Contains(lines, static line =>
-                line.Contains("ConsulPets.Engine", StringComparison.Ordinal) && line.StartsWith("error:", StringComparison.Ordinal)
+                line.Contains("ConsulPets.Engine", StringComparison.Ordinal)
+                && line.StartsWith("error:", StringComparison.Ordinal)
             );
         }
         finally
@@ -136,9 +167,12 @@ public sealed class ImportTests
     [Fact]
     public void Module_contains_no_PowerShell_assemblies() =>
         Assert.DoesNotContain(
-            Directory.EnumerateFiles(Repository.PathOf("module", "bin"), "*.dll", SearchOption.AllDirectories).Select(Path.GetFileName),
+            Directory
+                .EnumerateFiles(Repository.PathOf("module", "bin"), "*.dll", SearchOption.AllDirectories)
+                .Select(Path.GetFileName),
             static file =>
-                file!.StartsWith("System.Management.Automation", StringComparison.Ordinal) || file.StartsWith("Microsoft.PowerShell", StringComparison.Ordinal)
+                file!.StartsWith("System.Management.Automation", StringComparison.Ordinal)
+                || file.StartsWith("Microsoft.PowerShell", StringComparison.Ordinal)
         );
 
     private static string[] Ours(string[] lines) =>
@@ -157,7 +191,9 @@ public sealed class ImportTests
     private static void Copy(string from, string to)
     {
         File.Copy(Path.Combine(from, "ConsulPets.psd1"), Path.Combine(to, "ConsulPets.psd1"));
-        foreach (string file in Directory.EnumerateFiles(Path.Combine(from, "module"), "*", SearchOption.AllDirectories))
+        foreach (
+            string file in Directory.EnumerateFiles(Path.Combine(from, "module"), "*", SearchOption.AllDirectories)
+        )
         {
             string target = Path.Combine(to, Path.GetRelativePath(from, file));
             Directory.CreateDirectory(Path.GetDirectoryName(target)!);

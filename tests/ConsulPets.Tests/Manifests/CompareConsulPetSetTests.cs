@@ -17,13 +17,22 @@ public sealed class CompareConsulPetSetTests : FakeShellTest
 
     [Theory]
     [InlineData("consul", "PetSetNotManaged")]
-    [InlineData("consul @{ apiVersion = 'v1'; kind = 'Service'; metadata = @{ name = 'consul' } }", "PetSetNotInManifest")]
-    [InlineData("consul ($set + @{ metadata = @{ name = 'consul'; namespace = 'elsewhere' } })", "ManifestNamespaceMismatch")]
+    [InlineData(
+        "consul @{ apiVersion = 'v1'; kind = 'Service'; metadata = @{ name = 'consul' } }",
+        "PetSetNotInManifest"
+    )]
+    [InlineData(
+        "consul ($set + @{ metadata = @{ name = 'consul'; namespace = 'elsewhere' } })",
+        "ManifestNamespaceMismatch"
+    )]
     [InlineData("consul \"a: [`n\"", "ManifestInvalid")]
     public void Impossible_comparison_is_refused(string parameters, string errorId)
     {
         const string Spec = "@{ template = @{ metadata = @{ labels = @{ a = 'b' } }; spec = @{ containers = @() } } }";
-        ShellResult result = Shell.Run($"$set = @{{ apiVersion = 'apps/v1'; kind = 'StatefulSet'; spec = {Spec} }}; Compare-ConsulPetSet {parameters} @kube");
+        ShellResult result = Shell.Run(
+            $"$set = @{{ apiVersion = 'apps/v1'; kind = 'StatefulSet'; spec = {Spec} }}; "
+                + $"Compare-ConsulPetSet {parameters} @kube"
+        );
         Assert.Equal((errorId, 1), (result.ErrorId, result.Errors.Count));
         Assert.Empty(Server.Writes);
     }

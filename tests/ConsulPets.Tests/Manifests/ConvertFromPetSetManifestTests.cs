@@ -33,7 +33,10 @@ public sealed class ConvertFromPetSetManifestTests : FakeShellTest
     [Fact]
     public void Invalid_manifest_does_not_stop_the_conversion_of_others()
     {
-        ShellResult result = Shell.Run("ConvertFrom-PetSetManifest $folder/broken.yml, $folder/none.yml, $folder/none-*.yml, $folder/consul-daemonset.yml");
+        ShellResult result = Shell.Run(
+            "ConvertFrom-PetSetManifest $folder/broken.yml, $folder/none.yml, $folder/none-*.yml, "
+                + "$folder/consul-daemonset.yml"
+        );
         Assert.Equal(
             ["ManifestInvalid", "ManifestUnreadable", "ManifestUnreadable"],
             result.Errors.Select(static error => error.FullyQualifiedErrorId.Split(',')[0])
@@ -52,7 +55,9 @@ public sealed class ConvertFromPetSetManifestTests : FakeShellTest
     {
         ShellResult result = Shell.Ok("ConvertFrom-PetSetManifest $folder/consul-*.yml -AsYaml -Verbose");
         Assert.Equal(2, result.Output.Count);
-        Assert.All(result.Output, static text => Assert.Contains("\nkind: ", (string)text.BaseObject, StringComparison.Ordinal));
+        Assert.All(result.Output, static text =>
+            Assert.Contains("\nkind: ", (string)text.BaseObject, StringComparison.Ordinal)
+        );
         Assert.Equal(3, result.Warnings.Count);
         Assert.Contains(result.Verbose, static told => told.Contains("spec.selector: added", StringComparison.Ordinal));
     }

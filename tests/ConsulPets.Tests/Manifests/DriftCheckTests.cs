@@ -73,7 +73,10 @@ public sealed class DriftCheckTests : FolderTest
     public void Other_sets_of_the_pipeline_are_compared_first()
     {
         Drift();
-        ShellResult result = Shell.Run("try { 'none', 'consul' | Compare-ConsulPetSet -Manifest $base @kube | ForEach-Object Path } catch { 'caught' }");
+        ShellResult result = Shell.Run(
+            "try { 'none', 'consul' | Compare-ConsulPetSet -Manifest $base @kube | "
+                + "ForEach-Object Path } catch { 'caught' }"
+        );
         Assert.Equal(["spec.serviceName", "caught"], result.Output.Select(static item => item.ToString()));
     }
 
@@ -99,31 +102,52 @@ public sealed class DriftCheckTests : FolderTest
     public void Script_that_handles_errors_itself_continues(string action, int errors) =>
         Assert.Equal(
             errors,
-            Shell.Run($"Compare-ConsulPetSet none @kube -ErrorAction {action} -ErrorVariable failed; $failed.Count").Output.Single().BaseObject
+            Shell
+                .Run($"Compare-ConsulPetSet none @kube -ErrorAction {action} -ErrorVariable failed; $failed.Count")
+                .Output.Single()
+                .BaseObject
         );
 
     [Theory]
     [InlineData("Compare-ConsulPetSet none $base @kube -ErrorVariable failed; if ($failed) { 'handled' }")]
     [InlineData("$found = Compare-ConsulPetSet none $base @kube; if (-not $?) { 'handled' }")]
-    [InlineData("$found = @(Compare-ConsulPetSet consul missing.yaml @kube -ErrorVariable +failed); if ($failed) { 'handled' }")]
-    [InlineData("'none' | ForEach-Object { Compare-ConsulPetSet $_ $base @kube; $ok = $?; if (-not $ok) { 'handled' } }")]
-    [InlineData("function Check { Compare-ConsulPetSet none $base @kube | Where-Object Path\n if (-not $?) { 'handled' } }\nCheck")]
+    [InlineData(
+        "$found = @(Compare-ConsulPetSet consul missing.yaml @kube -ErrorVariable +failed); if ($failed) { 'handled' }"
+    )]
+    [InlineData(
+        "'none' | ForEach-Object { Compare-ConsulPetSet $_ $base @kube; $ok = $?; if (-not $ok) { 'handled' } }"
+    )]
+    [InlineData(
+        "function Check { Compare-ConsulPetSet none $base @kube | Where-Object Path\n"
+            + " if (-not $?) { 'handled' } }\nCheck"
+    )]
     [InlineData("Compare-ConsulPetSet consul $base -Context none @kube; if (-not $?) { 'handled' }")]
     [InlineData("Compare-ConsulPetSet none $base @kube || 'handled'")]
     [InlineData("$found = @(Compare-ConsulPetSet none $base @kube); if (-not $?) { 'handled' }")]
-    [InlineData("$kube.ErrorVariable = 'failed'; & 'Compare-ConsulPetSet' none $base @kube; if ($failed) { 'handled' }")]
-    public void Script_that_looks_for_the_error_continues(string script) => Assert.Equal("handled", $"{Assert.Single(Shell.Run(script).Output)}");
+    [InlineData(
+        "$kube.ErrorVariable = 'failed'; & 'Compare-ConsulPetSet' none $base @kube; if ($failed) { 'handled' }"
+    )]
+    public void Script_that_looks_for_the_error_continues(string script) =>
+        Assert.Equal("handled", $"{Assert.Single(Shell.Run(script).Output)}");
 
     [Theory]
-    [InlineData("$ErrorActionPreference = 'Stop'; Compare-ConsulPetSet none $base @kube -ErrorVariable failed; 'deployed'")]
+    [InlineData(
+        "$ErrorActionPreference = 'Stop'; Compare-ConsulPetSet none $base @kube -ErrorVariable failed; 'deployed'"
+    )]
     [InlineData("foreach ($name in 'none', 'consul') { Compare-ConsulPetSet $name $base @kube }; 'deployed'; $?")]
     [InlineData("Compare-ConsulPetSet none $base @kube; 'deployed'; $?")]
     [InlineData("if (Compare-ConsulPetSet none $base @kube) { throw 'differs' }; $?")]
-    [InlineData("$found = Compare-ConsulPetSet none $base @kube; if (-not $found) { Write-Output deployed; if (-not $?) { 'failed' } }")]
+    [InlineData(
+        "$found = Compare-ConsulPetSet none $base @kube; if (-not $found) { Write-Output deployed; "
+            + "if (-not $?) { 'failed' } }"
+    )]
     [InlineData("Compare-ConsulPetSet none $base @kube; Write-Output deployed && $?")]
     [InlineData("$count = @(Compare-ConsulPetSet none $base @kube).Count; if ($?) { 'deployed' }")]
     [InlineData("$found = @(Compare-ConsulPetSet none $base @kube) | Where-Object Path; if ($?) { 'deployed' }")]
-    [InlineData("$PSDefaultParameterValues = @{ '*:ErrorVariable' = '+all' }; Compare-ConsulPetSet none $base -KubeConfig $kube.KubeConfig; 'deployed'")]
+    [InlineData(
+        "$PSDefaultParameterValues = @{ '*:ErrorVariable' = '+all' }; "
+            + "Compare-ConsulPetSet none $base -KubeConfig $kube.KubeConfig; 'deployed'"
+    )]
     public void Script_that_would_miss_the_error_stops(string script) => Assert.Empty(Shell.Run(script).Output);
 
     private void AssertStops(string command, string errorId)
@@ -133,7 +157,8 @@ public sealed class DriftCheckTests : FolderTest
         Assert.Equal(errorId, result.ErrorId);
     }
 
-    private void AddToKustomization(string line) => File.AppendAllLines(Path.Combine(Folder, "base", "kustomization.yaml"), [line]);
+    private void AddToKustomization(string line) =>
+        File.AppendAllLines(Path.Combine(Folder, "base", "kustomization.yaml"), [line]);
 
     private void Drift() => Set.Change(static set => set["spec"]!["serviceName"] = "other");
 }

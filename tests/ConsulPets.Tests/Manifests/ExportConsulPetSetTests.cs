@@ -34,15 +34,30 @@ public sealed class ExportConsulPetSetTests : FakeShellTest
         Shell.Ok("Export-ConsulPetSet consul $folder/kinds @kube -Layout Kinds");
         Shell.Ok("Export-ConsulPetSet consul $folder/base @kube -Layout Kustomize");
         Assert.Equal(
-            ["base/kustomization.yaml", "base/service.yaml", "base/statefulset.yaml", "kinds/service.yaml", "kinds/statefulset.yaml", "one.yaml"],
+            [
+                "base/kustomization.yaml",
+                "base/service.yaml",
+                "base/statefulset.yaml",
+                "kinds/service.yaml",
+                "kinds/statefulset.yaml",
+                "one.yaml",
+            ],
             Files
         );
-        Assert.Contains("  - statefulset.yaml", File.ReadAllText(Path.Combine(Folder, "base", "kustomization.yaml")), StringComparison.Ordinal);
+        Assert.Contains(
+            "  - statefulset.yaml",
+            File.ReadAllText(Path.Combine(Folder, "base", "kustomization.yaml")),
+            StringComparison.Ordinal
+        );
         Assert.Empty(Server.Writes);
 
         foreach (string manifest in (string[])["one.yaml", "base", "kinds/*.yaml"])
         {
-            Assert.Empty(Shell.Ok("Compare-ConsulPetSet consul $manifest @kube", ("manifest", Path.Combine(Folder, manifest))).Output);
+            Assert.Empty(
+                Shell
+                    .Ok("Compare-ConsulPetSet consul $manifest @kube", ("manifest", Path.Combine(Folder, manifest)))
+                    .Output
+            );
         }
     }
 
@@ -58,9 +73,15 @@ public sealed class ExportConsulPetSetTests : FakeShellTest
     {
         string file = Path.Combine(Folder, "one.yaml");
         File.WriteAllText(file, "old");
-        Assert.Equal("ManifestExists", Shell.Run("Export-ConsulPetSet consul $file @kube -NoClobber", ("file", file)).ErrorId);
+        Assert.Equal(
+            "ManifestExists",
+            Shell.Run("Export-ConsulPetSet consul $file @kube -NoClobber", ("file", file)).ErrorId
+        );
         Assert.Equal("ManifestUnwritable", Shell.Run("Export-ConsulPetSet consul $folder @kube").ErrorId);
-        Assert.Equal("ManifestUnwritable", Shell.Run("Export-ConsulPetSet consul $folder/mistyped/one.yaml @kube").ErrorId);
+        Assert.Equal(
+            "ManifestUnwritable",
+            Shell.Run("Export-ConsulPetSet consul $folder/mistyped/one.yaml @kube").ErrorId
+        );
         Assert.Equal("old", File.ReadAllText(file));
         Shell.Ok("Export-ConsulPetSet consul $file @kube", ("file", file));
         Assert.StartsWith("apiVersion: apps/v1", File.ReadAllText(file), StringComparison.Ordinal);
@@ -70,11 +91,21 @@ public sealed class ExportConsulPetSetTests : FakeShellTest
     [Fact]
     public void Export_with_unprotected_secrets_is_refused()
     {
-        Set.Change(static set => set["spec"]!["template"]!["spec"]!["containers"]![0]!["args"] = new JsonArray("agent", "-server", "-encrypt=k0v1=="));
+        Set.Change(static set =>
+            set["spec"]!["template"]!["spec"]!["containers"]![0]!["args"] = new JsonArray(
+                "agent",
+                "-server",
+                "-encrypt=k0v1=="
+            )
+        );
         ShellResult refused = Shell.Run("Export-ConsulPetSet consul @kube");
         Assert.Equal("ManifestContainsSecret", refused.ErrorId);
         Assert.DoesNotContain("k0v1", refused.Errors.Single().ToString(), StringComparison.Ordinal);
-        Assert.Contains("k0v1", Shell.Ok("Export-ConsulPetSet consul @kube -IncludeSecret").Output.Single().ToString(), StringComparison.Ordinal);
+        Assert.Contains(
+            "k0v1",
+            Shell.Ok("Export-ConsulPetSet consul @kube -IncludeSecret").Output.Single().ToString(),
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -82,9 +113,18 @@ public sealed class ExportConsulPetSetTests : FakeShellTest
     [InlineData("-GitOps", true)]
     public void Password_in_a_URL_causes_a_warning_only_in_an_export_for_Git(string parameter, bool warns)
     {
-        Set.Change(static set => set["spec"]!["template"]!["spec"]!["containers"]![0]!["args"] = new JsonArray("agent", "-server", "-x=http://me:pw@host/"));
+        Set.Change(static set =>
+            set["spec"]!["template"]!["spec"]!["containers"]![0]!["args"] = new JsonArray(
+                "agent",
+                "-server",
+                "-x=http://me:pw@host/"
+            )
+        );
         ShellResult result = Shell.Ok($"Export-ConsulPetSet consul @kube {parameter}");
-        Assert.Equal(warns, result.Warnings.Any(static warning => warning.Contains("in plain text", StringComparison.Ordinal)));
+        Assert.Equal(
+            warns,
+            result.Warnings.Any(static warning => warning.Contains("in plain text", StringComparison.Ordinal))
+        );
     }
 
     private static JsonObject Service(string name) =>

@@ -15,15 +15,22 @@ public sealed class ManifestLimitTests : FolderTest
     public void Million_values_fit_a_container_of_512_MiB(int objects, int keys)
     {
         string data = string.Concat(Enumerable.Range(0, keys).Select(static key => $"  k{key}: v\n"));
-        string file = Write(string.Concat(Enumerable.Range(0, objects).Select(number => $"{Head($"c{number}")}status: {{}}\ndata:\n{data}")));
+        string file = Write(
+            string.Concat(
+                Enumerable.Range(0, objects).Select(number => $"{Head($"c{number}")}status: {{}}\ndata:\n{data}")
+            )
+        );
 
         string[] output = FreshProcess.Run(
-            $"Import-Module '{Repository.Manifest}'; "
-                + $"@(Compare-ConsulPetSet consul '{file}' -KubeConfig '{Server.KubeConfig}' | Where-Object Desired -eq exists).Count",
+            $"Import-Module '{Repository.Manifest}'; @(Compare-ConsulPetSet consul '{file}' -KubeConfig "
+                + $"'{Server.KubeConfig}' | Where-Object Desired -eq exists).Count",
             environment: ("DOTNET_GCHeapHardLimit", HeapOf512MiB)
         );
 
-        Assert.Equal([$"{objects}"], output.Where(static line => !line.StartsWith("loaded: ", StringComparison.Ordinal)));
+        Assert.Equal(
+            [$"{objects}"],
+            output.Where(static line => !line.StartsWith("loaded: ", StringComparison.Ordinal))
+        );
     }
 
     [Fact]
@@ -31,10 +38,20 @@ public sealed class ManifestLimitTests : FolderTest
     {
         Set.PutSecret("deep", "key", "value");
         string Nested(int levels) =>
-            Write($"{Head("deep").Replace("ConfigMap", "Secret", StringComparison.Ordinal)}a: {new string('[', levels)}1{new string(']', levels)}\n");
-        int deepest = Enumerable.Range(90, 20).Last(levels => Shell.Run($"ConvertFrom-PetSetManifest '{Nested(levels)}'").Errors.Count == 0);
+            Write(
+                $"{Head("deep").Replace("ConfigMap", "Secret", StringComparison.Ordinal)}a: "
+                    + $"{new string('[', levels)}1{new string(']', levels)}\n"
+            );
+        int deepest = Enumerable
+            .Range(90, 20)
+            .Last(levels => Shell.Run($"ConvertFrom-PetSetManifest '{Nested(levels)}'").Errors.Count == 0);
 
-        Assert.Contains("a", Shell.Ok($"(Compare-ConsulPetSet consul '{Nested(deepest)}' @kube).Path").Output.Select(static path => $"{path}"));
+        Assert.Contains(
+            "a",
+            Shell
+                .Ok($"(Compare-ConsulPetSet consul '{Nested(deepest)}' @kube).Path")
+                .Output.Select(static path => $"{path}")
+        );
     }
 
     private string Write(string objects)

@@ -37,7 +37,9 @@ public sealed class BusyClusterTests : FakeShellTest
             return consul.AnswerAsync("consul-0", "operator/autopilot/health", call);
         });
         ShellResult result = Shell.Ok($"$VerbosePreference = 'Continue'; {command}", variables);
-        Assert.Single(result.Verbose, static text => text.Contains("checking again", StringComparison.OrdinalIgnoreCase));
+        Assert.Single(result.Verbose, static text =>
+            text.Contains("checking again", StringComparison.OrdinalIgnoreCase)
+        );
         return result;
     }
 }

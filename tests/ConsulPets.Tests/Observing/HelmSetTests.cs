@@ -45,7 +45,9 @@ public sealed class HelmSetTests() : FakeShellTest("consul-consul-server")
         Set.Change(set =>
         {
             set["metadata"]!["annotations"] = new JsonObject { ["meta.helm.sh/release-name"] = "consul" };
-            set["spec"]!["updateStrategy"] = JsonNode.Parse($$$"""{"type":"RollingUpdate","rollingUpdate":{"partition":{{{partition}}} }}""");
+            set["spec"]!["updateStrategy"] = JsonNode.Parse(
+                $$$"""{"type":"RollingUpdate","rollingUpdate":{"partition":{{{partition}}} }}"""
+            );
         });
         Shell.Ok("Update-ConsulPetSet consul-consul-server -Label @{ team = 'a' } @kube -WhatIf");
         Assert.Equal(partition > 0, Shell.Host.Screen.Contains("end the pause", StringComparison.Ordinal));
@@ -77,7 +79,11 @@ public sealed class HelmSetTests() : FakeShellTest("consul-consul-server")
     {
         Install(hasAcls: true);
         Server.On("GET", $"/api/v1/namespaces/default/secrets/{TokenSecret}", static call =>
-            call.StatusAsync(403, "Forbidden", $"secrets \"{TokenSecret}\" is forbidden: User \"reader\" cannot get resource \"secrets\"")
+            call.StatusAsync(
+                403,
+                "Forbidden",
+                $"secrets \"{TokenSecret}\" is forbidden: User \"reader\" cannot get resource \"secrets\""
+            )
         );
         const string Command = "Get-ConsulRaftPeer -PetSet consul-consul-server @kube";
         Assert.Equal(3, Shell.Ok(Command).Output.Count);

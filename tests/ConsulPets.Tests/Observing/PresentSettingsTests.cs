@@ -16,7 +16,8 @@ public sealed class PresentSettingsTests : FakeShellTest
         }
         """;
 
-    private int Reads => Server.Requests.Count(static request => request.Path.Contains(ConfigMap, StringComparison.Ordinal));
+    private int Reads =>
+        Server.Requests.Count(static request => request.Path.Contains(ConfigMap, StringComparison.Ordinal));
 
     public override async Task InitializeAsync()
     {
@@ -46,7 +47,9 @@ public sealed class PresentSettingsTests : FakeShellTest
         Shell.Show("Get-ConsulPetSet @kube");
         Shell.Show("& { Get-ConsulPet @kube; Get-ConsulPetSet @kube }");
         Assert.Equal(0, Reads);
-        ShellResult result = Shell.Ok("$set = Get-ConsulPetSet @kube; $set.ServerConfig; $set.ServerConfig; $set -eq (Get-ConsulPetSet @kube)");
+        ShellResult result = Shell.Ok(
+            "$set = Get-ConsulPetSet @kube; $set.ServerConfig; $set.ServerConfig; $set -eq (Get-ConsulPetSet @kube)"
+        );
         Assert.Equal((1, true), (Reads, result.Output[^1].BaseObject));
     }
 
@@ -61,9 +64,16 @@ public sealed class PresentSettingsTests : FakeShellTest
     public void Resources_of_a_set_can_be_specified_for_another_one()
     {
         Shell.Ok("New-ConsulPetSet other -Resources (Get-ConsulPetSet @kube).Resources @kube -WhatIf");
-        Assert.Contains(Server.Requests, static request => request.Body?.Contains(Resources, StringComparison.Ordinal) == true);
+        Assert.Contains(Server.Requests, static request =>
+            request.Body?.Contains(Resources, StringComparison.Ordinal) == true
+        );
     }
 
     private void Serve(int status) =>
-        Server.On("GET", $".*/configmaps/{ConfigMap}", status, new JsonObject { ["data"] = new JsonObject { ["server.json"] = Settings } }.ToJsonString());
+        Server.On(
+            "GET",
+            $".*/configmaps/{ConfigMap}",
+            status,
+            new JsonObject { ["data"] = new JsonObject { ["server.json"] = Settings } }.ToJsonString()
+        );
 }

@@ -18,11 +18,18 @@ public sealed class RoundTripTests : FakeShellTest
     public override async Task InitializeAsync()
     {
         await base.InitializeAsync();
-        Set.Change(static set => set["metadata"]!["annotations"] = new JsonObject { ["consulpets.io/token-secret"] = "token" });
+        Set.Change(static set =>
+            set["metadata"]!["annotations"] = new JsonObject { ["consulpets.io/token-secret"] = "token" }
+        );
         Set.PutSecret("token", "token", "first");
         Server.On("*", ".*/v1/kv/a", call => Set.DeadPods.Contains(call.Request.Path.Split(':')[1])
-                ? call.StatusAsync(503, "ServiceUnavailable", "error trying to reach service: dial tcp 10.244.1.10:8500: connect: connection refused")
-            : call.Request.Headers.GetValueOrDefault("x-consul-token") is not { } token || token == Revoked ? call.TextAsync(403, "ACL not found")
+                ? call.StatusAsync(
+                    503,
+                    "ServiceUnavailable",
+                    "error trying to reach service: dial tcp 10.244.1.10:8500: connect: connection refused"
+                )
+            : call.Request.Headers.GetValueOrDefault("x-consul-token") is not { } token || token == Revoked
+                ? call.TextAsync(403, "ACL not found")
             : call.AnswerAsync(200, $"\"{token}\""));
     }
 
@@ -153,7 +160,13 @@ public sealed class RoundTripTests : FakeShellTest
     public void Write_with_an_unknown_result_is_not_repeated()
     {
         Shell.Ok(Put);
-        Server.FailNext(1, "PUT", ".*", 503, KubernetesStatus.Make(503, "ServiceUnavailable", "error trying to reach service: EOF").ToJsonString());
+        Server.FailNext(
+            1,
+            "PUT",
+            ".*",
+            503,
+            KubernetesStatus.Make(503, "ServiceUnavailable", "error trying to reach service: EOF").ToJsonString()
+        );
         Assert.Equal("PodUnreachable", Shell.Run(Put).ErrorId);
         Assert.Equal(2, Keys.Length);
     }

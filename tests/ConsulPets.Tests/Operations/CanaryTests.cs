@@ -9,13 +9,20 @@ public sealed class CanaryTests : RevisionsTest
     [InlineData("-Canary")]
     [InlineData("-StopAfter consul-2")]
     public void Prompt_names_the_only_server_of_this_run(string parameter) =>
-        Assert.Contains("This run changes consul-2, and pauses after consul-2.", Question($"{Update} {parameter}"), StringComparison.Ordinal);
+        Assert.Contains(
+            "This run changes consul-2, and pauses after consul-2.",
+            Question($"{Update} {parameter}"),
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public void Prompt_of_a_repeated_StopAfter_names_the_other_servers()
     {
         Pause();
-        Assert.Matches(@"Continue the paused update[\s\S]*This run changes consul-1, consul-0, and does not pause", Question($"{Update} -StopAfter consul-2"));
+        Assert.Matches(
+            @"Continue the paused update[\s\S]*This run changes consul-1, consul-0, and does not pause",
+            Question($"{Update} -StopAfter consul-2")
+        );
     }
 
     [Fact]
@@ -24,7 +31,11 @@ public sealed class CanaryTests : RevisionsTest
         Pause();
         int writes = Server.Writes.Count;
 
-        Assert.Contains("Nothing to do: 'consul' is paused after consul-2", Shell.Show($"{Update} -Canary @kube"), StringComparison.Ordinal);
+        Assert.Contains(
+            "Nothing to do: 'consul' is paused after consul-2",
+            Shell.Show($"{Update} -Canary @kube"),
+            StringComparison.Ordinal
+        );
         Assert.Equal(writes, Server.Writes.Count);
     }
 
@@ -36,12 +47,16 @@ public sealed class CanaryTests : RevisionsTest
         dynamic set = Shell.Ok("Get-ConsulPetSet consul @kube")[0];
         string[] details =
         [
-            .. Shell.Ok("(Test-ConsulPetSet consul @kube | Where-Object Name -in Operation, Update).Detail").Output.Select(static one => $"{one}"),
+            .. Shell
+                .Ok("(Test-ConsulPetSet consul @kube | Where-Object Name -in Operation, Update).Detail")
+                .Output.Select(static one => $"{one}"),
         ];
 
         Assert.Equal("Update", (string)set.Operation);
         Assert.Equal(2, details.Length);
-        Assert.All([(string)set.Message, .. details], static text => Assert.Matches("^(?!.*(interrupted|partition)).*paused after consul-2", text));
+        Assert.All([(string)set.Message, .. details], static text =>
+            Assert.Matches("^(?!.*(interrupted|partition)).*paused after consul-2", text)
+        );
     }
 
     [Fact]
@@ -71,7 +86,11 @@ public sealed class CanaryTests : RevisionsTest
     public void Rollback_of_a_template_that_no_server_has_pauses_too()
     {
         AddRevision(New, Settings);
-        Assert.Contains("changes no further server, and pauses", Question("Undo-ConsulPetSet consul -Canary"), StringComparison.Ordinal);
+        Assert.Contains(
+            "changes no further server, and pauses",
+            Question("Undo-ConsulPetSet consul -Canary"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -86,12 +105,16 @@ public sealed class CanaryTests : RevisionsTest
     public void Tables_show_the_canary()
     {
         Pause();
-        Assert.Matches(@"consul-1 +True +Running +Alive.*\nconsul-2 +True +Running \(canary\) Alive", Shell.Show("Get-ConsulPet @kube"));
+        Assert.Matches(
+            @"consul-1 +True +Running +Alive.*\nconsul-2 +True +Running \(canary\) Alive",
+            Shell.Show("Get-ConsulPet @kube")
+        );
         Assert.Matches(@"\(paused after\s+consul-2\)", Shell.Show("Get-ConsulPetSet @kube"));
     }
 
     [Fact]
-    public void Canary_and_StopAfter_exclude_each_other() => Refused($"{Update} -Canary -StopAfter consul-2", "InvalidArgument");
+    public void Canary_and_StopAfter_exclude_each_other() =>
+        Refused($"{Update} -Canary -StopAfter consul-2", "InvalidArgument");
 
     // The fake has no controller, so consul-2 is updated before the command runs.
     private void Pause()

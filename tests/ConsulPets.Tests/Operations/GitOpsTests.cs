@@ -22,7 +22,10 @@ public sealed class GitOpsTests : RevisionsTest
         ErrorRecord error = Refused(command, "PetSetIsManaged");
 
         Assert.Matches($"^Argo CD \\(Application 'argocd/shop'\\) .* would revert {what}\\.", error.ToString());
-        Assert.Matches("run: kubectl patch applications.argoproj.io shop .*\"selfHeal\":false.* --namespace argocd", error.ErrorDetails.RecommendedAction);
+        Assert.Matches(
+            "run: kubectl patch applications.argoproj.io shop .*\"selfHeal\":false.* --namespace argocd",
+            error.ErrorDetails.RecommendedAction
+        );
         Assert.DoesNotContain("parent", error.ErrorDetails.RecommendedAction, StringComparison.Ordinal);
         Assert.Contains($"reverts {what} by itself", Question($"{command} -Force"), StringComparison.Ordinal);
     }
@@ -59,10 +62,14 @@ public sealed class GitOpsTests : RevisionsTest
     [InlineData(""" "group":"apps","jqPathExpressions":[".spec.template.spec.containers[].image"] """, false)]
     public void Exemption_for_something_else_does_not_lift_the_refusal(string rule, bool isRefused)
     {
-        AddApplication($$$"""{"syncPolicy":{"automated":{"selfHeal":true}},"ignoreDifferences":[{"kind":"StatefulSet",{{{rule}}}}]}""");
+        AddApplication(
+            $$$"""{"syncPolicy":{"automated":{"selfHeal":true}},"ignoreDifferences":[{"kind":"StatefulSet",{{{rule}}}}]}"""
+        );
         Assert.Equal(
             isRefused,
-            Shell.Run($"{NewImage} @kube -WhatIf").Errors.Any(static error => $"{error}".Contains("the Pod template", StringComparison.Ordinal))
+            Shell
+                .Run($"{NewImage} @kube -WhatIf")
+                .Errors.Any(static error => $"{error}".Contains("the Pod template", StringComparison.Ordinal))
         );
     }
 
@@ -77,9 +84,17 @@ public sealed class GitOpsTests : RevisionsTest
             Mark();
         }
 
-        Assert.Contains("cannot see whether the controller is paused", Refused(NewImage, "PetSetIsManaged").ToString(), StringComparison.Ordinal);
+        Assert.Contains(
+            "cannot see whether the controller is paused",
+            Refused(NewImage, "PetSetIsManaged").ToString(),
+            StringComparison.Ordinal
+        );
         Assert.Contains("Pause the controller first", Question($"{NewImage} -Force"), StringComparison.Ordinal);
-        Assert.DoesNotContain("gitops", $"{Shell.Ok("Export-ConsulPetSet consul @kube").Output[0]}", StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "gitops",
+            $"{Shell.Ok("Export-ConsulPetSet consul @kube").Output[0]}",
+            StringComparison.Ordinal
+        );
 
         AddApplication("""{"syncPolicy":{"automated":{"enabled":false}}}""");
         Assert.Contains("is paused", Question(NewImage), StringComparison.Ordinal);
@@ -113,7 +128,11 @@ public sealed class GitOpsTests : RevisionsTest
         Set.Cluster.Change("argocd", "applications", "shop", static one =>
             one["metadata"]!["labels"] = new JsonObject { ["app.kubernetes.io/instance"] = "root" }
         );
-        Assert.Contains("Pause the parent", Refused(NewImage, "PetSetIsManaged").ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+        Assert.Contains(
+            "Pause the parent",
+            Refused(NewImage, "PetSetIsManaged").ErrorDetails.RecommendedAction,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -121,14 +140,22 @@ public sealed class GitOpsTests : RevisionsTest
     {
         AddApplication(SelfHeal);
         Commit(New);
-        Annotate("operation", """{"kind":"Update","run":"1","written":{"replicas":3,"partition":3,"templateHash":"x"},"templateHash":"x"}""");
-        Assert.DoesNotMatch("Argo|pause the rollout|update strategy", Shell.Show("Update-ConsulPetSet consul @kube -WhatIf"));
+        Annotate(
+            "operation",
+            """{"kind":"Update","run":"1","written":{"replicas":3,"partition":3,"templateHash":"x"},"templateHash":"x"}"""
+        );
+        Assert.DoesNotMatch(
+            "Argo|pause the rollout|update strategy",
+            Shell.Show("Update-ConsulPetSet consul @kube -WhatIf")
+        );
     }
 
     [Fact]
     public void Application_for_another_cluster_does_not_count()
     {
-        AddApplication("""{"syncPolicy":{"automated":{"selfHeal":true}},"destination":{"server":"https://other.example.com"}}""");
+        AddApplication(
+            """{"syncPolicy":{"automated":{"selfHeal":true}},"destination":{"server":"https://other.example.com"}}"""
+        );
         Assert.DoesNotContain("Argo", Question(NewImage), StringComparison.Ordinal);
     }
 
@@ -164,7 +191,9 @@ public sealed class GitOpsTests : RevisionsTest
         Forbid("/apis/argoproj.io/.*applications");
         ShellResult result = Shell.Ok("Remove-ConsulPetSet consul @kube -Confirm:$false -Verbose");
         Assert.Empty(result.Warnings);
-        Assert.Contains(result.Verbose, static line => line.StartsWith("Cannot check whether Argo CD", StringComparison.Ordinal));
+        Assert.Contains(result.Verbose, static line =>
+            line.StartsWith("Cannot check whether Argo CD", StringComparison.Ordinal)
+        );
     }
 
     [Theory]
@@ -172,23 +201,49 @@ public sealed class GitOpsTests : RevisionsTest
     [InlineData("kustomize", "kustomizations", """{"suspend":true}""", false)]
     [InlineData("helm", "helmreleases", "{}", false)]
     [InlineData("helm", "helmreleases", """{"driftDetection":{"mode":"enabled"}}""", true)]
-    [InlineData("helm", "helmreleases", """{"driftDetection":{"mode":"enabled","ignore":[{"paths":["/spec"]}]}}""", false)]
-    [InlineData("helm", "helmreleases", """{"driftDetection":{"mode":"enabled","ignore":[{"paths":["/spec"],"target":{"kind":"Job"}}]}}""", true)]
+    [InlineData(
+        "helm",
+        "helmreleases",
+        """{"driftDetection":{"mode":"enabled","ignore":[{"paths":["/spec"]}]}}""",
+        false
+    )]
+    [InlineData(
+        "helm",
+        "helmreleases",
+        """{"driftDetection":{"mode":"enabled","ignore":[{"paths":["/spec"],"target":{"kind":"Job"}}]}}""",
+        true
+    )]
     [InlineData(
         "helm",
         "helmreleases",
         """{"driftDetection":{"mode":"enabled","ignore":[{"paths":["/spec"],"target":{"kind":"(Stateful|Daemon)Set"}}]}}""",
         false
     )]
-    [InlineData("helm", "helmreleases", """{"driftDetection":{"mode":"enabled","ignore":[{"paths":["/spec"],"target":{"labelSelector":"a=b"}}]}}""", true)]
+    [InlineData(
+        "helm",
+        "helmreleases",
+        """{"driftDetection":{"mode":"enabled","ignore":[{"paths":["/spec"],"target":{"labelSelector":"a=b"}}]}}""",
+        true
+    )]
     public void Flux_is_recognized_by_its_labels(string prefix, string plural, string spec, bool reverts)
     {
         string group = $"{prefix}.toolkit.fluxcd.io";
         Set.Cluster.Groups[group] = ["v1"];
-        Set.Cluster.Put(plural, JsonNode.Parse($$"""{"metadata":{"name":"shop","namespace":"flux-system"},"spec":{{spec}}}""")!.AsObject());
-        Set.Change(set => (set["metadata"]!["labels"]![$"{group}/name"], set["metadata"]!["labels"]![$"{group}/namespace"]) = ("shop", "flux-system"));
+        Set.Cluster.Put(
+            plural,
+            JsonNode.Parse($$"""{"metadata":{"name":"shop","namespace":"flux-system"},"spec":{{spec}}}""")!.AsObject()
+        );
+        Set.Change(set =>
+            (set["metadata"]!["labels"]![$"{group}/name"], set["metadata"]!["labels"]![$"{group}/namespace"]) = (
+                "shop",
+                "flux-system"
+            )
+        );
 
-        Assert.Matches(reverts ? "^Passed Flux .*'flux-system/shop'.* It reverts changes by itself" : "^Passed Flux ", Check("Source"));
+        Assert.Matches(
+            reverts ? "^Passed Flux .*'flux-system/shop'.* It reverts changes by itself" : "^Passed Flux ",
+            Check("Source")
+        );
         Assert.Matches(
             reverts ? "--field-manager flux-client-side-apply .*suspend.* --namespace flux-system" : "Flux .* revert",
             reverts ? Refused(NewImage, "PetSetIsManaged").ErrorDetails.RecommendedAction : Question(NewImage)
@@ -235,7 +290,9 @@ public sealed class GitOpsTests : RevisionsTest
     {
         AddRevision(New, Settings, All);
         Commit("hashicorp/consul:1.22.1");
-        Set.Cluster.Change("default", "controllerrevisions", "consul-r3", static one => one["metadata"]!["creationTimestamp"] = "2026-11-02T00:00:00Z");
+        Set.Cluster.Change("default", "controllerrevisions", "consul-r3", static one =>
+            one["metadata"]!["creationTimestamp"] = "2026-11-02T00:00:00Z"
+        );
         Refused("Update-ConsulPetSet consul", "ConsulDowngrade");
 
         Commit(Old);
@@ -249,7 +306,11 @@ public sealed class GitOpsTests : RevisionsTest
     [InlineData("kustomize-controller", "2099-01-01T00:00:00Z", true)]
     [InlineData("argocd-controller", "2020-01-01T00:00:00Z", false)]
     [InlineData("consulpets", "2099-01-01T00:00:00Z", false)]
-    public void Settings_wait_if_a_controller_changed_them_after_the_Pods_were_created(string manager, string time, bool waits)
+    public void Settings_wait_if_a_controller_changed_them_after_the_Pods_were_created(
+        string manager,
+        string time,
+        bool waits
+    )
     {
         Set.Change(static set => set["spec"]!["updateStrategy"] = new JsonObject { ["type"] = "OnDelete" });
         Set.Cluster.Change("default", "configmaps", "consul-server-00000001", map =>
@@ -259,7 +320,11 @@ public sealed class GitOpsTests : RevisionsTest
         );
 
         Assert.Equal(waits, Shell.Ok("Restart-ConsulPetSet consul @kube -WhatIf").Warnings.Any());
-        Assert.StartsWith(waits ? "Warning A change of the ConfigMap" : "Passed", Check("Update"), StringComparison.Ordinal);
+        Assert.StartsWith(
+            waits ? "Warning A change of the ConfigMap" : "Passed",
+            Check("Update"),
+            StringComparison.Ordinal
+        );
         Assert.Matches(
             waits ? @"(replace consul-\d [\s\S]*){3}- ConfigMap consul-server-00000001 changes" : "Nothing to do",
             Shell.Show("Update-ConsulPetSet consul @kube -WhatIf")
@@ -270,7 +335,10 @@ public sealed class GitOpsTests : RevisionsTest
     public void Change_during_an_operation_names_the_controller()
     {
         Mark();
-        Annotate("operation", """{"kind":"Resize","run":"1","written":{"replicas":4,"partition":0,"templateHash":"x"},"fromReplicas":3,"targetReplicas":5}""");
+        Annotate(
+            "operation",
+            """{"kind":"Resize","run":"1","written":{"replicas":4,"partition":0,"templateHash":"x"},"fromReplicas":3,"targetReplicas":5}"""
+        );
 
         Assert.EndsWith(
             "Argo CD (Application 'shop') applies it from Git.",
@@ -292,7 +360,11 @@ public sealed class GitOpsTests : RevisionsTest
         ShellResult result = Shell.Run($"{command} @kube -Confirm:$false");
 
         Assert.Equal(("PetSetIsManaged", writes), (result.ErrorId, Server.Writes.Count));
-        Assert.Contains($"applies 'consul-backup' from Git, and would revert {what}.", result.Errors[0].ToString(), StringComparison.Ordinal);
+        Assert.Contains(
+            $"applies 'consul-backup' from Git, and would revert {what}.",
+            result.Errors[0].ToString(),
+            StringComparison.Ordinal
+        );
         Assert.Contains($"reverts {what} by itself", Question($"{command} -Force -Confirm"), StringComparison.Ordinal);
     }
 
@@ -315,12 +387,21 @@ public sealed class GitOpsTests : RevisionsTest
     {
         EnableBackups();
         Set.Cluster.Change("default", "cronjobs", "consul-backup", static job =>
-            job["spec"]!["jobTemplate"]!["spec"]!["template"]!["spec"]!["containers"]![0]!["command"]![2] = "an older script"
+            job["spec"]!["jobTemplate"]!["spec"]!["template"]!["spec"]!["containers"]![0]!["command"]![2] =
+                "an older script"
         );
         AddApplication(SelfHeal, "CronJob", "consul-backup");
 
-        Assert.Empty(Shell.Ok("Enable-ConsulBackup consul @kube; Update-ConsulPetSet consul @kube -Label @{ a = 'b' } -WhatIf").Warnings);
-        Assert.Contains("an older script", $"{Set.Cluster.Find("default", "cronjobs", "consul-backup")}", StringComparison.Ordinal);
+        Assert.Empty(
+            Shell
+                .Ok("Enable-ConsulBackup consul @kube; Update-ConsulPetSet consul @kube -Label @{ a = 'b' } -WhatIf")
+                .Warnings
+        );
+        Assert.Contains(
+            "an older script",
+            $"{Set.Cluster.Find("default", "cronjobs", "consul-backup")}",
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -330,7 +411,9 @@ public sealed class GitOpsTests : RevisionsTest
 
         Assert.Contains("consulpets.io/gitops", $"{result.Output[0]}", StringComparison.Ordinal);
         Assert.Matches(@"updateStrategy:\n +type: OnDelete\n", $"{Assert.Single(result.Output)}");
-        Assert.Contains(result.Warnings, static warning => warning.Contains("run: kubectl patch statefulsets consul", StringComparison.Ordinal));
+        Assert.Contains(result.Warnings, static warning =>
+            warning.Contains("run: kubectl patch statefulsets consul", StringComparison.Ordinal)
+        );
     }
 
     private void Commit(string image)
@@ -341,18 +424,30 @@ public sealed class GitOpsTests : RevisionsTest
     }
 
     private void Mark() =>
-        Set.Change(static set => set["metadata"]!["annotations"]!["argocd.argoproj.io/tracking-id"] = "shop:apps/StatefulSet:default/consul");
+        Set.Change(static set =>
+            set["metadata"]!["annotations"]!["argocd.argoproj.io/tracking-id"] = "shop:apps/StatefulSet:default/consul"
+        );
 
     private void EnableBackups()
     {
-        Server.On("GET", "/apis/batch/v1", 200, """{"resources":[{"name":"cronjobs","kind":"CronJob","namespaced":true}]}""");
+        Server.On(
+            "GET",
+            "/apis/batch/v1",
+            200,
+            """{"resources":[{"name":"cronjobs","kind":"CronJob","namespaced":true}]}"""
+        );
         AddApplication("{}");
         Shell.Ok("Enable-ConsulBackup consul @kube");
     }
 
     private void AddApplication(string spec, string kind = "StatefulSet", string name = "consul")
     {
-        Server.On("GET", "/apis/argoproj.io/v1alpha1", 200, """{"resources":[{"name":"applications","kind":"Application","namespaced":true}]}""");
+        Server.On(
+            "GET",
+            "/apis/argoproj.io/v1alpha1",
+            200,
+            """{"resources":[{"name":"applications","kind":"Application","namespaced":true}]}"""
+        );
         JsonObject application = JsonNode
             .Parse(
                 $$"""
@@ -369,7 +464,9 @@ public sealed class GitOpsTests : RevisionsTest
     }
 
     private void Forbid(string path) =>
-        Server.On("GET", path, static call => call.StatusAsync(403, "Forbidden", "applications is forbidden: User \"fake-user\" cannot list them"));
+        Server.On("GET", path, static call =>
+            call.StatusAsync(403, "Forbidden", "applications is forbidden: User \"fake-user\" cannot list them")
+        );
 
     private string Check(string name)
     {

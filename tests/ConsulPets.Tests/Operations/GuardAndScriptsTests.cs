@@ -2,7 +2,9 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Tests.Operations;
 
-/// <summary>Scripts that a server runs inherit the address of the start guard, so the two meet only on request.</summary>
+/// <summary>
+/// Scripts that a server runs inherit the address of the start guard, so the two meet only on request.
+/// </summary>
 public sealed class GuardAndScriptsTests : RevisionsTest
 {
     private const string Watch = "-ServerConfig @{ watches = @(@{ type = 'nodes'; args = '/bin/consul', 'members' }) }";
@@ -16,7 +18,11 @@ public sealed class GuardAndScriptsTests : RevisionsTest
     [InlineData(Settings, Watch, false)]
     [InlineData(Checks, "-StartGuard", true)]
     [InlineData("""{"enable_script_checks":false,"disable_remote_exec":true}""", "", true)]
-    [InlineData("""{"watches":[{"type":"nodes","handler_type":"http","http_handler_config":{"path":"http://web/handler"}}]}""", "", true)]
+    [InlineData(
+        """{"watches":[{"type":"nodes","handler_type":"http","http_handler_config":{"path":"http://web/handler"}}]}""",
+        "",
+        true
+    )]
     public void Servers_with_scripts_get_the_guard_only_on_request(string settings, string parameters, bool isAdded)
     {
         AddRevision(Old, settings, All);
@@ -39,10 +45,16 @@ public sealed class GuardAndScriptsTests : RevisionsTest
     [InlineData(Settings, "-ServerConfig @{ log_level = 'debug'; enable_script_checks = $null }", false)]
     public void First_script_removes_the_guard(string settings, string parameters, bool isRemoved)
     {
-        Set.Change(static set => set["spec"]!["template"]!["metadata"]!["annotations"] = new JsonObject { ["consulpets.io/start-guard"] = "#!/bin/sh\n" });
+        Set.Change(static set =>
+            set["spec"]!["template"]!["metadata"]!["annotations"] = new JsonObject
+            {
+                ["consulpets.io/start-guard"] = "#!/bin/sh\n",
+            }
+        );
         AddRevision(Old, settings, All);
         Assert.Equal(isRemoved, Plans(parameters, "start guard is removed"));
     }
 
-    private bool Plans(string parameters, string change) => Question($"Update-ConsulPetSet consul {parameters}").Contains(change, StringComparison.Ordinal);
+    private bool Plans(string parameters, string change) =>
+        Question($"Update-ConsulPetSet consul {parameters}").Contains(change, StringComparison.Ordinal);
 }

@@ -8,7 +8,11 @@ public sealed class ImageSpellingTests : RevisionsTest
 
     [Fact]
     public void Default_image_names_its_registry() =>
-        Assert.Contains("docker.io/hashicorp/consul:", Shell.Show("New-ConsulPetSet other @kube -WhatIf"), StringComparison.Ordinal);
+        Assert.Contains(
+            "docker.io/hashicorp/consul:",
+            Shell.Show("New-ConsulPetSet other @kube -WhatIf"),
+            StringComparison.Ordinal
+        );
 
     [Fact]
     public void Same_image_with_its_registry_is_rolled_out_only_on_request()
@@ -32,6 +36,10 @@ public sealed class ImageSpellingTests : RevisionsTest
     public void Step_to_Consul_2_1_names_its_effect_on_a_service_mesh()
     {
         AddRevision("hashicorp/consul:2.0.4", Settings, All);
-        Assert.Contains("close their long connections", Question("Update-ConsulPetSet consul -Image hashicorp/consul:2.1.0"), StringComparison.Ordinal);
+        Assert.Contains(
+            "close their long connections",
+            Question("Update-ConsulPetSet consul -Image hashicorp/consul:2.1.0"),
+            StringComparison.Ordinal
+        );
     }
 }

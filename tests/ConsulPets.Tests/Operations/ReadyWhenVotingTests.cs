@@ -16,7 +16,11 @@ public sealed class ReadyWhenVotingTests : RevisionsTest
         Assert.Equal(("Passed", null), ((string)check.Result, (string?)check.Fix));
         string[] parts = ((string)check.Detail).Split("run: ");
         Assert.Contains("Before each drain", parts[0], StringComparison.Ordinal);
-        Assert.Contains("readinessProbe.exec.command is added", Shell.Show($"{parts[1]} -WhatIf"), StringComparison.Ordinal);
+        Assert.Contains(
+            "readinessProbe.exec.command is added",
+            Shell.Show($"{parts[1]} -WhatIf"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -26,8 +30,15 @@ public sealed class ReadyWhenVotingTests : RevisionsTest
 
         ShellResult result = Shell.Ok("Update-ConsulPetSet consul -ReadyWhenVoting @kube -Confirm:$false");
 
-        Assert.Matches(@"kind: StatefulSet[\s\S]*- name: consul\s+startupProbe:[\s\S]*/v1/agent/self", $"{Assert.Single(result.Output)}");
-        Assert.Contains("kubectl patch statefulsets consul --patch-file", Assert.Single(result.Warnings), StringComparison.Ordinal);
+        Assert.Matches(
+            @"kind: StatefulSet[\s\S]*- name: consul\s+startupProbe:[\s\S]*/v1/agent/self",
+            $"{Assert.Single(result.Output)}"
+        );
+        Assert.Contains(
+            "kubectl patch statefulsets consul --patch-file",
+            Assert.Single(result.Warnings),
+            StringComparison.Ordinal
+        );
         Assert.Empty(Server.Writes);
     }
 
@@ -35,14 +46,21 @@ public sealed class ReadyWhenVotingTests : RevisionsTest
     [InlineData(false, "{}", "A drain is safe:")]
     [InlineData(true, """{"acl":{"tokens":{"agent_recovery":"x"}}}""", "A drain is safe:")]
     [InlineData(true, "{}", "wait until all servers vote. ACLs prevent the readiness probe")]
-    public void Budget_and_the_command_decide_whether_the_probe_of_a_chart_lacks_its_token(bool hasAcls, string secret, string verdict)
+    public void Budget_and_the_command_decide_whether_the_probe_of_a_chart_lacks_its_token(
+        bool hasAcls,
+        string secret,
+        string verdict
+    )
     {
         AddPatchOfHelm("http://127.0.0.1:8500");
         Set.Consul.Settings["ACLsEnabled"] = hasAcls;
         Set.PutSecret("consul-server-secrets", "secrets.json", secret);
 
         Assert.Contains(verdict, (string)Shell.Ok(Budget)[0].Detail, StringComparison.Ordinal);
-        Assert.Equal(verdict.Contains("ACLs", StringComparison.Ordinal), Shell.Ok("Update-ConsulPetSet consul -ReadyWhenVoting @kube -WhatIf").Warnings.Any());
+        Assert.Equal(
+            verdict.Contains("ACLs", StringComparison.Ordinal),
+            Shell.Ok("Update-ConsulPetSet consul -ReadyWhenVoting @kube -WhatIf").Warnings.Any()
+        );
     }
 
     [Fact]
@@ -61,11 +79,17 @@ public sealed class ReadyWhenVotingTests : RevisionsTest
     public void Probe_is_refused_if_the_set_could_not_start_with_it(string policy, bool publishes, string reason)
     {
         Set.Change(set => set["spec"]!["podManagementPolicy"] = policy);
-        JsonObject service = JsonNode.Parse("""{"metadata":{"name":"consul","namespace":"default"},"spec":{}}""")!.AsObject();
+        JsonObject service = JsonNode
+            .Parse("""{"metadata":{"name":"consul","namespace":"default"},"spec":{}}""")!
+            .AsObject();
         service["spec"]!["publishNotReadyAddresses"] = publishes;
         Set.Cluster.Put("services", service);
 
-        Assert.Contains(reason, $"{Refused("Update-ConsulPetSet consul -ReadyWhenVoting", "ProbeNotSupported")}", StringComparison.Ordinal);
+        Assert.Contains(
+            reason,
+            $"{Refused("Update-ConsulPetSet consul -ReadyWhenVoting", "ProbeNotSupported")}",
+            StringComparison.Ordinal
+        );
     }
 
     private void AddPatchOfHelm(string address)

@@ -6,37 +6,63 @@ public sealed class ResizeConsulPetSetTests : SizeCommandTest
 {
     [Fact]
     public void Size_zero_is_refused() =>
-        AssertRefused("Resize-ConsulPetSet consul 0", "InvalidArgument", ErrorCategory.InvalidArgument, "Suspend-ConsulPetSet consul");
+        AssertRefused(
+            "Resize-ConsulPetSet consul 0",
+            "InvalidArgument",
+            ErrorCategory.InvalidArgument,
+            "Suspend-ConsulPetSet consul"
+        );
 
     [Fact]
-    public void Even_size_is_refused() => AssertRefused("Resize-ConsulPetSet consul 4", "EvenReplicas", ErrorCategory.InvalidArgument, "-Force");
+    public void Even_size_is_refused() =>
+        AssertRefused("Resize-ConsulPetSet consul 4", "EvenReplicas", ErrorCategory.InvalidArgument, "-Force");
 
     [Fact]
     public void Suspended_set_is_refused()
     {
         Suspend();
-        AssertRefused("Resize-ConsulPetSet consul 3", "PetSetIsSuspended", ErrorCategory.InvalidOperation, "Resume-ConsulPetSet consul");
+        AssertRefused(
+            "Resize-ConsulPetSet consul 3",
+            "PetSetIsSuspended",
+            ErrorCategory.InvalidOperation,
+            "Resume-ConsulPetSet consul"
+        );
     }
 
     [Fact]
     public void Server_that_stays_in_Raft_is_refused()
     {
         Set.Consul.StayingPods.Add("consul-1");
-        AssertRefused("Resize-ConsulPetSet consul 1", "QuorumWouldBeLost", ErrorCategory.InvalidOperation, "leave_on_terminate");
+        AssertRefused(
+            "Resize-ConsulPetSet consul 1",
+            "QuorumWouldBeLost",
+            ErrorCategory.InvalidOperation,
+            "leave_on_terminate"
+        );
     }
 
     [Fact]
     public void Unknown_leave_on_terminate_is_refused()
     {
         Set.Consul.LackedPermissions.Add("agent:read");
-        AssertRefused("Resize-ConsulPetSet consul 1", "LeaveOnTerminateUnknown", ErrorCategory.ResourceUnavailable, "agent:read");
+        AssertRefused(
+            "Resize-ConsulPetSet consul 1",
+            "LeaveOnTerminateUnknown",
+            ErrorCategory.ResourceUnavailable,
+            "agent:read"
+        );
     }
 
     [Fact]
     public void Set_without_a_leader_is_refused()
     {
         Set.Consul.Fail(1, 2);
-        AssertRefused("Resize-ConsulPetSet consul 5", "NoConsulLeader", ErrorCategory.ResourceUnavailable, "Wait-ConsulPetSet");
+        AssertRefused(
+            "Resize-ConsulPetSet consul 5",
+            "NoConsulLeader",
+            ErrorCategory.ResourceUnavailable,
+            "Wait-ConsulPetSet"
+        );
     }
 
     [Theory]
@@ -47,7 +73,10 @@ public sealed class ResizeConsulPetSetTests : SizeCommandTest
         Shell.Ok($"Resize-ConsulPetSet consul 1 {policy} @kube -WhatIf");
         foreach (string claim in (string[])["data-consul-1", "data-consul-2"])
         {
-            Assert.Equal(named, Shell.Host.Screen.Contains($"delete the data volume {claim}", StringComparison.Ordinal));
+            Assert.Equal(
+                named,
+                Shell.Host.Screen.Contains($"delete the data volume {claim}", StringComparison.Ordinal)
+            );
         }
 
         Assert.DoesNotContain("data-consul-0", Shell.Host.Screen, StringComparison.Ordinal);
@@ -55,7 +84,9 @@ public sealed class ResizeConsulPetSetTests : SizeCommandTest
         Shell.Ok($"Resize-ConsulPetSet consul 1 {policy} @kube");
         string question = Assert.Single(Shell.Host.Questions);
         Assert.Contains("from 3 servers to 1", question, StringComparison.Ordinal);
-        Assert.All(["data-consul-1", "data-consul-2"], claim => Assert.Equal(named, question.Contains(claim, StringComparison.Ordinal)));
+        Assert.All(["data-consul-1", "data-consul-2"], claim =>
+            Assert.Equal(named, question.Contains(claim, StringComparison.Ordinal))
+        );
         Assert.Empty(Server.Writes);
     }
 
@@ -85,6 +116,11 @@ public sealed class ResizeConsulPetSetTests : SizeCommandTest
             Set.Consul.Members[index] = Set.Consul.Members[index] with { Expect = "3" };
         }
 
-        AssertRefused("Resize-ConsulPetSet consul 5", "BootstrapExpectNotManaged", ErrorCategory.InvalidOperation, "set bootstrap_expect to 5");
+        AssertRefused(
+            "Resize-ConsulPetSet consul 5",
+            "BootstrapExpectNotManaged",
+            ErrorCategory.InvalidOperation,
+            "set bootstrap_expect to 5"
+        );
     }
 }

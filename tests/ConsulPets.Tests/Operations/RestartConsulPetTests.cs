@@ -10,10 +10,17 @@ public sealed class RestartConsulPetTests : FakeShellTest
     [InlineData("")]
     public void Several_servers_restart_in_one_operation(string wait)
     {
-        ShellResult result = Shell.Ok($"Restart-ConsulPet consul-0, CONSUL-2 @kube -PetSet consul -Confirm:$false -PassThru {wait}");
+        ShellResult result = Shell.Ok(
+            $"Restart-ConsulPet consul-0, CONSUL-2 @kube -PetSet consul -Confirm:$false -PassThru {wait}"
+        );
         Assert.Equal(["consul-2", "consul-0"], Evicted());
-        Assert.Single(Server.Writes, static write => write.Method == "POST" && write.Path.EndsWith("/leases", StringComparison.Ordinal));
-        Assert.Equal(["consul-0", "consul-2"], result.Output.Select(static pet => (string)pet.Properties["Name"].Value));
+        Assert.Single(Server.Writes, static write =>
+            write.Method == "POST" && write.Path.EndsWith("/leases", StringComparison.Ordinal)
+        );
+        Assert.Equal(
+            ["consul-0", "consul-2"],
+            result.Output.Select(static pet => (string)pet.Properties["Name"].Value)
+        );
         Assert.Empty(Shell.Host.Questions);
     }
 
@@ -38,13 +45,26 @@ public sealed class RestartConsulPetTests : FakeShellTest
     [Fact]
     public void Disruption_budget_is_reported_at_once_and_leaves_no_operation()
     {
-        Server.FailNext(1, "POST", ".*/eviction", 429, Fakes.KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString());
+        Server.FailNext(
+            1,
+            "POST",
+            ".*/eviction",
+            429,
+            Fakes.KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString()
+        );
         ShellResult refused = Shell.Run("Restart-ConsulPet consul-1 @kube -Confirm:$false");
-        Assert.Equal(("DisruptionBudgetExceeded", ErrorCategory.ResourceBusy), (refused.ErrorId, refused.Errors[0].CategoryInfo.Category));
+        Assert.Equal(
+            ("DisruptionBudgetExceeded", ErrorCategory.ResourceBusy),
+            (refused.ErrorId, refused.Errors[0].CategoryInfo.Category)
+        );
         Shell.Ok("Restart-ConsulPet consul-2 @kube -Confirm:$false");
         Assert.Equal("consul-2", Evicted()[^1]);
     }
 
     private string[] Evicted() =>
-        [.. Server.Writes.Where(static write => write.Path.EndsWith("/eviction", StringComparison.Ordinal)).Select(static write => write.Path.Split('/')[^2])];
+        [
+            .. Server
+                .Writes.Where(static write => write.Path.EndsWith("/eviction", StringComparison.Ordinal))
+                .Select(static write => write.Path.Split('/')[^2]),
+        ];
 }

@@ -16,7 +16,12 @@ public sealed class ResumeConsulPetSetTests : SizeCommandTest
     {
         Suspend();
         Mark("Suspend", 3, 0);
-        AssertRefused("Resume-ConsulPetSet consul -Replicas 5", "SuspendedSizeDiffers", ErrorCategory.InvalidArgument, "Resize-ConsulPetSet consul 5");
+        AssertRefused(
+            "Resume-ConsulPetSet consul -Replicas 5",
+            "SuspendedSizeDiffers",
+            ErrorCategory.InvalidArgument,
+            "Resize-ConsulPetSet consul 5"
+        );
     }
 
     [Theory]

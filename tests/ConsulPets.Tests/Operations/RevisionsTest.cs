@@ -3,7 +3,9 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Tests.Operations;
 
-/// <summary>The base of tests for a set with a server configuration and revisions. Revision 1 has Consul 1.21.4 with ACLs.</summary>
+/// <summary>
+/// The base of tests for a set with a server configuration and revisions. Revision 1 has Consul 1.21.4 with ACLs.
+/// </summary>
 public abstract class RevisionsTest : FakeShellTest
 {
     protected const string Old = "hashicorp/consul:1.21.4";
@@ -41,11 +43,16 @@ public abstract class RevisionsTest : FakeShellTest
             pod["volumes"] = JsonNode.Parse(
                 $$$"""[{"name":"config","configMap":{"name":"{{{map}}}"}},{"name":"secrets","secret":{"secretName":"consul-server-secrets"}}]"""
             );
-            set["spec"]!["updateStrategy"] = JsonNode.Parse($$$"""{"type":"RollingUpdate","rollingUpdate":{"partition":{{{3 - servers.Length}}}}}""");
+            set["spec"]!["updateStrategy"] = JsonNode.Parse(
+                $$$"""{"type":"RollingUpdate","rollingUpdate":{"partition":{{{3 - servers.Length}}}}}"""
+            );
             set["status"]!["updateRevision"] = name;
             set["status"]!["observedGeneration"] = 100;
         });
-        JsonObject data = new() { ["spec"] = new JsonObject { ["template"] = Set.Workload["spec"]!["template"]!.DeepClone() } };
+        JsonObject data = new()
+        {
+            ["spec"] = new JsonObject { ["template"] = Set.Workload["spec"]!["template"]!.DeepClone() },
+        };
         Put("controllerrevisions", name, new() { ["revision"] = revisions, ["data"] = data });
         foreach (string server in servers)
         {
@@ -55,11 +62,14 @@ public abstract class RevisionsTest : FakeShellTest
                 pod["spec"]!["containers"]![0]!["image"] = image;
             });
             int index = Set.Consul.Members.FindIndex(member => member.Name == server);
-            Set.Consul.Change(consul => consul.Members[index] = consul.Members[index] with { Build = image.Split(':')[1] });
+            Set.Consul.Change(consul =>
+                consul.Members[index] = consul.Members[index] with { Build = image.Split(':')[1] }
+            );
         }
     }
 
-    protected void Annotate(string name, string value) => Set.Change(set => set["metadata"]!["annotations"]![$"consulpets.io/{name}"] = value);
+    protected void Annotate(string name, string value) =>
+        Set.Change(set => set["metadata"]!["annotations"]![$"consulpets.io/{name}"] = value);
 
     /// <summary>Runs a command that must write nothing, and returns its error.</summary>
     protected ErrorRecord Refused(string command, string id)

@@ -2,8 +2,12 @@ namespace ConsulPets.Tests.Operations;
 
 public sealed class SnapshotPathTests : RevisionsTest
 {
-    private static readonly byte[] Earlier = File.ReadAllBytes(Repository.PathOf("tests", "released", "0.2", "snapshot.snap"));
-    private static readonly byte[] Present = File.ReadAllBytes(Repository.PathOf("tests", "released", "0.4", "snapshot.snap"));
+    private static readonly byte[] Earlier = File.ReadAllBytes(
+        Repository.PathOf("tests", "released", "0.2", "snapshot.snap")
+    );
+    private static readonly byte[] Present = File.ReadAllBytes(
+        Repository.PathOf("tests", "released", "0.4", "snapshot.snap")
+    );
 
     private string Folder => Directory.CreateDirectory(Path.Combine(Server.Folder, "snapshots")).FullName;
 
@@ -40,14 +44,18 @@ public sealed class SnapshotPathTests : RevisionsTest
         Shell.Ok($"{command} -WhatIf");
         Assert.Empty(Directory.GetDirectories(Folder));
         Shell.Run($"{command} -Force -ReplacePods -TimeoutSeconds 1 -Confirm:$false");
-        Assert.Equal(Present, File.ReadAllBytes(Assert.Single(Directory.GetFiles(Path.Combine(Folder, "new", "daily")))));
+        Assert.Equal(
+            Present,
+            File.ReadAllBytes(Assert.Single(Directory.GetFiles(Path.Combine(Folder, "new", "daily"))))
+        );
     }
 
     [Fact]
     public void Path_that_cannot_be_written_stops_only_an_upgrade()
     {
         File.WriteAllText(Asked, "a file instead of a folder");
-        string options = $"@kube -SnapshotPath '{Asked}/before.snap' -Force -ReplacePods -TimeoutSeconds 1 -Confirm:$false";
+        string options =
+            $"@kube -SnapshotPath '{Asked}/before.snap' -Force -ReplacePods -TimeoutSeconds 1 -Confirm:$false";
         Assert.Equal("SnapshotUnwritable", Shell.Run($"Update-ConsulPetSet consul -Image {New} {options}").ErrorId);
         Assert.Single(Shell.Run($"Update-ConsulPetSet consul -Label @{{ team = 'a' }} {options}").Warnings);
         Assert.Equal("a", (string?)Set.Workload["spec"]!["template"]!["metadata"]!["labels"]!["team"]);
@@ -60,7 +68,9 @@ public sealed class SnapshotPathTests : RevisionsTest
     {
         File.WriteAllText(Asked, "a file instead of a folder");
         string before = Set.Workload.ToJsonString();
-        ShellResult result = Shell.Run($"{command} @kube -SnapshotPath '{Asked}/before.snap' -TimeoutSeconds 1 -WarningAction Stop -Confirm:$false");
+        ShellResult result = Shell.Run(
+            $"{command} @kube -SnapshotPath '{Asked}/before.snap' -TimeoutSeconds 1 -WarningAction Stop -Confirm:$false"
+        );
         Assert.Equal("ActionPreferenceStop", result.ErrorId);
         Assert.Contains("-SnapshotPath", Assert.Single(result.Warnings), StringComparison.Ordinal);
         Assert.Equal(before, Set.Workload.ToJsonString());
@@ -70,8 +80,14 @@ public sealed class SnapshotPathTests : RevisionsTest
     public void Snapshot_that_cannot_be_written_is_reported_before_the_change_and_in_the_result()
     {
         File.WriteAllText(Asked, "a file instead of a folder");
-        Shell.Ok($"Update-ConsulPetSet consul @kube -Label @{{ team = 'a' }} -SnapshotPath '{Asked}/before.snap' -Verbose -Confirm:$false -Force");
-        Assert.Matches("(?s)WARNING: Cannot save a snapshot.*: written: .*Updated default/consul. No snapshot was saved", Shell.Host.Screen);
+        Shell.Ok(
+            $"Update-ConsulPetSet consul @kube -Label @{{ team = 'a' }} -SnapshotPath '{Asked}/before.snap' "
+                + "-Verbose -Confirm:$false -Force"
+        );
+        Assert.Matches(
+            "(?s)WARNING: Cannot save a snapshot.*: written: .*Updated default/consul. No snapshot was saved",
+            Shell.Host.Screen
+        );
     }
 
     [Theory]
@@ -80,7 +96,9 @@ public sealed class SnapshotPathTests : RevisionsTest
     public void Debug_asks_no_question_about_the_warning_or_the_progress(string preference, string? error)
     {
         File.WriteAllText(Asked, "a file instead of a folder");
-        string command = $"Update-ConsulPetSet consul @kube -Label @{{ team = 'a' }} -SnapshotPath '{Asked}/before.snap' -Debug -Confirm:$false -Force";
+        string command =
+            $"Update-ConsulPetSet consul @kube -Label @{{ team = 'a' }} -SnapshotPath '{Asked}/before.snap' "
+            + "-Debug -Confirm:$false -Force";
         ShellResult result = Shell.Run($"$WarningPreference = '{preference}'; {command}");
         Assert.Equal(error, result.ErrorId);
         Assert.Single(result.Warnings);
@@ -121,5 +139,8 @@ public sealed class SnapshotPathTests : RevisionsTest
 
     // No controller completes the rollout here.
     private void Update(string change) =>
-        Shell.Run($"Update-ConsulPetSet consul @kube {change} -SnapshotPath '{Asked}' -Force -ReplacePods -TimeoutSeconds 1 -Confirm:$false");
+        Shell.Run(
+            $"Update-ConsulPetSet consul @kube {change} -SnapshotPath '{Asked}' -Force -ReplacePods "
+                + "-TimeoutSeconds 1 -Confirm:$false"
+        );
 }

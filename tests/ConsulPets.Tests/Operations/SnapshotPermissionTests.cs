@@ -24,7 +24,10 @@ public sealed class SnapshotPermissionTests : RevisionsTest
     public void Update_warns_and_starts_without_a_snapshot(string command, int status, string token)
     {
         Server.On("GET", ".*/v1/acl/token/.*", status, token);
-        Assert.Matches("^No snapshot is saved .*acl:write", Assert.Single(Shell.Ok($"{command} @kube -WhatIf").Warnings));
+        Assert.Matches(
+            "^No snapshot is saved .*acl:write",
+            Assert.Single(Shell.Ok($"{command} @kube -WhatIf").Warnings)
+        );
         Assert.DoesNotContain("save a snapshot of", Shell.Show($"{command} @kube -WhatIf"), StringComparison.Ordinal);
         Assert.Empty(Shell.Ok($"{command} @kube -SkipSnapshot -WhatIf").Warnings);
 
@@ -39,14 +42,21 @@ public sealed class SnapshotPermissionTests : RevisionsTest
     public void Update_with_a_snapshot_path_is_refused(string command, int status, string token)
     {
         Server.On("GET", ".*/v1/acl/token/.*", status, token);
-        Assert.Matches("acl:write.*-SkipSnapshot", Refused($"{command} -SnapshotPath . -Force", "ConsulPermissionDenied").ErrorDetails.RecommendedAction);
+        Assert.Matches(
+            "acl:write.*-SkipSnapshot",
+            Refused($"{command} -SnapshotPath . -Force", "ConsulPermissionDenied").ErrorDetails.RecommendedAction
+        );
     }
 
     [Fact]
     public void Update_that_keeps_the_version_only_notes_the_missing_snapshot()
     {
         Server.On("GET", ".*/v1/acl/token/.*", 403, "Permission denied");
-        Assert.Empty(Shell.Ok("Update-ConsulPetSet consul @kube -Label @{ team = 'a' } -SnapshotPath before.snap -WhatIf").Warnings);
+        Assert.Empty(
+            Shell
+                .Ok("Update-ConsulPetSet consul @kube -Label @{ team = 'a' } -SnapshotPath before.snap -WhatIf")
+                .Warnings
+        );
         Assert.Contains("No snapshot is saved for -SnapshotPath", Shell.Host.Screen, StringComparison.Ordinal);
     }
 
@@ -57,6 +67,10 @@ public sealed class SnapshotPermissionTests : RevisionsTest
     public void Snapshot_stays_in_the_plan_unless_the_token_lacks_the_permission(int status, string token)
     {
         Server.On("GET", ".*/v1/acl/token/.*", status, token);
-        Assert.Contains("save a snapshot of", Shell.Show("Undo-ConsulPetSet consul @kube -WhatIf"), StringComparison.Ordinal);
+        Assert.Contains(
+            "save a snapshot of",
+            Shell.Show("Undo-ConsulPetSet consul @kube -WhatIf"),
+            StringComparison.Ordinal
+        );
     }
 }

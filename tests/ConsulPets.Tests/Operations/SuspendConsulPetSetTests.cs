@@ -8,21 +8,36 @@ public sealed class SuspendConsulPetSetTests : SizeCommandTest
     public void Unknown_leave_on_terminate_is_refused()
     {
         Set.Consul.LackedPermissions.Add("agent:read");
-        AssertRefused("Suspend-ConsulPetSet consul", "LeaveOnTerminateUnknown", ErrorCategory.ResourceUnavailable, "agent:read");
+        AssertRefused(
+            "Suspend-ConsulPetSet consul",
+            "LeaveOnTerminateUnknown",
+            ErrorCategory.ResourceUnavailable,
+            "agent:read"
+        );
     }
 
     [Fact]
     public void Set_without_a_leader_is_refused()
     {
         Set.Consul.Fail(1, 2);
-        AssertRefused("Suspend-ConsulPetSet consul", "NoConsulLeader", ErrorCategory.ResourceUnavailable, "Wait-ConsulPetSet");
+        AssertRefused(
+            "Suspend-ConsulPetSet consul",
+            "NoConsulLeader",
+            ErrorCategory.ResourceUnavailable,
+            "Wait-ConsulPetSet"
+        );
     }
 
     [Fact]
     public void Set_with_another_operation_is_refused()
     {
         Mark("Resize", 3, 5);
-        AssertRefused("Suspend-ConsulPetSet consul", "OperationInProgress", ErrorCategory.ResourceBusy, "run: Resize-ConsulPetSet consul -Replicas 5");
+        AssertRefused(
+            "Suspend-ConsulPetSet consul",
+            "OperationInProgress",
+            ErrorCategory.ResourceBusy,
+            "run: Resize-ConsulPetSet consul -Replicas 5"
+        );
     }
 
     [Theory]

@@ -7,9 +7,19 @@ public sealed class UndoConsulPetSetTests : RevisionsTest
     {
         AddRevision(New, Settings);
         AddRevision(Old, Settings, All);
-        Assert.Matches($@"to revision 2.* This is an upgrade\.[\s\S]*- image {Old} -> {New}", Question("Undo-ConsulPetSet consul"));
-        Assert.Matches(@"(?m)^What if: default/consul to revision 2\n  1 save a snapshot of consul", Shell.Show("Undo-ConsulPetSet consul @kube -WhatIf"));
-        Assert.DoesNotContain("snapshot of", Shell.Show("Undo-ConsulPetSet consul @kube -SkipSnapshot -WhatIf"), StringComparison.Ordinal);
+        Assert.Matches(
+            $@"to revision 2.* This is an upgrade\.[\s\S]*- image {Old} -> {New}",
+            Question("Undo-ConsulPetSet consul")
+        );
+        Assert.Matches(
+            @"(?m)^What if: default/consul to revision 2\n  1 save a snapshot of consul",
+            Shell.Show("Undo-ConsulPetSet consul @kube -WhatIf")
+        );
+        Assert.DoesNotContain(
+            "snapshot of",
+            Shell.Show("Undo-ConsulPetSet consul @kube -SkipSnapshot -WhatIf"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -23,7 +33,11 @@ public sealed class UndoConsulPetSetTests : RevisionsTest
     public void Rollback_of_a_paused_update_names_the_servers_that_change()
     {
         AddRevision(Old, Settings.Replace("info", "debug", StringComparison.Ordinal), "consul-2");
-        Assert.Contains("Changes:\n  - setting log_level debug -> info (consul-2)\n  How:", Question("Undo-ConsulPetSet consul"), StringComparison.Ordinal);
+        Assert.Contains(
+            "Changes:\n  - setting log_level debug -> info (consul-2)\n  How:",
+            Question("Undo-ConsulPetSet consul"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -31,9 +45,15 @@ public sealed class UndoConsulPetSetTests : RevisionsTest
     {
         AddRevision(New, Settings.Replace("info", "debug", StringComparison.Ordinal), "consul-2");
         Assert.Equal(
-            [$"1 {Old} False [] consul-0 consul-1", $"2 {New} True [image {Old} -> {New} setting log_level info -> debug] consul-2"],
+            [
+                $"1 {Old} False [] consul-0 consul-1",
+                $"2 {New} True [image {Old} -> {New} setting log_level info -> debug] consul-2",
+            ],
             Shell
-                .Ok("Get-ConsulRevision consul @kube | ForEach-Object { \"$($_.Revision) $($_.Image) $($_.IsCurrent) [$($_.Changes)] $($_.Servers)\" }")
+                .Ok(
+                    "Get-ConsulRevision consul @kube | ForEach-Object { \"$($_.Revision) $($_.Image) "
+                        + "$($_.IsCurrent) [$($_.Changes)] $($_.Servers)\" }"
+                )
                 .Output.Select(static line => $"{line}")
         );
         Assert.Matches(@" 1 2026-1\S+ \S+ consul:1.21.4 +0,1", Shell.Show("Get-ConsulRevision consul @kube"));
@@ -48,7 +68,10 @@ public sealed class UndoConsulPetSetTests : RevisionsTest
             @"to revision 1\n[\s\S]*log_level warn -> info",
             Shell.Show("Get-ConsulRevision consul @kube | Where-Object Revision -eq 1 | Undo-ConsulPetSet -WhatIf")
         );
-        Assert.Equal("InvalidArgument", Shell.Run("Get-ConsulRevision consul @kube | Undo-ConsulPetSet -Confirm:$false").ErrorId);
+        Assert.Equal(
+            "InvalidArgument",
+            Shell.Run("Get-ConsulRevision consul @kube | Undo-ConsulPetSet -Confirm:$false").ErrorId
+        );
         Assert.Empty(Server.Writes);
     }
 
@@ -58,7 +81,11 @@ public sealed class UndoConsulPetSetTests : RevisionsTest
         AddRevision("hashicorp/consul:latest", Settings);
         AddRevision(Old, Settings, All);
         Annotate("upgrade-snapshot", $$"""{"image":"{{Old}}","version":"1.21.4","path":"x.snap","computer":"here"}""");
-        Assert.Contains("1 save a snapshot", Shell.Show("Undo-ConsulPetSet consul @kube -Force -WhatIf"), StringComparison.Ordinal);
+        Assert.Contains(
+            "1 save a snapshot",
+            Shell.Show("Undo-ConsulPetSet consul @kube -Force -WhatIf"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -66,8 +93,14 @@ public sealed class UndoConsulPetSetTests : RevisionsTest
     {
         AddRevision(New, Settings, All);
         AddRevision(Old, Settings, "consul-2");
-        Annotate("operation", """{"kind":"Undo","run":"1","written":{"replicas":3,"partition":2,"templateHash":"x"},"templateHash":"x"}""");
-        string action = Refused("Update-ConsulPetSet consul -Label @{ team = 'a' }", "OperationInProgress").ErrorDetails.RecommendedAction;
+        Annotate(
+            "operation",
+            """{"kind":"Undo","run":"1","written":{"replicas":3,"partition":2,"templateHash":"x"},"templateHash":"x"}"""
+        );
+        string action = Refused(
+            "Update-ConsulPetSet consul -Label @{ team = 'a' }",
+            "OperationInProgress"
+        ).ErrorDetails.RecommendedAction;
         Assert.StartsWith("To complete it, run: Undo-ConsulPetSet", action, StringComparison.Ordinal);
     }
 

@@ -4,7 +4,8 @@ namespace ConsulPets.Tests.Operations;
 
 public sealed class UpdateConsulPetSetTests : RevisionsTest
 {
-    private const string Protecting = """{"kind":"Update","run":"protect-1","written":{"replicas":3,"partition":3,"templateHash":"x"},"templateHash":"x"}""";
+    private const string Protecting =
+        """{"kind":"Update","run":"protect-1","written":{"replicas":3,"partition":3,"templateHash":"x"},"templateHash":"x"}""";
 
     [Theory]
     [InlineData("Update-ConsulPetSet consul -ServerConfig @{ log_level = 'debug' }")]
@@ -17,7 +18,10 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
         AddRevision(New, Settings, "consul-2");
         ErrorRecord error = Refused(command, "PetSetIsUpdating");
         Assert.Contains($"image {Old} -> {New} (consul-0, consul-1)", error.ToString(), StringComparison.Ordinal);
-        Assert.Matches("run: Update-ConsulPetSet consul .*run: Undo-ConsulPetSet consul", error.ErrorDetails.RecommendedAction);
+        Assert.Matches(
+            "run: Update-ConsulPetSet consul .*run: Undo-ConsulPetSet consul",
+            error.ErrorDetails.RecommendedAction
+        );
     }
 
     [Theory]
@@ -40,17 +44,24 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
         AddRevision(Old, Settings.Replace("info", "debug", StringComparison.Ordinal));
         Assert.DoesNotContain("Changes", Question("Restart-ConsulPet consul-1"), StringComparison.Ordinal);
 
-        Set.Change(static set => set["spec"]!["updateStrategy"] = new System.Text.Json.Nodes.JsonObject { ["type"] = "OnDelete" });
+        Set.Change(static set =>
+            set["spec"]!["updateStrategy"] = new System.Text.Json.Nodes.JsonObject { ["type"] = "OnDelete" }
+        );
         Refused("Restart-ConsulPet consul-1", "PetSetIsUpdating");
-        Assert.Contains("- setting log_level info -> debug", Question("Restart-ConsulPet consul-1 -Force"), StringComparison.Ordinal);
+        Assert.Contains(
+            "- setting log_level info -> debug",
+            Question("Restart-ConsulPet consul-1 -Force"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void Plan_names_each_change_without_secret_values()
     {
         string plan = Shell.Show(
-            "Update-ConsulPetSet consul @kube -WhatIf -Resources @{ limits = @{ memory = '1Gi' } } -Annotation @{ hook = 'hidden' } "
-                + "-ServerConfig @{ log_level = 'debug'; telemetry = @{ circonus_api_token = 'hidden' } }"
+            "Update-ConsulPetSet consul @kube -WhatIf -Resources @{ limits = @{ memory = '1Gi' } } "
+                + "-Annotation @{ hook = 'hidden' } -ServerConfig @{ log_level = 'debug'; "
+                + "telemetry = @{ circonus_api_token = 'hidden' } }"
         );
         Assert.Contains(
             """
@@ -75,7 +86,11 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
     {
         string command = $"Update-ConsulPetSet consul -ServerConfig @{{ acl = @{{ {setting} }} }}";
         Assert.Contains(effect, Question(command), StringComparison.Ordinal);
-        Assert.Contains(effect, $"{Shell.Run($"{command} @kube -Confirm:$false -WarningAction Stop").Errors[0]}", StringComparison.Ordinal);
+        Assert.Contains(
+            effect,
+            $"{Shell.Run($"{command} @kube -Confirm:$false -WarningAction Stop").Errors[0]}",
+            StringComparison.Ordinal
+        );
         Assert.Empty(Server.Writes);
     }
 
@@ -104,7 +119,10 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
         Annotate("protecting", "-Gossip -Tls");
         ErrorRecord error = Refused(command, "OperationInProgress");
         Assert.EndsWith("is not complete: Protect.", error.ToString(), StringComparison.Ordinal);
-        Assert.Matches(@"^To complete it, run: Protect-ConsulPetSet consul -Gossip -Tls -KubeConfig \S+$", error.ErrorDetails.RecommendedAction);
+        Assert.Matches(
+            @"^To complete it, run: Protect-ConsulPetSet consul -Gossip -Tls -KubeConfig \S+$",
+            error.ErrorDetails.RecommendedAction
+        );
     }
 
     // Version 0.3 recorded only the rollout. Between two rollouts, only the command is recorded.
@@ -138,7 +156,11 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
     {
         Annotate("operation", Protecting);
         Set.SetReady("consul-2", false);
-        Assert.Contains("limits.cpu", Question("Update-ConsulPetSet consul -Resources @{ limits = @{ cpu = 2 } } -UnhealthyFirst"), StringComparison.Ordinal);
+        Assert.Contains(
+            "limits.cpu",
+            Question("Update-ConsulPetSet consul -Resources @{ limits = @{ cpu = 2 } } -UnhealthyFirst"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -160,7 +182,8 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
     {
         AddRevision(Old, """{"verify_outgoing":true}""", All);
         string question = Question(
-            $"Update-ConsulPetSet consul -ServerConfig @{{ verify_outgoing = $null; tls = @{{ defaults = @{{ verify_outgoing = {value} }} }} }}"
+            "Update-ConsulPetSet consul -ServerConfig @{ verify_outgoing = $null; "
+                + $"tls = @{{ defaults = @{{ verify_outgoing = {value} }} }} }}"
         );
         Assert.Equal(warns, question.Contains("without TLS", StringComparison.Ordinal));
     }
@@ -169,6 +192,10 @@ public sealed class UpdateConsulPetSetTests : RevisionsTest
     public void Resize_names_the_new_servers_that_get_a_waiting_change()
     {
         AddRevision(New, Settings);
-        Assert.Contains($"{New} (consul-3, consul-4)", $"{Refused("Resize-ConsulPetSet consul 5", "PetSetIsUpdating")}", StringComparison.Ordinal);
+        Assert.Contains(
+            $"{New} (consul-3, consul-4)",
+            $"{Refused("Resize-ConsulPetSet consul 5", "PetSetIsUpdating")}",
+            StringComparison.Ordinal
+        );
     }
 }

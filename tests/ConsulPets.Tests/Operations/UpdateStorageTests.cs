@@ -2,7 +2,9 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Tests.Operations;
 
-/// <summary>Update-ConsulPetSet with -StorageClass. The StatefulSet and the volume of consul-0 already have the class.</summary>
+/// <summary>
+/// Update-ConsulPetSet with -StorageClass. The StatefulSet and the volume of consul-0 already have the class.
+/// </summary>
 public sealed class UpdateStorageTests : FakeShellTest
 {
     private const string Update = "Update-ConsulPetSet consul @kube -StorageClass standard";
@@ -14,7 +16,15 @@ public sealed class UpdateStorageTests : FakeShellTest
         Set.Change(static set => set["spec"]!["volumeClaimTemplates"]![0]!["spec"]!["storageClassName"] = "standard");
         SetClass(0, "standard");
         Server.On("GET", ".*/v1/catalog/nodes", call =>
-            call.AnswerAsync(new JsonArray([.. Set.Consul.Members.Select(static member => new JsonObject { ["Node"] = member.Name, ["ID"] = member.NodeId })]))
+            call.AnswerAsync(
+                new JsonArray([
+                    .. Set.Consul.Members.Select(static member => new JsonObject
+                    {
+                        ["Node"] = member.Name,
+                        ["ID"] = member.NodeId,
+                    }),
+                ])
+            )
         );
     }
 
@@ -55,17 +65,24 @@ public sealed class UpdateStorageTests : FakeShellTest
             }
         };
         ShellResult result = Shell.Run($"{Update} -TimeoutSeconds 5");
-        Assert.EndsWith("one at a time: consul-2, consul-1.", Assert.Single(Shell.Host.Questions), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "one at a time: consul-2, consul-1.",
+            Assert.Single(Shell.Host.Questions),
+            StringComparison.Ordinal
+        );
         Assert.Equal(
             ["data-consul-2", "data-consul-1"],
             Server
-                .Writes.Where(static write => write.Method == "DELETE" && write.Path.Contains(Claims, StringComparison.Ordinal))
+                .Writes.Where(static write =>
+                    write.Method == "DELETE" && write.Path.Contains(Claims, StringComparison.Ordinal)
+                )
                 .Select(static write => write.Path.Split('/')[^1])
         );
         Assert.Equal("PetSetChanged", result.ErrorId);
     }
 
-    private void SetClass(int ordinal, string storageClass) => Set.Cluster.Change("default", Claims, $"data-consul-{ordinal}", claim =>
+    private void SetClass(int ordinal, string storageClass) =>
+        Set.Cluster.Change("default", Claims, $"data-consul-{ordinal}", claim =>
         {
             claim["spec"]!["storageClassName"] = storageClass;
             claim["status"]!["capacity"] = claim["spec"]!["resources"]!["requests"]!.DeepClone();

@@ -11,7 +11,10 @@ public sealed class RepairConsulQuorumTests : FakeShellTest
         Task election = Task.Run(() =>
         {
             SpinWait.SpinUntil(
-                () => Server.Requests.Count(static request => request.Path.EndsWith("agent/self", StringComparison.Ordinal)) >= 3,
+                () =>
+                    Server.Requests.Count(static request =>
+                        request.Path.EndsWith("agent/self", StringComparison.Ordinal)
+                    ) >= 3,
                 TimeSpan.FromMinutes(1)
             );
             Set.Consul.Leader = Set.Consul.Peers[0].NodeId;
@@ -25,7 +28,10 @@ public sealed class RepairConsulQuorumTests : FakeShellTest
     public void An_election_that_does_not_end_is_reported_after_the_timeout()
     {
         Set.Consul.Leader = null;
-        Assert.Equal("NoConsulLeader", Shell.Run("Repair-ConsulQuorum consul @kube -Confirm:$false -TimeoutSeconds 1").ErrorId);
+        Assert.Equal(
+            "NoConsulLeader",
+            Shell.Run("Repair-ConsulQuorum consul @kube -Confirm:$false -TimeoutSeconds 1").ErrorId
+        );
         Assert.Empty(Server.Writes);
     }
 }

@@ -18,8 +18,14 @@ public sealed class TestConsulQuorumTests : FakeShellTest
     [InlineData("-Node worker-2", true)]
     public void Quorum_is_tested_without_the_specified_servers(string parameters, bool expected)
     {
-        Assert.Equal(expected, Assert.Single(Shell.Ok($"Test-ConsulQuorum consul {parameters} @kube").Output).BaseObject);
-        Assert.Equal(expected, Assert.Single(Shell.Ok($"Get-ConsulPetSet consul @kube | Test-ConsulQuorum {parameters}").Output).BaseObject);
+        Assert.Equal(
+            expected,
+            Assert.Single(Shell.Ok($"Test-ConsulQuorum consul {parameters} @kube").Output).BaseObject
+        );
+        Assert.Equal(
+            expected,
+            Assert.Single(Shell.Ok($"Get-ConsulPetSet consul @kube | Test-ConsulQuorum {parameters}").Output).BaseObject
+        );
         Assert.Empty(Server.Writes);
     }
 
@@ -28,13 +34,19 @@ public sealed class TestConsulQuorumTests : FakeShellTest
     {
         foreach ((int number, string zone) in ((int, string)[])[(1, "a"), (2, "a"), (3, "b")])
         {
-            Set.Cluster.Change(string.Empty, "nodes", $"worker-{number}", node => node["metadata"]!["labels"]!["topology.kubernetes.io/zone"] = zone);
-            Set.Cluster.Change("default", "pods", $"consul-{number - 1}", pod => pod["spec"]!["nodeName"] = $"worker-{number}");
+            Set.Cluster.Change(string.Empty, "nodes", $"worker-{number}", node =>
+                node["metadata"]!["labels"]!["topology.kubernetes.io/zone"] = zone
+            );
+            Set.Cluster.Change("default", "pods", $"consul-{number - 1}", pod =>
+                pod["spec"]!["nodeName"] = $"worker-{number}"
+            );
         }
 
         Assert.Equal(
             [false, true],
-            Shell.Ok("'a', 'b' | ForEach-Object { Test-ConsulQuorum consul -Zone $_ @kube }").Output.Select(static one => (bool)one.BaseObject)
+            Shell
+                .Ok("'a', 'b' | ForEach-Object { Test-ConsulQuorum consul -Zone $_ @kube }")
+                .Output.Select(static one => (bool)one.BaseObject)
         );
         Assert.Equal("NodeNotFound", Shell.Run("Test-ConsulQuorum consul -Zone c @kube").ErrorId);
         dynamic spread = Shell.Ok("Test-ConsulPetSet consul @kube | Where-Object Name -eq Spread")[0];
@@ -65,10 +77,17 @@ public sealed class TestConsulQuorumTests : FakeShellTest
     public void Unknown_quorum_returns_false()
     {
         Set.Consul.Fail(1, 2);
-        Assert.Equal(false, Assert.Single(Shell.Ok("Test-ConsulQuorum consul -Without consul-1 @kube").Output).BaseObject);
+        Assert.Equal(
+            false,
+            Assert.Single(Shell.Ok("Test-ConsulQuorum consul -Without consul-1 @kube").Output).BaseObject
+        );
         PSObject test = Assert.Single(Shell.Ok("Test-ConsulQuorum consul -Without consul-1 -Detailed @kube").Output);
         Assert.Equal("Unknown", test.Properties["Answer"].Value.ToString());
-        Assert.Contains("no leader", Shell.Show("Test-ConsulQuorum consul -Without consul-1 -Detailed @kube"), StringComparison.Ordinal);
+        Assert.Contains(
+            "no leader",
+            Shell.Show("Test-ConsulQuorum consul -Without consul-1 -Detailed @kube"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -76,9 +95,13 @@ public sealed class TestConsulQuorumTests : FakeShellTest
     {
         string screen = Shell.Show("Test-ConsulQuorum consul -Without consul-1, consul-2 -Detailed @kube");
         Assert.Contains("After that, 1 of 3 voters are healthy, and 2 are required.", screen, StringComparison.Ordinal);
-        Assert.Contains(Shell.Ok("Test-ConsulQuorum consul -Without consul-1 @kube -Verbose").Verbose, static text => text == "consul-1 is a healthy voter.");
+        Assert.Contains(Shell.Ok("Test-ConsulQuorum consul -Without consul-1 @kube -Verbose").Verbose, static text =>
+            text == "consul-1 is a healthy voter."
+        );
     }
 
     private void Forbid(string path) =>
-        Server.On("GET", path, static call => call.StatusAsync(403, "Forbidden", "nodes is forbidden: User \"fake-user\" cannot read them"));
+        Server.On("GET", path, static call =>
+            call.StatusAsync(403, "Forbidden", "nodes is forbidden: User \"fake-user\" cannot read them")
+        );
 }

@@ -13,7 +13,9 @@ public sealed class RemoveConsulRaftPeerTests : FakeShellTest
         ShellResult result = Shell.Run("Get-ConsulRaftPeer @kube | Remove-ConsulRaftPeer -Confirm:$false -PassThru");
         Assert.Equal(FakePetSet.LostPeer, Assert.Single(result.Output).Properties["NodeId"].Value);
         Assert.Equal(3, result.Errors.Count);
-        Assert.All(result.Errors, static error => Assert.StartsWith("RaftPeerIsAlive,", error.FullyQualifiedErrorId, StringComparison.Ordinal));
+        Assert.All(result.Errors, static error =>
+            Assert.StartsWith("RaftPeerIsAlive,", error.FullyQualifiedErrorId, StringComparison.Ordinal)
+        );
         Assert.Equal(3, Set.Consul.Peers.Count);
         Assert.Single(Server.Writes);
     }

@@ -10,8 +10,8 @@ public sealed class SetConsulAutopilotTests : FakeShellTest
     {
         PSObject after = Shell
             .Ok(
-                "Get-ConsulPetSet @kube | Set-ConsulAutopilot -LastContactThreshold 1500ms -ServerStabilizationTime 00:00:20 -CleanupDeadServers:$false "
-                    + "-PassThru"
+                "Get-ConsulPetSet @kube | Set-ConsulAutopilot -LastContactThreshold 1500ms "
+                    + "-ServerStabilizationTime 00:00:20 -CleanupDeadServers:$false -PassThru"
             )
             .Output.Single();
         Assert.Equal(
@@ -48,7 +48,9 @@ public sealed class SetConsulAutopilotTests : FakeShellTest
     [InlineData("([timespan]::FromSeconds(12))", 12_000)]
     public void Duration_is_accepted_in_Consul_and_PowerShell_format(string value, int milliseconds)
     {
-        PSObject after = Shell.Ok($"Set-ConsulAutopilot consul @kube -ServerStabilizationTime {value} -PassThru").Output.Single();
+        PSObject after = Shell
+            .Ok($"Set-ConsulAutopilot consul @kube -ServerStabilizationTime {value} -PassThru")
+            .Output.Single();
         Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), after.Properties["ServerStabilizationTime"].Value);
     }
 
@@ -57,18 +59,25 @@ public sealed class SetConsulAutopilotTests : FakeShellTest
     {
         Server.On("PUT", ".*/operator/autopilot/configuration", call =>
         {
-            Set.Consul.Change(static consul => (consul.Autopilot["MinQuorum"], consul.Autopilot["ModifyIndex"]) = (1, 9));
+            Set.Consul.Change(static consul =>
+                (consul.Autopilot["MinQuorum"], consul.Autopilot["ModifyIndex"]) = (1, 9)
+            );
             return call.AnswerAsync(200, "false");
         });
         ShellResult result = Shell.Run("Set-ConsulAutopilot consul @kube -MinQuorum 3");
-        Assert.Equal(("AutopilotChanged", ErrorCategory.ResourceBusy), (result.ErrorId, result.Errors[0].CategoryInfo.Category));
+        Assert.Equal(
+            ("AutopilotChanged", ErrorCategory.ResourceBusy),
+            (result.ErrorId, result.Errors[0].CategoryInfo.Category)
+        );
         Assert.Equal(1, (int)Set.Consul.Autopilot["MinQuorum"]!);
     }
 
     [Fact]
     public async Task Autopilot_at_an_address_needs_no_Kubernetes()
     {
-        await using FakeApiServer server = await FakeApiServer.StartAsync(new FakeApiServerOptions { PlainHttp = true });
+        await using FakeApiServer server = await FakeApiServer.StartAsync(
+            new FakeApiServerOptions { PlainHttp = true }
+        );
         var consul = new FakeConsul { Leader = "one" };
         consul.Members.Add(new FakeMember("vm-1", "10.0.0.1", "one"));
         consul.Peers.Add(new FakePeer("one", "vm-1", "10.0.0.1:8300"));
@@ -79,7 +88,12 @@ public sealed class SetConsulAutopilotTests : FakeShellTest
         PSObject before = shell.Ok("Get-ConsulAutopilot @to").Output.Single();
         Assert.Equal(
             (null, null, true, 1),
-            (before.Properties["PetSet"].Value, before.Properties["Namespace"].Value, before.Properties["Healthy"].Value, before.Properties["Voters"].Value)
+            (
+                before.Properties["PetSet"].Value,
+                before.Properties["Namespace"].Value,
+                before.Properties["Healthy"].Value,
+                before.Properties["Voters"].Value
+            )
         );
         Assert.Equal("MinQuorumTooLarge", shell.Run("Set-ConsulAutopilot @to -MinQuorum 3").ErrorId);
         shell.Ok("Set-ConsulAutopilot @to -MinQuorum 1 -WhatIf");

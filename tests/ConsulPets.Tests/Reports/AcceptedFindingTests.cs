@@ -25,5 +25,6 @@ public sealed class AcceptedFindingTests : FolderTest
         Assert.Contains(message, $"{Assert.Single(Shell.Run(command).Errors)}", StringComparison.Ordinal);
 
     [Fact]
-    public void Names_of_checks_are_completed() => Assert.Equal(["Spread"], Shell.Complete("Assert-ConsulPetSet -Except sp"));
+    public void Names_of_checks_are_completed() =>
+        Assert.Equal(["Spread"], Shell.Complete("Assert-ConsulPetSet -Except sp"));
 }

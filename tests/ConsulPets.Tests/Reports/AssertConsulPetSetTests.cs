@@ -49,7 +49,10 @@ public sealed class AssertConsulPetSetTests : FolderTest
     {
         Assert.Empty(Shell.Ok("Assert-ConsulPetSet consul @kube").Output);
         Directory.CreateDirectory($"{Folder}/a.md");
-        Assert.Equal("ReportUnwritable", Shell.Run($"Assert-ConsulPetSet @kube -ReportPath '{Folder}/a.md', '{Folder}/b.md'").ErrorId);
+        Assert.Equal(
+            "ReportUnwritable",
+            Shell.Run($"Assert-ConsulPetSet @kube -ReportPath '{Folder}/a.md', '{Folder}/b.md'").ErrorId
+        );
         Assert.Matches("default/consul: Healthy", Read("b.md"));
     }
 
@@ -59,7 +62,12 @@ public sealed class AssertConsulPetSetTests : FolderTest
     [Trait(Tier.Trait, Tier.CI)]
     public async Task Wrong_argument_stops_the_script(string argument, string error)
     {
-        JobStep step = await JobStep.RunAsync("Other", Folder, $"Assert-ConsulPetSet consul {argument}\n'deployed'", ("KUBECONFIG", Server.KubeConfig));
+        JobStep step = await JobStep.RunAsync(
+            "Other",
+            Folder,
+            $"Assert-ConsulPetSet consul {argument}\n'deployed'",
+            ("KUBECONFIG", Server.KubeConfig)
+        );
         Assert.Equal(1, step.ExitCode);
         Assert.DoesNotMatch("deployed", step.Output);
         Assert.Matches(error, step.Errors);
@@ -67,5 +75,8 @@ public sealed class AssertConsulPetSetTests : FolderTest
 
     [Fact]
     public void Missing_sets_are_named_with_their_namespaces() =>
-        Assert.Matches("a/consul.*b/consul", Shell.Run("'a/consul', 'b/consul' | Assert-ConsulPetSet @kube").Errors[0].ToString());
+        Assert.Matches(
+            "a/consul.*b/consul",
+            Shell.Run("'a/consul', 'b/consul' | Assert-ConsulPetSet @kube").Errors[0].ToString()
+        );
 }

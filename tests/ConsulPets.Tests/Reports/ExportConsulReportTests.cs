@@ -20,7 +20,8 @@ public sealed class ExportConsulReportTests : FolderTest
     [Fact]
     public void Unusable_cluster_in_the_pipeline_does_not_prevent_the_report()
     {
-        const string Rows = "[pscustomobject]@{ Name = 'far'; Context = 'none-such' }, [pscustomobject]@{ Name = 'consul' }";
+        const string Rows =
+            "[pscustomobject]@{ Name = 'far'; Context = 'none-such' }, [pscustomobject]@{ Name = 'consul' }";
         Assert.Equal("ContextNotFound", Shell.Run($"{Rows} | Export-ConsulReport @kube -Path '{Folder}/a.md'").ErrorId);
         Assert.Matches("(?s)far: Not checked.*default/consul: Healthy", Read("a.md"));
     }

@@ -50,7 +50,10 @@ public sealed class TestConsulServiceTests : FakeShellTest
     [Fact]
     public void Healthy_service_has_a_short_table_and_nothing_is_written()
     {
-        Assert.Matches(@"Service: web\s[\s\S]*(Passed .*\n){6}Skipped Traffic[\s\S]*consul-k8s", Shell.Show("Test-ConsulService web @kube"));
+        Assert.Matches(
+            @"Service: web\s[\s\S]*(Passed .*\n){6}Skipped Traffic[\s\S]*consul-k8s",
+            Shell.Show("Test-ConsulService web @kube")
+        );
         Assert.All(Server.Requests, static request => Assert.Equal("GET", request.Method));
     }
 
@@ -70,7 +73,8 @@ public sealed class TestConsulServiceTests : FakeShellTest
     [InlineData("shop/web")]
     [InlineData("web -From $null")]
     [InlineData("-Pod a/b/c")]
-    public void Invalid_name_is_refused(string arguments) => Assert.Equal("InvalidArgument", Shell.Run($"Test-ConsulService {arguments} @kube").ErrorId);
+    public void Invalid_name_is_refused(string arguments) =>
+        Assert.Equal("InvalidArgument", Shell.Run($"Test-ConsulService {arguments} @kube").ErrorId);
 
     [Theory]
     [InlineData("acl/tokens", "[]", "Login: Failed: The token of shop/web-1 is gone")]
@@ -96,9 +100,17 @@ public sealed class TestConsulServiceTests : FakeShellTest
     [Theory]
     [InlineData("default", "serviceaccount.name!=default", "Login: Failed: .*no binding rule")]
     [InlineData("other", "", "Login: Failed: .*for the service 'other', not for 'web'")]
-    [InlineData("web", "serviceaccount.name == web and not (serviceaccount.namespace matches `^sh` or x == y)", "Login: Failed: .*no binding rule")]
+    [InlineData(
+        "web",
+        "serviceaccount.name == web and not (serviceaccount.namespace matches `^sh` or x == y)",
+        "Login: Failed: .*no binding rule"
+    )]
     [InlineData("web", "we not in serviceaccount.name", "Login: Failed: .*no binding rule")]
-    [InlineData("web", "serviceaccount.name == web or serviceaccount.name == a and serviceaccount.name == b", "Pod: Failed: .*init container.*no way")]
+    [InlineData(
+        "web",
+        "serviceaccount.name == web or serviceaccount.name == a and serviceaccount.name == b",
+        "Pod: Failed: .*init container.*no way"
+    )]
     [InlineData("web", "serviceaccount.uid is not empty", "Pod: Failed: .*init container")]
     public void Failing_init_container_follows_its_cause(string account, string selector, string expected)
     {
@@ -124,7 +136,8 @@ public sealed class TestConsulServiceTests : FakeShellTest
     [Fact]
     public void Denied_login_of_a_Pod_without_a_sidecar_is_explained()
     {
-        const string Line = """2020-01-01T00:00:00.000Z [ERROR] Request error: url=/v1/acl/login from=10.9.0.1:4711 error="Permission denied" """;
+        const string Line =
+            """2020-01-01T00:00:00.000Z [ERROR] Request error: url=/v1/acl/login from=10.9.0.1:4711 error="Permission denied" """;
         Server.On("GET", ".*/consul-0/log", static call => call.TextAsync(200, Line));
         Answer("health/.*", "[]");
         ChangePod(static pod => pod["metadata"]!["labels"] = new JsonObject { ["app"] = "web" });
@@ -136,7 +149,9 @@ public sealed class TestConsulServiceTests : FakeShellTest
     [Fact]
     public void Token_for_another_service_is_named()
     {
-        Server.On("GET", ".*/acl/tokens", static call => call.AnswerAsync(200, IsByName($"{call.Request}") ? "[]" : Tokens));
+        Server.On("GET", ".*/acl/tokens", static call =>
+            call.AnswerAsync(200, IsByName($"{call.Request}") ? "[]" : Tokens)
+        );
         Answer("acl/token/a", """{"ServiceIdentities":[{"ServiceName":"api"}]}""");
         First("Login: Failed: .*for the service 'api', not for 'web'");
 
@@ -146,7 +161,9 @@ public sealed class TestConsulServiceTests : FakeShellTest
     [Fact]
     public void Missing_permission_is_not_a_missing_Pod()
     {
-        Server.On("GET", ".*/shop/pods", static call => call.StatusAsync(403, "Forbidden", "pods is forbidden: User \"u\" cannot list resource \"pods\""));
+        Server.On("GET", ".*/shop/pods", static call =>
+            call.StatusAsync(403, "Forbidden", "pods is forbidden: User \"u\" cannot list resource \"pods\"")
+        );
         Assert.Matches("^Servers: Passed.*Pod: Skipped: .*list.*pods.*Registration: Passed", Results("web"));
         Assert.Matches("^Pod: Unknown: .*list.*pods", Results("-Pod shop/web-1"));
     }
@@ -163,7 +180,10 @@ public sealed class TestConsulServiceTests : FakeShellTest
     public void Peer_needs_an_export()
     {
         Answer("peering/east", """{"State":"ACTIVE"}""");
-        Answer("connect/intentions/match", """{"web":[{"SourceName":"*","SourcePeer":"east","DestinationName":"web","Action":"allow"}]}""");
+        Answer(
+            "connect/intentions/match",
+            """{"web":[{"SourceName":"*","SourcePeer":"east","DestinationName":"web","Action":"allow"}]}"""
+        );
         Assert.Matches("^Upstream: Failed: 'web' is not exported", Results("web -From east/api"));
         Answer("config/.*", """{"Services":[{"Name":"*","Consumers":[{"Peer":"east"}]}]}""");
         Assert.Matches("^Servers: Passed", Results("web -From east/api"));
@@ -175,7 +195,10 @@ public sealed class TestConsulServiceTests : FakeShellTest
     public void Names_are_completed(string typed, string expected) =>
         Assert.True(
             SpinWait.SpinUntil(
-                () => Shell.Complete($"Test-ConsulService -KubeConfig '{Server.KubeConfig}' {typed}").SequenceEqual([expected]),
+                () =>
+                    Shell
+                        .Complete($"Test-ConsulService -KubeConfig '{Server.KubeConfig}' {typed}")
+                        .SequenceEqual([expected]),
                 TimeSpan.FromMinutes(1)
             )
         );
@@ -184,14 +207,20 @@ public sealed class TestConsulServiceTests : FakeShellTest
     public void Gateway_needs_an_intention_for_the_target_of_a_redirect()
     {
         Answer("health/service/edge", """[{"Service":{"ID":"edge","Kind":"api-gateway"}}]""");
-        Answer("discovery-chain/front", """{"Chain":{"StartNode":"r","Nodes":{"r":{"Resolver":{"Target":"a"}}},"Targets":{"a":{"Service":"web"}}}}""");
+        Answer(
+            "discovery-chain/front",
+            """{"Chain":{"StartNode":"r","Nodes":{"r":{"Resolver":{"Target":"a"}}},"Targets":{"a":{"Service":"web"}}}}"""
+        );
         Assert.Matches("^Intention: Failed: .*the default denies", Results("front -From edge"));
     }
 
     [Fact]
     public void Intention_for_all_services_does_not_apply_outside_the_mesh()
     {
-        Answer("(health|catalog)/service/(db|api)", """[{"Node":{"Node":"vm"},"Service":{"ID":"one","Address":"vm.example","Port":80}}]""");
+        Answer(
+            "(health|catalog)/service/(db|api)",
+            """[{"Node":{"Node":"vm"},"Service":{"ID":"one","Address":"vm.example","Port":80}}]"""
+        );
         Answer("connect/intentions/match", """{"db":[{"SourceName":"*","DestinationName":"*","Action":"deny"}]}""");
         Assert.Matches("Intention: Skipped", Results("db -From api"));
     }
@@ -201,8 +230,12 @@ public sealed class TestConsulServiceTests : FakeShellTest
     [InlineData("/admin", "Intention: Passed")]
     public void First_matching_HTTP_rule_decides(string denied, string expected)
     {
-        string rules = $$"""[{"Action":"deny","HTTP":{"PathPrefix":"{{denied}}"} },{"Action":"allow","HTTP":{"PathPrefix":"/api"} }]""";
-        Answer("connect/intentions/match", $$"""{"web":[{"SourceName":"web","DestinationName":"web","Permissions":{{rules}} }]}""");
+        string rules =
+            $$"""[{"Action":"deny","HTTP":{"PathPrefix":"{{denied}}"} },{"Action":"allow","HTTP":{"PathPrefix":"/api"} }]""";
+        Answer(
+            "connect/intentions/match",
+            $$"""{"web":[{"SourceName":"web","DestinationName":"web","Permissions":{{rules}} }]}"""
+        );
         Assert.Matches(expected, Results("web -From web"));
     }
 
@@ -221,15 +254,23 @@ public sealed class TestConsulServiceTests : FakeShellTest
     [Fact]
     public void Name_in_another_case_finds_the_same_intention()
     {
-        Answer("health/(service|connect)/Web", Instances.Replace("\"Port\"", "\"Service\": \"web\", \"Port\"", StringComparison.Ordinal));
-        Answer("connect/intentions/match", """{"web":[{"SourceName":"web","DestinationName":"web","Action":"deny"}]}""");
+        Answer(
+            "health/(service|connect)/Web",
+            Instances.Replace("\"Port\"", "\"Service\": \"web\", \"Port\"", StringComparison.Ordinal)
+        );
+        Answer(
+            "connect/intentions/match",
+            """{"web":[{"SourceName":"web","DestinationName":"web","Action":"deny"}]}"""
+        );
         Assert.Matches("Intention: Failed: The intention 'web => web' denies", Results("web -From Web"));
     }
 
     [Fact]
     public void Name_that_the_token_cannot_read_is_not_missing()
     {
-        Server.On("GET", ".*/v1/(health/connect|discovery-chain)/front", static call => call.TextAsync(403, "Permission denied"));
+        Server.On("GET", ".*/v1/(health/connect|discovery-chain)/front", static call =>
+            call.TextAsync(403, "Permission denied")
+        );
         Assert.Matches("^Registration: Unknown: .*service:read", Results("front"));
     }
 
@@ -246,7 +287,9 @@ public sealed class TestConsulServiceTests : FakeShellTest
     public void One_more_Pod_that_cannot_start_fails_only_the_question_about_that_Pod()
     {
         JsonObject surge = JsonNode.Parse(Pod.Replace("web-1", "web-2", StringComparison.Ordinal))!.AsObject();
-        surge["status"] = JsonNode.Parse("""{"phase":"Pending","conditions":[{"type":"PodScheduled","status":"False","message":"no room"}]}""");
+        surge["status"] = JsonNode.Parse(
+            """{"phase":"Pending","conditions":[{"type":"PodScheduled","status":"False","message":"no room"}]}"""
+        );
         Set.Cluster.Put("pods", surge);
         Assert.Matches("^Pod: Warning: .*no room", Results("web"));
         Assert.Matches("^Pod: Failed: .*no room", Results("-Pod shop/web-2"));
@@ -290,14 +333,19 @@ public sealed class TestConsulServiceTests : FakeShellTest
     public void Servers_without_a_mesh_have_no_intentions()
     {
         Answer("agent/self", """{"DebugConfig":{"ConnectEnabled":false}}""");
-        Server.On("GET", ".*/intentions/match", static call => call.TextAsync(500, "Connect must be enabled in order to use this endpoint"));
+        Server.On("GET", ".*/intentions/match", static call =>
+            call.TextAsync(500, "Connect must be enabled in order to use this endpoint")
+        );
         Assert.Matches("Intention: Skipped: The service mesh is off", Results("web -From web"));
     }
 
     [Fact]
     public void Intention_that_needs_a_JWT_says_so()
     {
-        Answer("connect/intentions/match", """{"web":[{"SourceName":"web","DestinationName":"web","Action":"allow","JWT":{"Providers":[{"Name":"okta"}]}}]}""");
+        Answer(
+            "connect/intentions/match",
+            """{"web":[{"SourceName":"web","DestinationName":"web","Action":"allow","JWT":{"Providers":[{"Name":"okta"}]}}]}"""
+        );
         Assert.Matches("Intention: Passed: [^:]*JWT from okta", Results("web -From web"));
     }
 
@@ -322,7 +370,10 @@ public sealed class TestConsulServiceTests : FakeShellTest
     [Fact]
     public void Host_name_of_a_Pod_is_no_address()
     {
-        Answer("health/service/web", """[{"Node":{"Node":"n"},"Service":{"ID":"web-1-web","Address":"web-1","Port":8080}}]""");
+        Answer(
+            "health/service/web",
+            """[{"Node":{"Node":"n"},"Service":{"ID":"web-1-web","Address":"web-1","Port":8080}}]"""
+        );
         First("Registration: Failed: .*host name of shop/web-1");
     }
 
@@ -333,7 +384,9 @@ public sealed class TestConsulServiceTests : FakeShellTest
     public void Age_of_a_Pod_shows_why_it_is_not_injected(string year, string expected)
     {
         JsonObject injector = JsonNode.Parse(Pod)!.AsObject();
-        injector["metadata"] = JsonNode.Parse("""{"name":"injector","namespace":"default","labels":{"component":"connect-injector"}}""");
+        injector["metadata"] = JsonNode.Parse(
+            """{"name":"injector","namespace":"default","labels":{"component":"connect-injector"}}"""
+        );
         Set.Cluster.Put("pods", injector);
         ChangePod(static pod => pod["metadata"]!["labels"] = new JsonObject { ["app"] = "web" });
         ChangePod(pod => pod["metadata"]!["creationTimestamp"] = $"{year}-01-01T00:00:00Z");
@@ -347,29 +400,42 @@ public sealed class TestConsulServiceTests : FakeShellTest
         string results = Results("web -From web");
         string[] first =
         [
-            .. Server.Requests.Select(static request => $"{request}").Where(static one => !one.Contains("status/leader", StringComparison.Ordinal)),
+            .. Server
+                .Requests.Select(static request => $"{request}")
+                .Where(static one => !one.Contains("status/leader", StringComparison.Ordinal)),
         ];
         var gate = new TaskCompletionSource();
         Server.Delay("GET", ".*", gate.Task);
         Task<string> repeated = Task.Run(() => Results("web -From web"));
-        await Task.WhenAll(first.CountBy(static one => one).Select(same => Server.ReceivedAsync(request => $"{request}" == same.Key, 2 * same.Value)));
+        await Task.WhenAll(
+            first
+                .CountBy(static one => one)
+                .Select(same => Server.ReceivedAsync(request => $"{request}" == same.Key, 2 * same.Value))
+        );
         gate.SetResult();
         Assert.Equal(results, await repeated);
     }
 
-    private void First(string expected) => Assert.All(["web", "-Pod shop/web-1"], arguments => Assert.Matches($"^{expected}", Results(arguments)));
+    private void First(string expected) =>
+        Assert.All(["web", "-Pod shop/web-1"], arguments => Assert.Matches($"^{expected}", Results(arguments)));
 
-    private string Results(string arguments) => string.Join(' ', Shell.Ok($"Test-ConsulService {arguments} @kube").Output);
+    private string Results(string arguments) =>
+        string.Join(' ', Shell.Ok($"Test-ConsulService {arguments} @kube").Output);
 
     private void Answer(string path, string body) => Server.On("GET", $".*/v1/({path})", 200, body);
 
     private void Select(string selector) =>
-        Answer("acl/binding-rules", $$"""[{"AuthMethod":"k8s","BindType":"service","BindName":"${serviceaccount.name}","Selector":"{{selector}}"}]""");
+        Answer(
+            "acl/binding-rules",
+            $$"""[{"AuthMethod":"k8s","BindType":"service","BindName":"${serviceaccount.name}","Selector":"{{selector}}"}]"""
+        );
 
     private void AddService(string name) =>
         Set.Cluster.Put(
             "services",
-            JsonNode.Parse($$"""{"metadata":{"name":"{{name}}","namespace":"shop"},"spec":{"selector":{"app":"web"} } }""")!.AsObject()
+            JsonNode
+                .Parse($$"""{"metadata":{"name":"{{name}}","namespace":"shop"},"spec":{"selector":{"app":"web"} } }""")!
+                .AsObject()
         );
 
     private void ChangePod(Action<JsonObject> change) => Set.Cluster.Change("shop", "pods", "web-1", change);

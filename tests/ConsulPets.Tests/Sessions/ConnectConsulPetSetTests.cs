@@ -53,7 +53,10 @@ public class ConnectConsulPetSetTests : FakeShellTest
     {
         PSObject session = Shell.Ok("Connect-ConsulPetSet consul @kube").Output.Single();
         ShellResult result = Shell.Run($"{command} -WhatIf");
-        Assert.Equal(("PetSetNotSpecified", ErrorCategory.InvalidArgument), (result.ErrorId, result.Errors[0].CategoryInfo.Category));
+        Assert.Equal(
+            ("PetSetNotSpecified", ErrorCategory.InvalidArgument),
+            (result.ErrorId, result.Errors[0].CategoryInfo.Category)
+        );
         Shell.Ok($"{command} -WhatIf -Session $session", ("session", session));
         Shell.Ok("Disconnect-ConsulPetSet");
         Assert.Equal("PetSetNotSpecified", Shell.Run($"{command} -WhatIf").ErrorId);
@@ -106,7 +109,9 @@ public class ConnectConsulPetSetTests : FakeShellTest
         Assert.Equal(3, Shell.Ok("$first | Get-ConsulPet", ("first", first)).Output.Count);
         Assert.Equal(
             [3, 5],
-            Shell.Ok("Get-ConsulSession | ForEach-Object { @($_ | Get-ConsulPet).Count }").Output.Select(static count => (int)count.BaseObject)
+            Shell
+                .Ok("Get-ConsulSession | ForEach-Object { @($_ | Get-ConsulPet).Count }")
+                .Output.Select(static count => (int)count.BaseObject)
         );
         Shell.Ok("Get-ConsulPetSet -Name consul | ForEach-Object { Disconnect-ConsulPetSet -PetSet $_ }");
         Assert.Equal(3, Shell.Ok("Get-ConsulPet").Output.Count);
@@ -120,7 +125,10 @@ public class ConnectConsulPetSetTests : FakeShellTest
         other["metadata"]!["name"] = "other";
         Set.Cluster.Put("statefulsets", other);
         ShellResult result = Shell.Run("Get-ConsulMember -PetSet other -Session $session", ("session", session));
-        Assert.Equal(("SessionMismatch", ErrorCategory.InvalidArgument), (result.ErrorId, result.Errors[0].CategoryInfo.Category));
+        Assert.Equal(
+            ("SessionMismatch", ErrorCategory.InvalidArgument),
+            (result.ErrorId, result.Errors[0].CategoryInfo.Category)
+        );
     }
 
     [Fact]
@@ -135,14 +143,18 @@ public class ConnectConsulPetSetTests : FakeShellTest
         );
         Assert.Equal("SessionMismatch", result.ErrorId);
         Assert.Empty(result.Output);
-        Assert.Equal(3, Shell.Ok("Get-ConsulPetSet @kube | Get-ConsulPet -Session $session", ("session", session)).Output.Count);
+        Assert.Equal(
+            3,
+            Shell.Ok("Get-ConsulPetSet @kube | Get-ConsulPet -Session $session", ("session", session)).Output.Count
+        );
         string folder = Path.GetDirectoryName(Server.KubeConfig)!,
             file = Path.GetFileName(Server.KubeConfig);
         Assert.Equal(
             3,
             Shell
                 .Ok(
-                    $"$null = $ExecutionContext.SessionState.Path.SetLocation('{folder}'); Get-ConsulPet -KubeConfig ./{file} -Session $session",
+                    $"$null = $ExecutionContext.SessionState.Path.SetLocation('{folder}'); "
+                        + $"Get-ConsulPet -KubeConfig ./{file} -Session $session",
                     ("session", session)
                 )
                 .Output.Count
@@ -173,7 +185,10 @@ public class ConnectConsulPetSetTests : FakeShellTest
             Set.DeadPods.UnionWith(["consul-0", "consul-1", "consul-2"]);
         }
 
-        Assert.Equal(errorId, Shell.Run($"Connect-ConsulPetSet {(fault == "no such set" ? "none-such" : "consul")} @kube").ErrorId);
+        Assert.Equal(
+            errorId,
+            Shell.Run($"Connect-ConsulPetSet {(fault == "no such set" ? "none-such" : "consul")} @kube").ErrorId
+        );
         Assert.Empty(Shell.Ok("Get-ConsulSession").Output);
     }
 
@@ -187,7 +202,9 @@ public class ConnectConsulPetSetTests : FakeShellTest
         Assert.Null(other.Set.Consul.LastToken);
     }
 
-    private static string Text(PSObject item, string property) => item.Properties[property].Value?.ToString() ?? string.Empty;
+    private static string Text(PSObject item, string property) =>
+        item.Properties[property].Value?.ToString() ?? string.Empty;
 
-    private static System.Security.SecureString Secret(string text) => new System.Net.NetworkCredential(string.Empty, text).SecurePassword;
+    private static System.Security.SecureString Secret(string text) =>
+        new System.Net.NetworkCredential(string.Empty, text).SecurePassword;
 }

@@ -20,8 +20,16 @@ public sealed class InvokeConsulApiTests : FakeShellTest
             "/",
             "kv/a?%74oken=x",
         ];
-        string[] others = ["kv/a -Body x", "kv/a -Method Put -Body x -InFile x", "kv/a * -Method Delete", "agent/monitor -FullResponse"];
-        Assert.All(paths.Select(static path => $"'{path}'").Concat(others), arguments => Assert.Equal("InvalidArgument", Invoke(arguments).ErrorId));
+        string[] others =
+        [
+            "kv/a -Body x",
+            "kv/a -Method Put -Body x -InFile x",
+            "kv/a * -Method Delete",
+            "agent/monitor -FullResponse",
+        ];
+        Assert.All(paths.Select(static path => $"'{path}'").Concat(others), arguments =>
+            Assert.Equal("InvalidArgument", Invoke(arguments).ErrorId)
+        );
         Assert.Empty(Server.Requests);
     }
 
@@ -56,7 +64,11 @@ public sealed class InvokeConsulApiTests : FakeShellTest
         Assert.Empty(Server.Writes);
 
         Server.DropConnection(1, "DELETE", Key);
-        Assert.StartsWith("Check whether", Invoke("kv/a -Method Delete").Errors[0].ErrorDetails.RecommendedAction, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Check whether",
+            Invoke("kv/a -Method Delete").Errors[0].ErrorDetails.RecommendedAction,
+            StringComparison.Ordinal
+        );
         Assert.Single(Server.Writes);
         Server.On("PUT", Key, 400, "cannot use open-sesame");
         Assert.EndsWith("cannot use [hidden].", Invoke(Write).Errors[0].Exception.Message, StringComparison.Ordinal);
@@ -99,7 +111,13 @@ public sealed class InvokeConsulApiTests : FakeShellTest
         });
         Assert.Equal(
             "first",
-            Assert.Single(Shell.Ok("do { Invoke-ConsulApi agent/monitor @kube | ForEach-Object { $_; break } } while ($false)").Output).ToString()
+            Assert
+                .Single(
+                    Shell
+                        .Ok("do { Invoke-ConsulApi agent/monitor @kube | ForEach-Object { $_; break } } while ($false)")
+                        .Output
+                )
+                .ToString()
         );
     }
 
@@ -114,7 +132,10 @@ public sealed class InvokeConsulApiTests : FakeShellTest
     [Fact]
     public void Empty_prefix_does_not_delete_all_keys()
     {
-        Assert.Equal("InvalidArgument", Shell.Run("Invoke-ConsulApi 'kv/?recurse' consul -Method Delete @kube").ErrorId);
+        Assert.Equal(
+            "InvalidArgument",
+            Shell.Run("Invoke-ConsulApi 'kv/?recurse' consul -Method Delete @kube").ErrorId
+        );
         Assert.Empty(Server.Writes);
     }
 
@@ -127,8 +148,16 @@ public sealed class InvokeConsulApiTests : FakeShellTest
     {
         string file = Path.Combine(Server.Folder, "txn.json");
         File.WriteAllText(file, body);
-        string[] forms = [$"-Body '{body}'", $"-InFile '{file}'", $"-Body ([IO.File]::ReadAllBytes('{file}'))", "-Body @(@{ KV = @{ Verb = 'delete-tree' } })"];
-        Assert.All(forms, form => Assert.Equal("InvalidArgument", Invoke($"'/v1/txn?dc=dc1' -Method Put {form}").ErrorId));
+        string[] forms =
+        [
+            $"-Body '{body}'",
+            $"-InFile '{file}'",
+            $"-Body ([IO.File]::ReadAllBytes('{file}'))",
+            "-Body @(@{ KV = @{ Verb = 'delete-tree' } })",
+        ];
+        Assert.All(forms, form =>
+            Assert.Equal("InvalidArgument", Invoke($"'/v1/txn?dc=dc1' -Method Put {form}").ErrorId)
+        );
         Assert.Empty(Server.Writes);
 
         Server.On("PUT", ".*/v1/txn", 200, "{}");
@@ -142,14 +171,20 @@ public sealed class InvokeConsulApiTests : FakeShellTest
     public void Recursive_deletion_shows_its_keys(string arguments)
     {
         const string Keys = "2 keys: 'app/a', 'apple'";
-        Server.On("GET", ".*/v1/kv/app", static call => call.AnswerAsync(200, call.Parameter("dc") == "west" ? """["app/a","apple"]""" : "[]"));
+        Server.On("GET", ".*/v1/kv/app", static call =>
+            call.AnswerAsync(200, call.Parameter("dc") == "west" ? """["app/a","apple"]""" : "[]")
+        );
         Assert.Contains(Keys, Shell.Show($"Invoke-ConsulApi {arguments} @kube -WhatIf"), StringComparison.Ordinal);
         Shell.Host.Answer = 2;
         Invoke($"{arguments} -Confirm");
         Assert.Contains(Keys, Assert.Single(Shell.Host.Questions), StringComparison.Ordinal);
 
         Server.On("GET", ".*/v1/kv/app", 403, "Permission denied");
-        Assert.Contains("Cannot list the keys", Shell.Show($"Invoke-ConsulApi {arguments} @kube -WhatIf"), StringComparison.Ordinal);
+        Assert.Contains(
+            "Cannot list the keys",
+            Shell.Show($"Invoke-ConsulApi {arguments} @kube -WhatIf"),
+            StringComparison.Ordinal
+        );
         Assert.Empty(Server.Writes);
     }
 }

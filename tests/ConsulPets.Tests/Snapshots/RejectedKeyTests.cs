@@ -5,7 +5,8 @@ namespace ConsulPets.Tests.Snapshots;
 /// <summary>Restore-ConsulSnapshot -Key with a Consul that rejects a whole transaction because of one name.</summary>
 public sealed class RejectedKeyTests : FakeShellTest
 {
-    private const string Restore = "Restore-ConsulSnapshot $file consul -Key * @kube -Force -Confirm:$false -TimeoutSeconds 60";
+    private const string Restore =
+        "Restore-ConsulSnapshot $file consul -Key * @kube -Force -Confirm:$false -TimeoutSeconds 60";
     private static readonly (string, object?) Snapshot = (
         "file",
         Repository.PathOf("tests", "ConsulPets.Engine.Tests", "Recorded", "consul-2.1", "snapshot.snap")
@@ -17,17 +18,27 @@ public sealed class RejectedKeyTests : FakeShellTest
     [InlineData("cas", 500, "invalid key name, keys should respect the format")]
     public void Other_keys_are_restored_and_the_rejected_one_is_named(string verb, int status, string text)
     {
-        string[] names = [.. Shell.Ok("(Get-ConsulSnapshotKey $file).Key", Snapshot).Output.Select(static name => $"{name}")];
+        string[] names =
+        [
+            .. Shell.Ok("(Get-ConsulSnapshotKey $file).Key", Snapshot).Output.Select(static name => $"{name}"),
+        ];
         var written = new List<string>();
         Server.On("PUT", ".*/v1/txn", call =>
         {
-            JsonNode[] operations = [.. JsonNode.Parse(call.Request.Body)!.AsArray().Select(static operation => operation!["KV"]!)];
+            JsonNode[] operations =
+            [
+                .. JsonNode.Parse(call.Request.Body)!.AsArray().Select(static operation => operation!["KV"]!),
+            ];
             if (operations.Any(operation => ($"{operation["Verb"]}", $"{operation["Key"]}") == (verb, names[2])))
             {
                 return call.TextAsync(status, text);
             }
 
-            written.AddRange(operations.Where(static operation => $"{operation["Verb"]}" == "cas").Select(static operation => $"{operation["Key"]}"));
+            written.AddRange(
+                operations
+                    .Where(static operation => $"{operation["Verb"]}" == "cas")
+                    .Select(static operation => $"{operation["Key"]}")
+            );
             return $"{operations[0]["Verb"]}" == "cas"
                 ? call.AnswerAsync(200, "{}")
                 : call.AnswerAsync(409, """{"Errors":[{"OpIndex":0,"What":"key doesn't exist"}]}""");
@@ -42,7 +53,11 @@ public sealed class RejectedKeyTests : FakeShellTest
     public void Request_that_is_invalid_for_another_reason_is_not_repeated()
     {
         Server.On("PUT", ".*/v1/txn", static call => call.TextAsync(400, "Failed to parse body"));
-        Assert.Contains("Failed to parse body", $"{Assert.Single(Shell.Run(Restore, Snapshot).Errors)}", StringComparison.Ordinal);
+        Assert.Contains(
+            "Failed to parse body",
+            $"{Assert.Single(Shell.Run(Restore, Snapshot).Errors)}",
+            StringComparison.Ordinal
+        );
         Assert.Single(Server.Requests, static request => request.Path.EndsWith("/txn", StringComparison.Ordinal));
     }
 }

@@ -15,7 +15,11 @@ public sealed class RestoreConsulSnapshotTests : SnapshotFilesTest
     public void Restore_accepts_the_pet_set_before_or_after_the_file(string arguments)
     {
         File.WriteAllText(Path.Combine(Folder, "consul"), "the program");
-        File.Copy(Repository.PathOf("tests", "released", "0.2", "snapshot.snap"), Path.Combine(Folder, "good.snap"), overwrite: true);
+        File.Copy(
+            Repository.PathOf("tests", "released", "0.2", "snapshot.snap"),
+            Path.Combine(Folder, "good.snap"),
+            overwrite: true
+        );
         Shell.Ok($"{In(Folder)}; Restore-ConsulSnapshot {arguments} @kube -Force -WhatIf");
         Assert.Contains("restore good.snap (replaces all data of consul)", Shell.Host.Screen, StringComparison.Ordinal);
     }
@@ -35,7 +39,10 @@ public sealed class RestoreConsulSnapshotTests : SnapshotFilesTest
     [InlineData("Restore-ConsulSnapshot -Backup $backup")]
     public void Plan_for_a_backup_is_for_its_pet_set_and_writes_nothing(string command)
     {
-        Shell.Ok($"$backup = [ConsulPets.ConsulBackup]@{{ Name = 'old.snap'; PetSet = 'consul'; Namespace = 'default' }}; {command} @kube -WhatIf");
+        Shell.Ok(
+            "$backup = [ConsulPets.ConsulBackup]@{ Name = 'old.snap'; PetSet = 'consul'; "
+                + $"Namespace = 'default' }}; {command} @kube -WhatIf"
+        );
         Assert.Contains("restore old.snap (replaces all data of consul)", Shell.Host.Screen, StringComparison.Ordinal);
         Assert.Contains("Scheduled backups are not enabled.", Shell.Host.Screen, StringComparison.Ordinal);
         Assert.Empty(Server.Writes);
@@ -46,7 +53,9 @@ public sealed class RestoreConsulSnapshotTests : SnapshotFilesTest
     [InlineData("$backup | Restore-ConsulSnapshot @kube -WhatIf")]
     public void Uploaded_backup_shows_the_namespace_that_it_came_from(string command)
     {
-        const string Backup = "$backup = [ConsulPets.ConsulBackup]@{ Name = 'old.snap'; PetSet = 'consul'; Namespace = 'default'; Series = 'staging/1' }";
+        const string Backup =
+            "$backup = [ConsulPets.ConsulBackup]@{ Name = 'old.snap'; PetSet = 'consul'; "
+            + "Namespace = 'default'; Series = 'staging/1' }";
         Assert.Contains("staging/1", Shell.Show($"{Backup}; {command}"), StringComparison.Ordinal);
     }
 
@@ -60,7 +69,14 @@ public sealed class RestoreConsulSnapshotTests : SnapshotFilesTest
     [InlineData("Get-ConsulSnapshotKey $file | Select-Object Key | Restore-ConsulSnapshot -PetSet consul")]
     public void Mistake_with_keys_does_not_replace_all_data(string command)
     {
-        Assert.NotEmpty(Shell.Run($"{command} @kube -Force -WhatIf", ("file", Repository.PathOf("tests", "released", "0.2", "snapshot.snap"))).Errors);
+        Assert.NotEmpty(
+            Shell
+                .Run(
+                    $"{command} @kube -Force -WhatIf",
+                    ("file", Repository.PathOf("tests", "released", "0.2", "snapshot.snap"))
+                )
+                .Errors
+        );
         Assert.DoesNotContain("replaces all data", Shell.Host.Screen, StringComparison.Ordinal);
     }
 
@@ -72,8 +88,15 @@ public sealed class RestoreConsulSnapshotTests : SnapshotFilesTest
         Shell.Host.Answer = 2;
         Shell.Ok($"{In(Folder)}; @(Get-ConsulSnapshotKey good.snap) * 2 | {Restore}");
         Shell.Ok($"Get-ConsulSnapshotKey good.snap none/* | {Restore}");
-        Assert.Contains("Create 1 key of pet set 'consul'", Assert.Single(Shell.Host.Questions), StringComparison.Ordinal);
-        Assert.Equal("InvalidArgument", Shell.Run($"@(Get-ConsulSnapshotKey good.snap; Get-ConsulSnapshotKey '[1].snap') | {Restore}").ErrorId);
+        Assert.Contains(
+            "Create 1 key of pet set 'consul'",
+            Assert.Single(Shell.Host.Questions),
+            StringComparison.Ordinal
+        );
+        Assert.Equal(
+            "InvalidArgument",
+            Shell.Run($"@(Get-ConsulSnapshotKey good.snap; Get-ConsulSnapshotKey '[1].snap') | {Restore}").ErrorId
+        );
     }
 
     // Reading a backup needs a Pod, so the test gives a key from a file this origin.
@@ -87,7 +110,11 @@ public sealed class RestoreConsulSnapshotTests : SnapshotFilesTest
             $key | Restore-ConsulSnapshot -Force -WhatIf
             """;
         Server.On("PUT", ".*/v1/txn", 409, """{"Errors":[{"OpIndex":0,"What":"key doesn't exist"}]}""");
-        Assert.Contains("Create 1 key of pet set 'consul'", Shell.Show(Script, ("file", Recorded)), StringComparison.Ordinal);
+        Assert.Contains(
+            "Create 1 key of pet set 'consul'",
+            Shell.Show(Script, ("file", Recorded)),
+            StringComparison.Ordinal
+        );
     }
 
     [Theory]
@@ -95,25 +122,44 @@ public sealed class RestoreConsulSnapshotTests : SnapshotFilesTest
     [InlineData("good.snap consul", "good.snap", true)]
     [InlineData("$backup", "monday.snap", true)]
     [InlineData("$backup", "good.snap", false)]
-    public void Plan_names_the_interrupted_restore_and_whether_the_data_is_replaced(string arguments, string interrupted, bool replaces)
+    public void Plan_names_the_interrupted_restore_and_whether_the_data_is_replaced(
+        string arguments,
+        string interrupted,
+        bool replaces
+    )
     {
-        File.Copy(Repository.PathOf("tests", "released", "0.2", "snapshot.snap"), Path.Combine(Folder, "good.snap"), overwrite: true);
+        File.Copy(
+            Repository.PathOf("tests", "released", "0.2", "snapshot.snap"),
+            Path.Combine(Folder, "good.snap"),
+            overwrite: true
+        );
         Server.On("GET", ".*/v1/kv/consulpets/restore", 404, string.Empty);
         Server.On("GET", ".*/v1/catalog/nodes", 200, "[]");
         Set.Change(set =>
             set["metadata"]!["annotations"] = new JsonObject
             {
-                ["consulpets.io/restore"] = $$"""{"run":"1","file":"{{interrupted}}","snapshot":"2-41-1766536000000","previous":"previous.snap on laptop"}""",
+                ["consulpets.io/restore"] =
+                    $$"""{"run":"1","file":"{{interrupted}}","snapshot":"2-41-1766536000000","previous":"previous.snap on laptop"}""",
             }
         );
-        const string Backup = "$backup = [ConsulPets.ConsulBackup]@{ Name = 'good.snap'; PetSet = 'consul'; Namespace = 'default' }";
+        const string Backup =
+            "$backup = [ConsulPets.ConsulBackup]@{ Name = 'good.snap'; PetSet = 'consul'; Namespace = 'default' }";
         Shell.Host.Answer = 2;
 
-        Shell.Ok($"{In(Folder)}; {Backup}; Restore-ConsulSnapshot {arguments} @kube -Force -WhatIf; Restore-ConsulSnapshot {arguments} @kube -Force -Confirm");
+        Shell.Ok(
+            $"{In(Folder)}; {Backup}; Restore-ConsulSnapshot {arguments} @kube -Force -WhatIf; "
+                + $"Restore-ConsulSnapshot {arguments} @kube -Force -Confirm"
+        );
 
         Assert.Contains($"the interrupted restore of {interrupted}", Shell.Host.Screen, StringComparison.Ordinal);
-        Assert.Equal(replaces, Shell.Host.Screen.Contains("restore good.snap (replaces all data of consul)", StringComparison.Ordinal));
-        Assert.Equal(replaces, Assert.Single(Shell.Host.Questions).Contains("Replace all data", StringComparison.Ordinal));
+        Assert.Equal(
+            replaces,
+            Shell.Host.Screen.Contains("restore good.snap (replaces all data of consul)", StringComparison.Ordinal)
+        );
+        Assert.Equal(
+            replaces,
+            Assert.Single(Shell.Host.Questions).Contains("Replace all data", StringComparison.Ordinal)
+        );
         Assert.Empty(Server.Writes);
     }
 
@@ -122,12 +168,20 @@ public sealed class RestoreConsulSnapshotTests : SnapshotFilesTest
     {
         Server.Delay("GET", ".*/v1/snapshot", new TaskCompletionSource().Task);
         string file = Repository.PathOf("tests", "released", "0.2", "snapshot.snap");
-        using PowerShell running = Shell.Create($"Restore-ConsulSnapshot '{file}' consul @kube -PreviousPath '{Folder}' -SkipTest -Force -Confirm:$false");
+        using PowerShell running = Shell.Create(
+            $"Restore-ConsulSnapshot '{file}' consul @kube -PreviousPath '{Folder}' -SkipTest -Force -Confirm:$false"
+        );
         running.BeginInvoke();
-        Assert.True(SpinWait.SpinUntil(() => Directory.GetFiles(Folder, "*previous*").Length > 0, TimeSpan.FromMinutes(2)));
+        Assert.True(
+            SpinWait.SpinUntil(() => Directory.GetFiles(Folder, "*previous*").Length > 0, TimeSpan.FromMinutes(2))
+        );
 
         running.Stop();
 
-        Assert.Contains("Restoring default/consul: stopped. The data was not replaced.", Shell.Host.Screen, StringComparison.Ordinal);
+        Assert.Contains(
+            "Restoring default/consul: stopped. The data was not replaced.",
+            Shell.Host.Screen,
+            StringComparison.Ordinal
+        );
     }
 }

@@ -16,8 +16,14 @@ public sealed class SaveConsulSnapshotTests : SnapshotFilesTest
         Assert.Matches("/older/consul-[0-9]{8}T[0-9]{6}Z\\.snap$", $"{saved}");
 
         // An object from Get-ConsulSnapshot has no namespace.
-        const string Again = "$saved, (Get-ConsulSnapshot $saved.Path) | Save-ConsulSnapshot -Path again.snap -Force @kube";
-        Assert.Equal(["consul", "consul"], Shell.Ok($"{location}; {Again}", ("saved", saved)).Output.Select(static item => item.Properties["PetSet"].Value));
+        const string Again =
+            "$saved, (Get-ConsulSnapshot $saved.Path) | Save-ConsulSnapshot -Path again.snap -Force @kube";
+        Assert.Equal(
+            ["consul", "consul"],
+            Shell
+                .Ok($"{location}; {Again}", ("saved", saved))
+                .Output.Select(static item => item.Properties["PetSet"].Value)
+        );
         Assert.Equal("InvalidArgument", Shell.Run("Save-ConsulSnapshot consul @kube -Namespace $undefined").ErrorId);
     }
 }

@@ -3,7 +3,13 @@ namespace ConsulPets.Tests.Snapshots;
 /// <summary>The base of tests that need snapshot files.</summary>
 public abstract class SnapshotFilesTest : FolderTest
 {
-    private protected static readonly string Recorded = Repository.PathOf("tests", "ConsulPets.Engine.Tests", "Recorded", "consul-1.22", "snapshot.snap");
+    private protected static readonly string Recorded = Repository.PathOf(
+        "tests",
+        "ConsulPets.Engine.Tests",
+        "Recorded",
+        "consul-1.22",
+        "snapshot.snap"
+    );
 
     protected SnapshotFilesTest()
     {

@@ -17,7 +17,9 @@ public sealed class SnapshotSourceTests : SnapshotFilesTest
     {
         Assert.NotEmpty(Shell.Ok($"{In(Folder)}; {command}", Newer).Output);
         Assert.Empty(Server.Requests);
-        Assert.Contains(Shell.Host.Progress, static record => record.Activity.StartsWith("Reading", StringComparison.Ordinal));
+        Assert.Contains(Shell.Host.Progress, static record =>
+            record.Activity.StartsWith("Reading", StringComparison.Ordinal)
+        );
     }
 
     [Theory]
@@ -34,7 +36,14 @@ public sealed class SnapshotSourceTests : SnapshotFilesTest
 
     [Fact]
     public void Swapped_snapshots_cause_one_warning() =>
-        Assert.Single(Shell.Ok($"{In(Folder)}; Compare-ConsulSnapshot good.snap $newer; Compare-ConsulSnapshot $newer good.snap", Newer).Warnings);
+        Assert.Single(
+            Shell
+                .Ok(
+                    $"{In(Folder)}; Compare-ConsulSnapshot good.snap $newer; Compare-ConsulSnapshot $newer good.snap",
+                    Newer
+                )
+                .Warnings
+        );
 
     [Theory]
     [InlineData("")]
@@ -45,7 +54,8 @@ public sealed class SnapshotSourceTests : SnapshotFilesTest
     {
         Server.On("PUT", ".*/v1/txn", 409, """{"Errors":[{"OpIndex":0,"What":"key doesn't exist"}]}""");
         Shell.Run(
-            $"{In(Folder)}; Compare-ConsulSnapshot good.snap $newer {filter} | Restore-ConsulSnapshot -PetSet consul @kube -Force -WhatIf -TimeoutSeconds 5",
+            $"{In(Folder)}; Compare-ConsulSnapshot good.snap $newer {filter} | "
+                + "Restore-ConsulSnapshot -PetSet consul @kube -Force -WhatIf -TimeoutSeconds 5",
             Newer
         );
         Assert.DoesNotContain("replaces all data", Shell.Host.Screen, StringComparison.Ordinal);

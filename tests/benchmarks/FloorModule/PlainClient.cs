@@ -26,7 +26,13 @@ internal static class PlainClient
         var authorities = new X509Certificate2Collection();
         authorities.ImportFromPem(Pem(values, folder, "certificate-authority"));
         var handler = new SocketsHttpHandler();
-        handler.SslOptions.ClientCertificates = [X509Certificate2.CreateFromPem(Pem(values, folder, "client-certificate"), Pem(values, folder, "client-key"))];
+        handler.SslOptions.ClientCertificates =
+        [
+            X509Certificate2.CreateFromPem(
+                Pem(values, folder, "client-certificate"),
+                Pem(values, folder, "client-key")
+            ),
+        ];
         handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
         {
             TrustMode = X509ChainTrustMode.CustomRootTrust,
@@ -38,7 +44,9 @@ internal static class PlainClient
 
     public static async Task<int> CountPodsAsync(HttpClient client, string namespaceName)
     {
-        using Stream stream = await client.GetStreamAsync(new Uri($"api/v1/namespaces/{namespaceName}/pods", UriKind.Relative));
+        using Stream stream = await client.GetStreamAsync(
+            new Uri($"api/v1/namespaces/{namespaceName}/pods", UriKind.Relative)
+        );
         using JsonDocument document = await JsonDocument.ParseAsync(stream);
         return document.RootElement.GetProperty("items").GetArrayLength();
     }

@@ -8,8 +8,8 @@ using ConsulPets.Benchmarks.Measuring;
 namespace ConsulPets.Benchmarks.Hosting;
 
 /// <summary>
-/// Three Consul servers in their own namespace. Each Pod has a readiness gate, so this program can decide when it becomes ready, without a change to
-/// Consul.
+/// Three Consul servers in their own namespace. Each Pod has a readiness gate, so this program can decide when it
+/// becomes ready, without a change to Consul.
 /// </summary>
 internal sealed partial class BenchSet : IAsyncDisposable
 {
@@ -25,11 +25,14 @@ internal sealed partial class BenchSet : IAsyncDisposable
 
     public static async Task<BenchSet> CreateAsync()
     {
-        Match image = ConsulImage().Match(await KubectlAsync(null, "get", "nodes", "-o", "jsonpath={.items[*].status.images[*].names}"));
+        Match image = ConsulImage()
+            .Match(await KubectlAsync(null, "get", "nodes", "-o", "jsonpath={.items[*].status.images[*].names}"));
         string name =
             Environment.GetEnvironmentVariable("CONSULPETS_TEST_CONSUL_IMAGE") is { Length: > 0 } named ? named
             : image.Success ? image.Groups[1].Value
-            : throw new InvalidOperationException("The nodes have no hashicorp/consul image. Specify one in CONSULPETS_TEST_CONSUL_IMAGE.");
+            : throw new InvalidOperationException(
+                "The nodes have no hashicorp/consul image. Specify one in CONSULPETS_TEST_CONSUL_IMAGE."
+            );
         var set = new BenchSet();
         try
         {
@@ -49,9 +52,17 @@ internal sealed partial class BenchSet : IAsyncDisposable
 
     public async Task SetGateAsync(string pod, bool open)
     {
-        string patch = $$$"""{"status":{"conditions":[{"type":"{{{Gate}}}","status":"{{{(open ? "True" : "False")}}}"}]}}""";
-        using var content = new StringContent(patch, Encoding.UTF8, new MediaTypeHeaderValue("application/strategic-merge-patch+json"));
-        using HttpResponseMessage response = await client.PatchAsync(new Uri($"api/v1/namespaces/{Namespace}/pods/{pod}/status", UriKind.Relative), content);
+        string patch =
+            $$$"""{"status":{"conditions":[{"type":"{{{Gate}}}","status":"{{{(open ? "True" : "False")}}}"}]}}""";
+        using var content = new StringContent(
+            patch,
+            Encoding.UTF8,
+            new MediaTypeHeaderValue("application/strategic-merge-patch+json")
+        );
+        using HttpResponseMessage response = await client.PatchAsync(
+            new Uri($"api/v1/namespaces/{Namespace}/pods/{pod}/status", UriKind.Relative),
+            content
+        );
         response.EnsureSuccessStatusCode();
     }
 
@@ -59,7 +70,10 @@ internal sealed partial class BenchSet : IAsyncDisposable
     public async Task<long> WatchAsync(string pod, bool ready)
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        var uri = new Uri($"api/v1/namespaces/{Namespace}/pods?watch=true&resourceVersion=0&fieldSelector=metadata.name%3D{pod}", UriKind.Relative);
+        var uri = new Uri(
+            $"api/v1/namespaces/{Namespace}/pods?watch=true&resourceVersion=0&fieldSelector=metadata.name%3D{pod}",
+            UriKind.Relative
+        );
         using Stream stream = await client.GetStreamAsync(uri, deadline.Token);
         using var reader = new StreamReader(stream);
         while (await reader.ReadLineAsync(deadline.Token) is { } line)
@@ -72,7 +86,8 @@ internal sealed partial class BenchSet : IAsyncDisposable
                 && conditions
                     .EnumerateArray()
                     .Any(condition =>
-                        condition.GetProperty("type").GetString() == "Ready" && condition.GetProperty("status").GetString() == (ready ? "True" : "False")
+                        condition.GetProperty("type").GetString() == "Ready"
+                        && condition.GetProperty("status").GetString() == (ready ? "True" : "False")
                     )
             )
             {

@@ -34,9 +34,14 @@ internal sealed class BenchmarkSandbox : IAsyncDisposable
 
     public static async Task<BenchmarkSandbox> StartAsync()
     {
-        string folder = Directory.CreateDirectory(Path.Combine(Settings.Scratch, Guid.NewGuid().ToString("N"))).FullName;
+        string folder = Directory
+            .CreateDirectory(Path.Combine(Settings.Scratch, Guid.NewGuid().ToString("N")))
+            .FullName;
         Process process = Process.Start(
-            new ProcessStartInfo("dotnet", [Settings.Sandbox, "start", "--quiet", "--until-input-ends", "--folder", folder])
+            new ProcessStartInfo(
+                "dotnet",
+                [Settings.Sandbox, "start", "--quiet", "--until-input-ends", "--folder", folder]
+            )
             {
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
@@ -45,7 +50,8 @@ internal sealed class BenchmarkSandbox : IAsyncDisposable
         using var deadline = new CancellationTokenSource(Longest);
         return new BenchmarkSandbox(
             process,
-            await process.StandardOutput.ReadLineAsync(deadline.Token) ?? throw new InvalidOperationException("The sandbox did not start.")
+            await process.StandardOutput.ReadLineAsync(deadline.Token)
+                ?? throw new InvalidOperationException("The sandbox did not start.")
         );
     }
 
@@ -69,9 +75,11 @@ internal sealed class BenchmarkSandbox : IAsyncDisposable
         return JsonSerializer.Deserialize<JsonElement>(await response.Content.ReadAsByteArrayAsync());
     }
 
-    public async Task PutAsync(string path, string json) => (await SendAsync(HttpMethod.Put, path, json, CancellationToken.None)).Dispose();
+    public async Task PutAsync(string path, string json) =>
+        (await SendAsync(HttpMethod.Put, path, json, CancellationToken.None)).Dispose();
 
-    public async Task DeleteAsync(string path) => (await SendAsync(HttpMethod.Delete, path, null, CancellationToken.None)).Dispose();
+    public async Task DeleteAsync(string path) =>
+        (await SendAsync(HttpMethod.Delete, path, null, CancellationToken.None)).Dispose();
 
     /// <summary>Reads a watch until an event matches.</summary>
     public async Task WatchAsync(string path, Func<JsonElement, bool> isWanted)
@@ -112,7 +120,12 @@ internal sealed class BenchmarkSandbox : IAsyncDisposable
         }
     }
 
-    private async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, string? json, CancellationToken cancellationToken)
+    private async Task<HttpResponseMessage> SendAsync(
+        HttpMethod method,
+        string path,
+        string? json,
+        CancellationToken cancellationToken
+    )
     {
         using var request = new HttpRequestMessage(method, new Uri(client.BaseUri, path));
         if (json is not null)
@@ -121,7 +134,11 @@ internal sealed class BenchmarkSandbox : IAsyncDisposable
         }
 
         await client.Credentials.ProcessHttpRequestAsync(request, cancellationToken);
-        HttpResponseMessage response = await client.HttpClient.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
+        HttpResponseMessage response = await client.HttpClient.SendAsync(
+            request,
+            HttpCompletionOption.ResponseHeadersRead,
+            cancellationToken
+        );
         response.EnsureSuccessStatusCode();
         return response;
     }

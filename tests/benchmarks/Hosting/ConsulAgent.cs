@@ -81,7 +81,10 @@ internal sealed class ConsulAgent : IDisposable
     {
         try
         {
-            return (await client.GetStringAsync(new Uri("v1/status/leader", UriKind.Relative))).Contains(':', StringComparison.Ordinal);
+            return (await client.GetStringAsync(new Uri("v1/status/leader", UriKind.Relative))).Contains(
+                ':',
+                StringComparison.Ordinal
+            );
         }
         catch (HttpRequestException)
         {
@@ -92,9 +95,17 @@ internal sealed class ConsulAgent : IDisposable
     // All listeners are open at the same time, so that their ports differ.
     private static string[] FreePorts(int count)
     {
-        TcpListener[] listeners = [.. Enumerable.Range(0, count).Select(static _ => new TcpListener(IPAddress.Loopback, 0))];
+        TcpListener[] listeners =
+        [
+            .. Enumerable.Range(0, count).Select(static _ => new TcpListener(IPAddress.Loopback, 0)),
+        ];
         Array.ForEach(listeners, static listener => listener.Start());
-        string[] ports = [.. listeners.Select(static listener => ((IPEndPoint)listener.LocalEndpoint).Port.ToString(CultureInfo.InvariantCulture))];
+        string[] ports =
+        [
+            .. listeners.Select(static listener =>
+                ((IPEndPoint)listener.LocalEndpoint).Port.ToString(CultureInfo.InvariantCulture)
+            ),
+        ];
         Array.ForEach(listeners, static listener => listener.Dispose());
         return ports;
     }

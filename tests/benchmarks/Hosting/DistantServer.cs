@@ -5,7 +5,10 @@ using System.Threading.Channels;
 
 namespace ConsulPets.Benchmarks.Hosting;
 
-/// <summary>Forwards a local port to a server, and delays each direction by half a round trip. A new connection costs one more round trip.</summary>
+/// <summary>
+/// Forwards a local port to a server, and delays each direction by half a round trip. A new connection costs one more
+/// round trip.
+/// </summary>
 internal sealed class DistantServer : IDisposable
 {
     private readonly TcpListener listener = new(IPAddress.Loopback, 0);

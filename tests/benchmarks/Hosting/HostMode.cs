@@ -6,7 +6,8 @@ using System.Management.Automation.Runspaces;
 namespace ConsulPets.Benchmarks.Hosting;
 
 /// <summary>
-/// Runs in a new process: imports a module, runs a command, and prints both times. A built-in command runs first, as in each real session.
+/// Runs in a new process: imports a module, runs a command, and prints both times. A built-in command runs first, as in
+/// each real session.
 /// </summary>
 internal static class HostMode
 {
@@ -19,7 +20,9 @@ internal static class HostMode
         long began = Stopwatch.GetTimestamp();
         if (manifest.Length > 0)
         {
-            Invoke(runspace, shell => shell.AddCommand("Import-Module").AddParameter("Name", manifest).AddParameter("ErrorAction", "Stop"));
+            Invoke(runspace, shell =>
+                shell.AddCommand("Import-Module").AddParameter("Name", manifest).AddParameter("ErrorAction", "Stop")
+            );
         }
 
         double import = Stopwatch.GetElapsedTime(began).TotalMilliseconds;

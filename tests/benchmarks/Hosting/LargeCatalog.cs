@@ -8,8 +8,8 @@ using k8s;
 namespace ConsulPets.Benchmarks.Hosting;
 
 /// <summary>
-/// Fills a sandbox with Pods that never run, and its Consul with an instance, a sidecar, and two login tokens for each Pod. Every tenth Pod was replaced,
-/// so each node has dead entries.
+/// Fills a sandbox with Pods that never run, and its Consul with an instance, a sidecar, and two login tokens for each
+/// Pod. Every tenth Pod was replaced, so each node has dead entries.
 /// </summary>
 internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDisposable
 {
@@ -22,7 +22,9 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
         .Replace("consul-k8s-auth-method", "k8s", StringComparison.Ordinal);
 
     private readonly HttpClient consul = new(new HttpClientHandler { UseProxy = false });
-    private readonly KubernetesClientConfiguration cluster = KubernetesClientConfiguration.BuildConfigFromConfigFile(sandbox.KubeConfig);
+    private readonly KubernetesClientConfiguration cluster = KubernetesClientConfiguration.BuildConfigFromConfigFile(
+        sandbox.KubeConfig
+    );
     private readonly string[] uids = new string[pods];
 
     /// <summary>An instance with its sidecar is one item, and each token is one.</summary>
@@ -35,10 +37,15 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
     {
         using var session = new WarmSession();
         string where = $"-KubeConfig '{sandbox.KubeConfig}'";
-        session.Run($"New-ConsulPetSet consul {where} -Image {await SandboxRows.ImageAsync(sandbox)} -Replicas 1 -Acl -Wait");
+        session.Run(
+            $"New-ConsulPetSet consul {where} -Image {await SandboxRows.ImageAsync(sandbox)} -Replicas 1 -Acl -Wait"
+        );
         consul.BaseAddress = new Uri($"http://{session.Run($"(Get-ConsulPet {where}).PodIP").Objects[0]}:8500/v1/");
         JsonElement secret = await sandbox.GetAsync("/api/v1/namespaces/default/secrets/consul-token");
-        consul.DefaultRequestHeaders.Add("X-Consul-Token", Encoding.UTF8.GetString(secret.GetProperty("data").GetProperty("token").GetBytesFromBase64()));
+        consul.DefaultRequestHeaders.Add(
+            "X-Consul-Token",
+            Encoding.UTF8.GetString(secret.GetProperty("data").GetProperty("token").GetBytesFromBase64())
+        );
 
         // The tokens of dead Pods come first, because they are stale only after three minutes.
         using var reviews = new TokenReviewStub();
@@ -59,7 +66,9 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
         );
         await LogInAsync(Enumerable.Range(0, pods).Where(pod => !IsDead(pod)), reviews);
         await SendAsync(HttpMethod.Put, "acl/auth-method/k8s", AuthMethod(cluster.Host));
-        await Parallel.ForAsync(0, pods, new ParallelOptions { MaxDegreeOfParallelism = 32 }, async (pod, _) => await RegisterAsync(pod));
+        await Parallel.ForAsync(0, pods, new ParallelOptions { MaxDegreeOfParallelism = 32 }, async (pod, _) =>
+            await RegisterAsync(pod)
+        );
     }
 
     public void Dispose() => consul.Dispose();
@@ -102,7 +111,10 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
         pod["metadata"] = new JsonObject
         {
             ["name"] = Name(number),
-            ["labels"] = number == 0 ? JsonNode.Parse("""{"chart":"consul-helm","component":"connect-injector"}""") : pod["metadata"]!["labels"]!.DeepClone(),
+            ["labels"] =
+                number == 0
+                    ? JsonNode.Parse("""{"chart":"consul-helm","component":"connect-injector"}""")
+                    : pod["metadata"]!["labels"]!.DeepClone(),
             ["annotations"] = pod["metadata"]!["annotations"]!.DeepClone(),
         };
         JsonElement created = await sandbox.CreateAsync("/api/v1/namespaces/default/pods", pod.ToJsonString());
@@ -110,13 +122,16 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
         await sandbox.PutAsync($"/api/v1/namespaces/default/pods/{Name(number)}/status", pod.ToJsonString());
     }
 
-    // Consul's Kubernetes client sends ten requests at once, and then five each second. An update of the auth method creates a new client.
+    // Consul's Kubernetes client sends ten requests at once, and then five each second. An update of the auth method
+    // creates a new client.
     private async Task LogInAsync(IEnumerable<int> numbers, TokenReviewStub reviews)
     {
         foreach (int[] five in numbers.Chunk(5))
         {
             await SendAsync(HttpMethod.Put, "acl/auth-method/k8s", AuthMethod(reviews.Address));
-            await Task.WhenAll(five.SelectMany(pod => (Task[])[LogInAsync(pod, uid: null), LogInAsync(pod, UidInConsul(pod))]));
+            await Task.WhenAll(
+                five.SelectMany(pod => (Task[])[LogInAsync(pod, uid: null), LogInAsync(pod, UidInConsul(pod))])
+            );
         }
     }
 
@@ -156,7 +171,10 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
 
     private async Task SendAsync(HttpMethod method, string path, object body)
     {
-        using var request = new HttpRequestMessage(method, path) { Content = JsonContent.Create(body, options: JsonSerializerOptions.Default) };
+        using var request = new HttpRequestMessage(method, path)
+        {
+            Content = JsonContent.Create(body, options: JsonSerializerOptions.Default),
+        };
         using HttpResponseMessage response = await consul.SendAsync(request);
         if (!response.IsSuccessStatusCode)
         {

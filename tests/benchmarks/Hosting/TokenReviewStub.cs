@@ -4,7 +4,9 @@ using System.Text;
 
 namespace ConsulPets.Benchmarks.Hosting;
 
-/// <summary>Answers the two requests that Consul sends to Kubernetes for a login. The sandbox has no TokenReviews.</summary>
+/// <summary>
+/// Answers the two requests that Consul sends to Kubernetes for a login. The sandbox has no TokenReviews.
+/// </summary>
 internal sealed class TokenReviewStub : IDisposable
 {
     /// <summary>Consul only checks the form: <c>{"alg":"RS256"}</c>, no claims, and any signature.</summary>
@@ -15,7 +17,8 @@ internal sealed class TokenReviewStub : IDisposable
          "status":{"authenticated":true,"user":{"username":"system:serviceaccount:default:web","uid":"web"}}}
         """;
 
-    private const string Account = """{"apiVersion":"v1","kind":"ServiceAccount","metadata":{"name":"web","namespace":"default","uid":"web"}}""";
+    private const string Account =
+        """{"apiVersion":"v1","kind":"ServiceAccount","metadata":{"name":"web","namespace":"default","uid":"web"}}""";
 
     private readonly HttpListener listener = new();
 
@@ -44,7 +47,10 @@ internal sealed class TokenReviewStub : IDisposable
             await call.Request.InputStream.CopyToAsync(Stream.Null);
             call.Response.ContentType = "application/json";
             call.Response.KeepAlive = false;
-            call.Response.Close(Encoding.UTF8.GetBytes(call.Request.HttpMethod == "POST" ? Review : Account), willBlock: true);
+            call.Response.Close(
+                Encoding.UTF8.GetBytes(call.Request.HttpMethod == "POST" ? Review : Account),
+                willBlock: true
+            );
         }
     }
 }

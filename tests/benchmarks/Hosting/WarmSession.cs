@@ -22,7 +22,10 @@ internal sealed class WarmSession : IDisposable
         using PowerShell shell = PowerShell.Create(runspace).AddScript(script);
         Collection<PSObject> objects = shell.Invoke();
         return shell.Streams.Error.Count == 0
-            ? (objects, shell.Streams.Debug.Count(static record => record.Message.StartsWith("GET ", StringComparison.Ordinal)))
+            ? (
+                objects,
+                shell.Streams.Debug.Count(static record => record.Message.StartsWith("GET ", StringComparison.Ordinal))
+            )
             : throw new InvalidOperationException($"{script}: {shell.Streams.Error[0]}");
     }
 

@@ -3,7 +3,9 @@ using ConsulPets.Benchmarks.Measuring;
 
 namespace ConsulPets.Benchmarks.Images;
 
-/// <summary>Copies of this program in which a library is compiled to native code (ReadyToRun), as pwsh ships it.</summary>
+/// <summary>
+/// Copies of this program in which a library is compiled to native code (ReadyToRun), as pwsh ships it.
+/// </summary>
 internal static class ReadyProgram
 {
     private static readonly string Plain = AppContext.BaseDirectory;
@@ -27,13 +29,29 @@ internal static class ReadyProgram
     // Libraries that differ between operating systems are in runtimes/.
     private static string Library(string name)
     {
-        string ofSystem = Path.Combine(Plain, "runtimes", OperatingSystem.IsWindows() ? "win" : "unix", "lib", "net10.0", name);
+        string ofSystem = Path.Combine(
+            Plain,
+            "runtimes",
+            OperatingSystem.IsWindows() ? "win" : "unix",
+            "lib",
+            "net10.0",
+            name
+        );
         return File.Exists(ofSystem) ? ofSystem : Path.Combine(Plain, name);
     }
 
     private static Task<ChildResult> CompileAsync(string source, string target) =>
         ChildProcess.RunAsync(
             Settings.Crossgen2,
-            [source, "-o", target, "-O", "-r", Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "*.dll"), "-r", Path.Combine(Plain, "*.dll")]
+            [
+                source,
+                "-o",
+                target,
+                "-O",
+                "-r",
+                Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "*.dll"),
+                "-r",
+                Path.Combine(Plain, "*.dll"),
+            ]
         );
 }

@@ -22,7 +22,15 @@ internal static class Alternation
             }
         }
 
-        return [.. figures.Select(static runs => Enumerable.Range(0, runs[0].Length).Select(figure => Median([.. runs.Select(run => run[figure])])).ToArray())];
+        return
+        [
+            .. figures.Select(static runs =>
+                Enumerable
+                    .Range(0, runs[0].Length)
+                    .Select(figure => Median([.. runs.Select(run => run[figure])]))
+                    .ToArray()
+            ),
+        ];
     }
 
     public static double Median(double[] values)

@@ -10,9 +10,16 @@ internal static class ChildProcess
 {
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(2);
 
-    // The runtime is in <dotnet>/shared/Microsoft.NETCore.App/<version>/. The path of this process can be that of its own executable.
+    // The runtime is in <dotnet>/shared/Microsoft.NETCore.App/<version>/. The path of this process can be that of its
+    // own executable.
     private static readonly string Dotnet = Path.GetFullPath(
-        Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", OperatingSystem.IsWindows() ? "dotnet.exe" : "dotnet")
+        Path.Combine(
+            RuntimeEnvironment.GetRuntimeDirectory(),
+            "..",
+            "..",
+            "..",
+            OperatingSystem.IsWindows() ? "dotnet.exe" : "dotnet"
+        )
     );
 
     /// <summary>Runs a copy of this program in one of its modes.</summary>
@@ -42,7 +49,9 @@ internal static class ChildProcess
             double milliseconds = Stopwatch.GetElapsedTime(began).TotalMilliseconds;
             return process.ExitCode == 0
                 ? new ChildResult(milliseconds, text)
-                : throw new InvalidOperationException($"{program} {string.Join(' ', start.ArgumentList)}: {errors}{text}");
+                : throw new InvalidOperationException(
+                    $"{program} {string.Join(' ', start.ArgumentList)}: {errors}{text}"
+                );
         }
         finally
         {

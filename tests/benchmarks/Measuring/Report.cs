@@ -3,7 +3,13 @@ using System.Globalization;
 namespace ConsulPets.Benchmarks.Measuring;
 
 /// <summary>A row of the table. The goal is the highest ratio of the two medians.</summary>
-internal sealed record Row(string Command, string Reference, double? ReferenceMilliseconds, double Milliseconds, double? Goal)
+internal sealed record Row(
+    string Command,
+    string Reference,
+    double? ReferenceMilliseconds,
+    double Milliseconds,
+    double? Goal
+)
 {
     /// <summary>The goal, if it is a time and not a ratio.</summary>
     public double? GoalMilliseconds { get; init; }
@@ -37,7 +43,8 @@ internal static class Report
         Console.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"| {row.Command} | {row.Reference} | {row.ReferenceMilliseconds:0.0} | {row.Milliseconds:0.0} | {ratio:0.00#} | {goal} | {reached} |"
+                $"| {row.Command} | {row.Reference} | {row.ReferenceMilliseconds:0.0} | "
+                    + $"{row.Milliseconds:0.0} | {ratio:0.00#} | {goal} | {reached} |"
             )
         );
         if (row.Note.Length > 0)

@@ -5,7 +5,9 @@ using ConsulPets.Benchmarks.Measuring;
 
 namespace ConsulPets.Benchmarks.Rows;
 
-/// <summary>Searches a large catalog, and a tenth of it, for what dead Pods left. Each search runs in a new pwsh.</summary>
+/// <summary>
+/// Searches a large catalog, and a tenth of it, for what dead Pods left. Each search runs in a new pwsh.
+/// </summary>
 internal static class CatalogRows
 {
     private const int IntervalSeconds = 2;
@@ -44,7 +46,9 @@ internal static class CatalogRows
             if (-not $watch.IsRunning -or $check.Detail -notlike 'Found no fault*10000 Pods*resources.') { throw $check.Detail }
             "$($watch.ElapsedMilliseconds) $((Get-Process -Id $PID).PeakWorkingSet64 / 1e6)"
             """;
-        double[] medians = (await Alternation.MediansAsync(Settings.Runs, new Candidate("module", () => FiguresAsync(script))))[0];
+        double[] medians = (
+            await Alternation.MediansAsync(Settings.Runs, new Candidate("module", () => FiguresAsync(script)))
+        )[0];
         Report.Heading("The check Mesh");
         await PrintAsync("Mesh: 20,000 instances, 20,000 tokens, 10,000 Pods", "all of -Deep", medians, 15_000);
     }
@@ -63,12 +67,21 @@ internal static class CatalogRows
         {
             if (Stopwatch.GetElapsedTime(began) > TimeSpan.FromMinutes(5))
             {
-                throw new InvalidOperationException(FormattableString.Invariant($"The search found {found} items instead of {items}."));
+                throw new InvalidOperationException(
+                    FormattableString.Invariant($"The search found {found} items instead of {items}.")
+                );
             }
         }
 
-        double[] medians = (await Alternation.MediansAsync(Settings.Runs, new Candidate("module", () => SearchAsync(sandbox))))[0];
-        await PrintAsync($"Find-StalePet -Kind All: {size}", FormattableString.Invariant($"{items} items"), medians, goal);
+        double[] medians = (
+            await Alternation.MediansAsync(Settings.Runs, new Candidate("module", () => SearchAsync(sandbox)))
+        )[0];
+        await PrintAsync(
+            $"Find-StalePet -Kind All: {size}",
+            FormattableString.Invariant($"{items} items"),
+            medians,
+            goal
+        );
     }
 
     private static async Task PrintAsync(string name, string note, double[] medians, double? goal)
@@ -93,7 +106,8 @@ internal static class CatalogRows
             $time = Measure-Command {
                 $found = Find-StalePet consul -Kind All -SingleCluster -IntervalSeconds {{IntervalSeconds}} -KubeConfig '{{sandbox.KubeConfig}}' 6>$null
             }
-            "$($time.TotalMilliseconds - {{IntervalSeconds * 1000}}) $((Get-Process -Id $PID).PeakWorkingSet64 / 1e6) $($found.Count)"
+            "$($time.TotalMilliseconds - {{IntervalSeconds
+                * 1000}}) $((Get-Process -Id $PID).PeakWorkingSet64 / 1e6) $($found.Count)"
             """
         );
         return await FiguresAsync(script);
@@ -101,7 +115,13 @@ internal static class CatalogRows
 
     private static async Task<double[]> FiguresAsync(string script)
     {
-        ChildResult result = await ChildProcess.RunAsync("dotnet", ["pwsh", "-NoProfile", "-NonInteractive", "-Command", script]);
-        return [.. result.Output.Split(' ').Select(static figure => double.Parse(figure, CultureInfo.InvariantCulture))];
+        ChildResult result = await ChildProcess.RunAsync(
+            "dotnet",
+            ["pwsh", "-NoProfile", "-NonInteractive", "-Command", script]
+        );
+        return
+        [
+            .. result.Output.Split(' ').Select(static figure => double.Parse(figure, CultureInfo.InvariantCulture)),
+        ];
     }
 }

@@ -7,7 +7,9 @@ using ConsulPets.Benchmarks.Measuring;
 
 namespace ConsulPets.Benchmarks.Rows;
 
-/// <summary>Compares the data of three servers with 100 MB, and with a tenth of that. Each comparison runs in a new pwsh.</summary>
+/// <summary>
+/// Compares the data of three servers with 100 MB, and with a tenth of that. Each comparison runs in a new pwsh.
+/// </summary>
 internal static class DataRows
 {
     // With its name and its indexes, such a key takes 1,000 bytes of a snapshot.
@@ -20,7 +22,8 @@ internal static class DataRows
         using var session = new WarmSession();
         string where = $"-KubeConfig '{sandbox.KubeConfig}'";
         session.Run($"New-ConsulPetSet consul {where} -Image {await SandboxRows.ImageAsync(sandbox)} -Wait");
-        string server = $"http://{session.Run($"(Get-ConsulPet {where} | Where-Object RaftRole -eq Leader).PodIP").Objects[0]}:8500";
+        string server =
+            $"http://{session.Run($"(Get-ConsulPet {where} | Where-Object RaftRole -eq Leader).PodIP").Objects[0]}:8500";
         string[] save = ["snapshot", "save", $"-http-addr={server}", Path.Combine(Settings.Scratch, "consul.snap")];
         Report.Heading("The check Data");
         foreach ((int first, int keys) in new[] { (0, 10_000), (10_000, 100_000) })
@@ -28,14 +31,22 @@ internal static class DataRows
             await FillAsync(server, first, keys);
             IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
                 Settings.Runs,
-                new Candidate("reference", async () => [(await ChildProcess.RunAsync(Settings.Consul!, save)).Milliseconds]),
+                new Candidate("reference", async () =>
+                    [(await ChildProcess.RunAsync(Settings.Consul!, save)).Milliseconds]
+                ),
                 new Candidate("module", () => CheckAsync(where))
             );
             string load = (await File.ReadAllTextAsync("/proc/loadavg")).Split(' ')[0];
             string size = FormattableString.Invariant($"{keys / 1000} MB in {keys:N0} keys");
             Report.Print(new Row($"the check Data, {size}", "consul snapshot save", medians[0][0], medians[1][0], 3));
             Report.Print(
-                new Row($"all of Test-ConsulPetSet -Deep, {size}", "consul snapshot save", medians[0][0], medians[1][1], null)
+                new Row(
+                    $"all of Test-ConsulPetSet -Deep, {size}",
+                    "consul snapshot save",
+                    medians[0][0],
+                    medians[1][1],
+                    null
+                )
                 {
                     Note = FormattableString.Invariant($"a peak of {medians[1][2]:0} MB (goal: 300 MB), load {load}"),
                 }
@@ -54,8 +65,18 @@ internal static class DataRows
             if ($check.Result -ne 'Passed' -or "$($output.Message)" -notmatch 'compared \d+ items of 3 servers in ([\d.]+)') { throw $check.Detail }
             "$(1000 * $Matches[1]) $($time.TotalMilliseconds) $((Get-Process -Id $PID).PeakWorkingSet64 / 1e6)"
             """;
-        ChildResult result = await ChildProcess.RunAsync("dotnet", ["pwsh", "-NoProfile", "-NonInteractive", "-Command", script]);
-        return [.. result.Output.Trim().Split('\n')[^1].Split(' ').Select(static figure => double.Parse(figure, CultureInfo.InvariantCulture))];
+        ChildResult result = await ChildProcess.RunAsync(
+            "dotnet",
+            ["pwsh", "-NoProfile", "-NonInteractive", "-Command", script]
+        );
+        return
+        [
+            .. result
+                .Output.Trim()
+                .Split('\n')[^1]
+                .Split(' ')
+                .Select(static figure => double.Parse(figure, CultureInfo.InvariantCulture)),
+        ];
     }
 
     // Base64, because Consul's snapshots of random text are a little smaller than the text, as those of real data are.
@@ -70,10 +91,16 @@ internal static class DataRows
                 {
                     Verb = "set",
                     Key = FormattableString.Invariant($"bench/app-{key % 50}/setting-{key}"),
-                    Value = System.Text.Encoding.ASCII.GetBytes(Convert.ToBase64String(RandomNumberGenerator.GetBytes(ValueBytes * 3 / 4))),
+                    Value = System.Text.Encoding.ASCII.GetBytes(
+                        Convert.ToBase64String(RandomNumberGenerator.GetBytes(ValueBytes * 3 / 4))
+                    ),
                 },
             });
-            using HttpResponseMessage response = await client.PutAsJsonAsync("/v1/txn", operations, JsonSerializerOptions.Default);
+            using HttpResponseMessage response = await client.PutAsJsonAsync(
+                "/v1/txn",
+                operations,
+                JsonSerializerOptions.Default
+            );
             response.EnsureSuccessStatusCode();
         }
     }

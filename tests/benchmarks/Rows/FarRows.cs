@@ -26,31 +26,73 @@ internal static partial class FarRows
         var server = new Uri(Server().Match(text).Groups[2].Value);
         using var distant = new DistantServer(server, TimeSpan.FromMilliseconds(RoundTrip));
         string kubeConfig = Path.Combine(Settings.Scratch, "far.kubeconfig");
-        await File.WriteAllTextAsync(kubeConfig, Server().Replace(text, $"$1server: https://127.0.0.1:{distant.Port}\n$1tls-server-name: {server.Host}"));
+        await File.WriteAllTextAsync(
+            kubeConfig,
+            Server().Replace(text, $"$1server: https://127.0.0.1:{distant.Port}\n$1tls-server-name: {server.Host}")
+        );
         string space = $"{BenchSet.Namespace}-far";
         string where = $"-KubeConfig '{kubeConfig}' -Namespace {space}";
         using var session = new WarmSession();
         await BenchSet.KubectlAsync(null, "create", "namespace", space);
         try
         {
-            session.Run($"New-ConsulPetSet consul {where} -Image {image} -Secure -StorageSize 1Gi -Wait; Wait-ConsulPetSet consul {where} -For Stable");
-            string token = await BenchSet.KubectlAsync(null, "-n", space, "get", "secret", "consul-token", "-o", "go-template={{.data.token | base64decode}}");
-            string[] members = ["--kubeconfig", kubeConfig, "-n", space, "exec", "consul-0", "--", "consul", "members", $"-token={token}"];
+            session.Run(
+                $"New-ConsulPetSet consul {where} -Image {image} -Secure -StorageSize 1Gi -Wait; "
+                    + $"Wait-ConsulPetSet consul {where} -For Stable"
+            );
+            string token = await BenchSet.KubectlAsync(
+                null,
+                "-n",
+                space,
+                "get",
+                "secret",
+                "consul-token",
+                "-o",
+                "go-template={{.data.token | base64decode}}"
+            );
+            string[] members =
+            [
+                "--kubeconfig",
+                kubeConfig,
+                "-n",
+                space,
+                "exec",
+                "consul-0",
+                "--",
+                "consul",
+                "members",
+                $"-token={token}",
+            ];
             IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
                 Settings.Runs,
                 [
                     new("reference", async () => [(await ChildProcess.RunAsync("kubectl", members)).Milliseconds]),
-                    .. Commands.Select(row => new Candidate(row.Command, () => Task.FromResult(new[] { session.Time($"{row.Command} {where}") }))),
+                    .. Commands.Select(row => new Candidate(row.Command, () =>
+                        Task.FromResult(new[] { session.Time($"{row.Command} {where}") })
+                    )),
                 ]
             );
             Report.Heading($"An API server {RoundTrip} ms away");
             foreach (((string command, int goal), double[] median) in Commands.Zip(medians.Skip(1)))
             {
-                Report.Print(new Row(command, "kubectl exec … consul members", medians[0][0], median[0], null) { GoalMilliseconds = (goal + 0.5) * RoundTrip });
+                Report.Print(
+                    new Row(command, "kubectl exec … consul members", medians[0][0], median[0], null)
+                    {
+                        GoalMilliseconds = (goal + 0.5) * RoundTrip,
+                    }
+                );
             }
 
-            double update = session.Time($"Update-ConsulPetSet consul {where} -Image {otherImage} -SnapshotPath '{Settings.Scratch}' -Confirm:$false");
-            Report.Print(new Row("Update-ConsulPetSet -Image, once", string.Empty, null, update, null) { GoalMilliseconds = 30_000 });
+            double update = session.Time(
+                $"Update-ConsulPetSet consul {where} -Image {otherImage} -SnapshotPath "
+                    + $"'{Settings.Scratch}' -Confirm:$false"
+            );
+            Report.Print(
+                new Row("Update-ConsulPetSet -Image, once", string.Empty, null, update, null)
+                {
+                    GoalMilliseconds = 30_000,
+                }
+            );
         }
         finally
         {

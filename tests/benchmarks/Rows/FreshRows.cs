@@ -24,7 +24,8 @@ internal static class FreshRows
             {
                 Note = string.Create(
                     CultureInfo.InvariantCulture,
-                    $"whole process: {medians[0][2]:0} ms without a module, {medians[1][2]:0} ms with the empty module, {medians[2][2]:0} ms with ConsulPets"
+                    $"whole process: {medians[0][2]:0} ms without a module, {medians[1][2]:0} ms with the empty "
+                        + $"module, {medians[2][2]:0} ms with ConsulPets"
                 ),
             }
         );
@@ -41,18 +42,39 @@ internal static class FreshRows
             new Candidate("ours", () => SessionAsync(host, Settings.Manifest, ours))
         );
         Report.Heading("First command of a session");
-        Report.Print(new Row("first command, without the import", "HttpClient and JsonDocument", medians[0][1], medians[1][1], 1.25));
-        Report.Print(new Row("import and first command", "HttpClient and JsonDocument", medians[0][0] + medians[0][1], medians[1][0] + medians[1][1], null));
+        Report.Print(
+            new Row(
+                "first command, without the import",
+                "HttpClient and JsonDocument",
+                medians[0][1],
+                medians[1][1],
+                1.25
+            )
+        );
+        Report.Print(
+            new Row(
+                "import and first command",
+                "HttpClient and JsonDocument",
+                medians[0][0] + medians[0][1],
+                medians[1][0] + medians[1][1],
+                null
+            )
+        );
         Report.Print(new Row("the whole process", "HttpClient and JsonDocument", medians[0][2], medians[1][2], null));
     }
 
-    // The package of PowerShell's engine has no native code, but pwsh has. Otherwise, the import would measure the compilation of the engine.
-    private static async Task<string> HostAsync() => await ReadyProgram.CopyAsync("host", "System.Management.Automation.dll");
+    // The package of PowerShell's engine has no native code, but pwsh has. Otherwise, the import would measure the
+    // compilation of the engine.
+    private static async Task<string> HostAsync() =>
+        await ReadyProgram.CopyAsync("host", "System.Management.Automation.dll");
 
     private static async Task<double[]> SessionAsync(string host, string manifest, string script)
     {
         ChildResult result = await ChildProcess.AgainAsync(host, "session", manifest, script);
-        double[] figures = [.. result.Output.Split(' ').Select(static figure => double.Parse(figure, CultureInfo.InvariantCulture))];
+        double[] figures =
+        [
+            .. result.Output.Split(' ').Select(static figure => double.Parse(figure, CultureInfo.InvariantCulture)),
+        ];
         return [.. figures, result.Milliseconds];
     }
 }

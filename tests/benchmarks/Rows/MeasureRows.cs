@@ -9,7 +9,9 @@ using ConsulPets.Benchmarks.Measuring;
 
 namespace ConsulPets.Benchmarks.Rows;
 
-/// <summary>Measures and compares generated snapshots. Each key has a prefix of its own, and the keys are not sorted.</summary>
+/// <summary>
+/// Measures and compares generated snapshots. Each key has a prefix of its own, and the keys are not sorted.
+/// </summary>
 internal static class MeasureRows
 {
     public static async Task MeasureAsync()
@@ -34,14 +36,24 @@ internal static class MeasureRows
             .Deserialize<JsonElement>((await ChildProcess.RunAsync(Settings.Consul!, arguments)).Output)
             .GetProperty("TotalSizeKV")
             .GetInt64();
-        long ours = session.Run($"({measure}).Size").Objects.Sum(static size => long.Parse($"{size}", CultureInfo.InvariantCulture));
+        long ours = session
+            .Run($"({measure}).Size")
+            .Objects.Sum(static size => long.Parse($"{size}", CultureInfo.InvariantCulture));
         IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
             Settings.Runs,
-            new Candidate("reference", async () => [(await ChildProcess.RunAsync(Settings.Consul!, arguments)).Milliseconds]),
+            new Candidate("reference", async () =>
+                [(await ChildProcess.RunAsync(Settings.Consul!, arguments)).Milliseconds]
+            ),
             new Candidate("module", () => Task.FromResult(new[] { session.Time(measure) }))
         );
         Report.Print(
-            new Row($"Measure-ConsulSnapshot, 100 MB in {keys}", "consul snapshot inspect -kvdetails", medians[0][0], medians[1][0], 1)
+            new Row(
+                $"Measure-ConsulSnapshot, 100 MB in {keys}",
+                "consul snapshot inspect -kvdetails",
+                medians[0][0],
+                medians[1][0],
+                1
+            )
             {
                 Note = FormattableString.Invariant($"totals: {theirs} and {ours} bytes"),
             }
@@ -56,11 +68,17 @@ internal static class MeasureRows
             $time = Measure-Command { $null = {{command}} }
             "$([int]$time.TotalMilliseconds) $([int]((Get-Process -Id $PID).PeakWorkingSet64 / 1e6))"
             """;
-        ChildResult result = await ChildProcess.RunAsync("dotnet", ["pwsh", "-NoProfile", "-NonInteractive", "-Command", script]);
+        ChildResult result = await ChildProcess.RunAsync(
+            "dotnet",
+            ["pwsh", "-NoProfile", "-NonInteractive", "-Command", script]
+        );
         string[] figures = result.Output.Trim().Split('\n')[^1].Split(' ');
         string name = FormattableString.Invariant($"{command.Split(' ')[0]}, twice {keys:N0} keys");
         Report.Print(
-            new Row(name, "-", null, double.Parse(figures[0], CultureInfo.InvariantCulture), null) { Note = $"a peak of {figures[1]} MB (goal: 300 MB)" }
+            new Row(name, "-", null, double.Parse(figures[0], CultureInfo.InvariantCulture), null)
+            {
+                Note = $"a peak of {figures[1]} MB (goal: 300 MB)",
+            }
         );
     }
 
@@ -71,14 +89,39 @@ internal static class MeasureRows
         for (int key = 0; key < keys; key++)
         {
             string prefix = Convert.ToHexStringLower(SHA256.HashData(BitConverter.GetBytes(key)), 0, 16);
-            string value = valueBytes == 8 ? "constant" : Convert.ToBase64String(RandomNumberGenerator.GetBytes(valueBytes * 3 / 4));
-            state.Write([2, 0x87, .. Text("LockIndex"), 0, .. Text("Key"), .. Text($"{prefix}/lease"), .. Text("Flags"), 0, .. Text("Value"), .. Text(value)]);
-            state.Write([.. Text("Session"), .. Text(string.Empty), .. Text("CreateIndex"), 1, .. Text("ModifyIndex"), 1]);
+            string value =
+                valueBytes == 8
+                    ? "constant"
+                    : Convert.ToBase64String(RandomNumberGenerator.GetBytes(valueBytes * 3 / 4));
+            state.Write([
+                2,
+                0x87,
+                .. Text("LockIndex"),
+                0,
+                .. Text("Key"),
+                .. Text($"{prefix}/lease"),
+                .. Text("Flags"),
+                0,
+                .. Text("Value"),
+                .. Text(value),
+            ]);
+            state.Write([
+                .. Text("Session"),
+                .. Text(string.Empty),
+                .. Text("CreateIndex"),
+                1,
+                .. Text("ModifyIndex"),
+                1,
+            ]);
         }
 
-        byte[] meta = Encoding.UTF8.GetBytes(FormattableString.Invariant($$"""{"Version":1,"ID":"2-1-1","Index":1,"Term":2,"Size":{{state.Length}}}"""));
+        byte[] meta = Encoding.UTF8.GetBytes(
+            FormattableString.Invariant($$"""{"Version":1,"ID":"2-1-1","Index":1,"Term":2,"Size":{{state.Length}}}""")
+        );
         state.Position = 0;
-        string sums = $"{Convert.ToHexStringLower(SHA256.HashData(meta))}  meta.json\n{Convert.ToHexStringLower(SHA256.HashData(state))}  state.bin\n";
+        string sums =
+            $"{Convert.ToHexStringLower(SHA256.HashData(meta))}  meta.json\n"
+            + $"{Convert.ToHexStringLower(SHA256.HashData(state))}  state.bin\n";
         state.Position = 0;
         string path = Path.Combine(Settings.Scratch, $"{name}.snap");
         using var file = new GZipStream(File.Create(path), CompressionLevel.Fastest);

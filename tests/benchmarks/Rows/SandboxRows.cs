@@ -57,7 +57,10 @@ internal static class SandboxRows
                 pod.GetProperty("status").TryGetProperty("conditions", out JsonElement conditions)
                 && conditions
                     .EnumerateArray()
-                    .Any(static condition => condition.GetProperty("type").GetString() == "Ready" && condition.GetProperty("status").GetString() == "True")
+                    .Any(static condition =>
+                        condition.GetProperty("type").GetString() == "Ready"
+                        && condition.GetProperty("status").GetString() == "True"
+                    )
                 && seen.Add(pod.GetProperty("metadata").GetProperty("uid").GetString()!)
             )
             {
@@ -69,11 +72,14 @@ internal static class SandboxRows
         double all = Stopwatch.GetElapsedTime(began).TotalMilliseconds;
         double[] lists = await OftenAsync(() => sandbox.ReadAsync("/api/v1/namespaces/default/pods"));
         double[] sets = await OftenAsync(() => sandbox.ReadAsync("/apis/apps/v1/namespaces/default/statefulsets"));
-        double[] watches = await OftenAsync(() => sandbox.WatchAsync("/api/v1/namespaces/default/pods?watch=true", static _ => true));
+        double[] watches = await OftenAsync(() =>
+            sandbox.WatchAsync("/api/v1/namespaces/default/pods?watch=true", static _ => true)
+        );
         Report.Heading(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"{Pods} Pods in {Sets} StatefulSets (all ready after {all / 1000:0.0} s, {sandbox.MemoryMebibytes:0} MiB)"
+                $"{Pods} Pods in {Sets} StatefulSets (all ready after {all / 1000:0.0} s, "
+                    + $"{sandbox.MemoryMebibytes:0} MiB)"
             )
         );
         Report.Print(Slowest("list all Pods", lists, 200));
@@ -81,7 +87,9 @@ internal static class SandboxRows
         Report.Print(Slowest("first line of a watch", watches, 200));
     }
 
-    /// <summary>Creates and deletes sets for some minutes, and prints the memory of the sandbox every 30 seconds.</summary>
+    /// <summary>
+    /// Creates and deletes sets for some minutes, and prints the memory of the sandbox every 30 seconds.
+    /// </summary>
     public static async Task ChurnAsync()
     {
         await using BenchmarkSandbox sandbox = await BenchmarkSandbox.StartAsync();
@@ -101,10 +109,12 @@ internal static class SandboxRows
                 "/api/v1/namespaces/default/configmaps",
                 $$$"""{"metadata":{"name":"{{{name}}}"},"data":{"text":"{{{new string('x', 20_000)}}}"}}"""
             );
-            await sandbox.WatchAsync("/apis/apps/v1/namespaces/default/statefulsets?watch=true&fieldSelector=metadata.name%3D" + name, static change =>
-                change.GetProperty("object").TryGetProperty("status", out JsonElement status)
-                && status.TryGetProperty("readyReplicas", out JsonElement count)
-                && count.GetInt32() == 3
+            await sandbox.WatchAsync(
+                "/apis/apps/v1/namespaces/default/statefulsets?watch=true&fieldSelector=metadata.name%3D" + name,
+                static change =>
+                    change.GetProperty("object").TryGetProperty("status", out JsonElement status)
+                    && status.TryGetProperty("readyReplicas", out JsonElement count)
+                    && count.GetInt32() == 3
             );
             await sandbox.DeleteAsync($"/apis/apps/v1/namespaces/default/statefulsets/{name}");
             await sandbox.DeleteAsync($"/api/v1/namespaces/default/configmaps/{name}");
@@ -112,7 +122,12 @@ internal static class SandboxRows
             if (seconds - printed >= 30)
             {
                 printed = seconds;
-                Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"| {seconds:0} | {rounds} | {sandbox.MemoryMebibytes:0} |"));
+                Console.WriteLine(
+                    string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"| {seconds:0} | {rounds} | {sandbox.MemoryMebibytes:0} |"
+                    )
+                );
             }
         }
     }
@@ -121,7 +136,10 @@ internal static class SandboxRows
         new(what, string.Empty, null, figures.Max(), null)
         {
             GoalMilliseconds = goal,
-            Note = string.Create(CultureInfo.InvariantCulture, $"slowest of {figures.Count}, median {Alternation.Median([.. figures]):0}"),
+            Note = string.Create(
+                CultureInfo.InvariantCulture,
+                $"slowest of {figures.Count}, median {Alternation.Median([.. figures]):0}"
+            ),
         };
 
     private static async Task<double[]> OftenAsync(Func<Task> run)

@@ -16,13 +16,23 @@ internal static class SnapshotRows
         using var session = new WarmSession();
         string where = $"-KubeConfig '{sandbox.KubeConfig}'";
         session.Run($"New-ConsulPetSet consul {where} -Image {await SandboxRows.ImageAsync(sandbox)} -Wait");
-        string leader = $"http://{session.Run($"(Get-ConsulPet {where} | Where-Object RaftRole -eq Leader).PodIP").Objects[0]}:8500";
+        string leader =
+            $"http://{session.Run($"(Get-ConsulPet {where} | Where-Object RaftRole -eq Leader).PodIP").Objects[0]}:8500";
         await FillAsync(leader);
-        string save = $"Save-ConsulSnapshot consul {where} -Path '{Path.Combine(Settings.Scratch, "module.snap")}' -Force";
-        string[] arguments = ["snapshot", "save", $"-http-addr={leader}", Path.Combine(Settings.Scratch, "consul.snap")];
+        string save =
+            $"Save-ConsulSnapshot consul {where} -Path '{Path.Combine(Settings.Scratch, "module.snap")}' -Force";
+        string[] arguments =
+        [
+            "snapshot",
+            "save",
+            $"-http-addr={leader}",
+            Path.Combine(Settings.Scratch, "consul.snap"),
+        ];
         IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
             Settings.Runs,
-            new Candidate("reference", async () => [(await ChildProcess.RunAsync(Settings.Consul!, arguments)).Milliseconds]),
+            new Candidate("reference", async () =>
+                [(await ChildProcess.RunAsync(Settings.Consul!, arguments)).Milliseconds]
+            ),
             new Candidate("module", () => Task.FromResult(new[] { session.Time(save) }))
         );
         Report.Heading("Snapshots");
@@ -41,7 +51,10 @@ internal static class SnapshotRows
         for (int key = 0; key < Keys; key++)
         {
             using var value = new StringContent(Convert.ToBase64String(RandomNumberGenerator.GetBytes(KeyBytes)));
-            using HttpResponseMessage response = await client.PutAsync(new Uri($"/v1/kv/bench/{key}", UriKind.Relative), value);
+            using HttpResponseMessage response = await client.PutAsync(
+                new Uri($"/v1/kv/bench/{key}", UriKind.Relative),
+                value
+            );
             response.EnsureSuccessStatusCode();
         }
     }

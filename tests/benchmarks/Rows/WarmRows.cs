@@ -18,7 +18,13 @@ internal static class WarmRows
         WarmUp(session, command);
         IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
             Settings.Runs,
-            new Candidate("reference", async () => [(await ChildProcess.RunAsync(Settings.Consul!, ["members", $"-http-addr={agent.Address}"])).Milliseconds]),
+            new Candidate("reference", async () =>
+                [
+                    (
+                        await ChildProcess.RunAsync(Settings.Consul!, ["members", $"-http-addr={agent.Address}"])
+                    ).Milliseconds,
+                ]
+            ),
             new Candidate("module", () => OftenAsync(session, command))
         );
         Report.Heading("Members");
@@ -41,7 +47,16 @@ internal static class WarmRows
                     (
                         await ChildProcess.RunAsync(
                             "kubectl",
-                            ["--kubeconfig", Settings.KubeConfig!, "-n", BenchSet.Namespace, "get", "sts,pods", "-o", "json"]
+                            [
+                                "--kubeconfig",
+                                Settings.KubeConfig!,
+                                "-n",
+                                BenchSet.Namespace,
+                                "get",
+                                "sts,pods",
+                                "-o",
+                                "json",
+                            ]
                         )
                     ).Milliseconds,
                 ]
@@ -69,7 +84,9 @@ internal static class WarmRows
     {
         using var session = new WarmSession();
         string pod = $"{BenchSet.Name}-0";
-        string wait = $"Wait-ConsulPetSet {BenchSet.Name} -KubeConfig '{Settings.KubeConfig}' -Namespace {BenchSet.Namespace} -TimeoutSeconds 180";
+        string wait =
+            $"Wait-ConsulPetSet {BenchSet.Name} -KubeConfig '{Settings.KubeConfig}' -Namespace "
+            + $"{BenchSet.Namespace} -TimeoutSeconds 180";
         session.Run(wait);
         var delays = new List<double>();
         for (int round = -1; round < Math.Min(Settings.Runs, Waits); round++)

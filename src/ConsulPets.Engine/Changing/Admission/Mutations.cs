@@ -54,11 +54,13 @@ internal static class Mutations
     }
 
     /// <summary>Returns the containers and the init containers of a Pod or a template.</summary>
-    public static IEnumerable<JsonElement> Containers(JsonElement pod) => pod.Items("spec", "containers").Concat(pod.Items("spec", "initContainers"));
+    public static IEnumerable<JsonElement> Containers(JsonElement pod) =>
+        pod.Items("spec", "containers").Concat(pod.Items("spec", "initContainers"));
 
     /// <summary>Returns the images of a Pod or a template, by container.</summary>
     public static Dictionary<string, string> Images(JsonElement pod) =>
-        Containers(pod).ToDictionary(static container => container.Text("name"), static container => container.Text("image"));
+        Containers(pod)
+            .ToDictionary(static container => container.Text("name"), static container => container.Text("image"));
 
     private static bool RollsOutChanges(JsonElement workload)
     {
@@ -84,7 +86,9 @@ internal static class Mutations
     private static JsonObject WithoutImages(JsonElement template)
     {
         JsonObject copy = JsonObject.Create(template)!;
-        foreach (JsonObject container in copy.ObjectsAt("spec.containers[]").Concat(copy.ObjectsAt("spec.initContainers[]")))
+        foreach (
+            JsonObject container in copy.ObjectsAt("spec.containers[]").Concat(copy.ObjectsAt("spec.initContainers[]"))
+        )
         {
             container.Remove("image");
         }

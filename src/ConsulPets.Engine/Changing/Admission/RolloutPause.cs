@@ -30,7 +30,9 @@ internal static class RolloutPause
 
         if (state is not null)
         {
-            annotations[OperationAnnotation.Name] = OperationAnnotation.Write(WithTemplate(state, mutation.TemplateHash));
+            annotations[OperationAnnotation.Name] = OperationAnnotation.Write(
+                WithTemplate(state, mutation.TemplateHash)
+            );
         }
 
         return paused;
@@ -59,6 +61,10 @@ internal static class RolloutPause
     private static OperationState WithTemplate(OperationState state, string hash)
     {
         bool hasWrittenTemplate = state.TemplateHash == state.Written.TemplateHash;
-        return state with { Written = state.Written with { TemplateHash = hash }, TemplateHash = hasWrittenTemplate ? hash : state.TemplateHash };
+        return state with
+        {
+            Written = state.Written with { TemplateHash = hash },
+            TemplateHash = hasWrittenTemplate ? hash : state.TemplateHash,
+        };
     }
 }

@@ -34,7 +34,9 @@ internal sealed class ServerPodWriter(KubernetesApi api, ObservedWorkload worklo
         return responses is [{ } pod, { } result] ? new PodPreview(pod, Mutations.InPod(pod, patch, result)) : null;
     }
 
-    /// <summary>Does the first half of <see cref="PatchAsync"/>, for a caller that has to act just before the write.</summary>
+    /// <summary>
+    /// Does the first half of <see cref="PatchAsync"/>, for a caller that has to act just before the write.
+    /// </summary>
     public async Task<PodPreview?> CheckAsync(JsonObject patch, CancellationToken cancellationToken)
     {
         PodPreview? preview = await PreviewAsync(patch, cancellationToken);
@@ -45,7 +47,10 @@ internal sealed class ServerPodWriter(KubernetesApi api, ObservedWorkload worklo
     /// <summary>Does the second half of <see cref="PatchAsync"/>.</summary>
     public async Task<bool> SendAsync(PodPreview preview, JsonObject patch, CancellationToken cancellationToken)
     {
-        if (await api.PatchPodAsync(workload.Namespace, podName, patch, dryRun: false, cancellationToken) is not { } result)
+        if (
+            await api.PatchPodAsync(workload.Namespace, podName, patch, dryRun: false, cancellationToken)
+            is not { } result
+        )
         {
             return false;
         }

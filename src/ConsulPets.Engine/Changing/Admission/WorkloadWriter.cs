@@ -25,14 +25,24 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
     }
 
     /// <summary>Returns what would change in the template if the set was created again from a manifest.</summary>
-    /// <returns>The changes with the resulting image of Consul. Null if there are none, or if that is unknown.</returns>
-    public async Task<(TemplateMutation Mutation, string Image)?> PreviewCreationAsync(JsonObject manifest, CancellationToken cancellationToken)
+    /// <returns>
+    /// The changes with the resulting image of Consul. Null if there are none, or if that is unknown.
+    /// </returns>
+    public async Task<(TemplateMutation Mutation, string Image)?> PreviewCreationAsync(
+        JsonObject manifest,
+        CancellationToken cancellationToken
+    )
     {
         // A dry run with the name of an existing set returns only a conflict.
         JsonObject renamed = manifest.DeepClone().AsObject();
         renamed["metadata"]!["name"] = $"{name}-dry-run";
-        JsonElement? result = await IfAllowedAsync(() => cluster.Api.TryOutCreateAsync(resource, renamed, cancellationToken));
-        if (result is null || Mutations.InTemplate(JsonSerializer.SerializeToElement(manifest), result.Value) is not { } mutation)
+        JsonElement? result = await IfAllowedAsync(() =>
+            cluster.Api.TryOutCreateAsync(resource, renamed, cancellationToken)
+        );
+        if (
+            result is null
+            || Mutations.InTemplate(JsonSerializer.SerializeToElement(manifest), result.Value) is not { } mutation
+        )
         {
             return null;
         }
@@ -53,7 +63,9 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
         return dryRun is not null && await SendAsync(patch, dryRun.Result, cancellationToken) is not null;
     }
 
-    /// <summary>Sends the patch of an operation, unless the set would get another template than the planned one.</summary>
+    /// <summary>
+    /// Sends the patch of an operation, unless the set would get another template than the planned one.
+    /// </summary>
     /// <exception cref="ConsulPetsException">AdmissionWouldRestart, AdmissionCausedRestart, and others.</exception>
     public async Task<bool> PatchAsync(JsonObject patch, string plannedHash, CancellationToken cancellationToken)
     {
@@ -73,7 +85,9 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
         return true;
     }
 
-    /// <summary>Sends a patch that cannot wait for an update. If it would start a rollout, it also pauses that rollout.</summary>
+    /// <summary>
+    /// Sends a patch that cannot wait for an update. If it would start a rollout, it also pauses that rollout.
+    /// </summary>
     /// <exception cref="ConsulPetsException">AdmissionCausedRestart, and others.</exception>
     public async Task<bool> PatchWithoutRolloutAsync(JsonObject patch, CancellationToken cancellationToken)
     {
@@ -88,7 +102,9 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
         return dryRun is not null && await SendAsync(patch, dryRun.Result, cancellationToken) is not null;
     }
 
-    /// <summary>Creates a set that adopts running Pods, unless it exists. If that would start a rollout, the rollout is paused.</summary>
+    /// <summary>
+    /// Creates a set that adopts running Pods, unless it exists. If that would start a rollout, the rollout is paused.
+    /// </summary>
     public async Task CreateWithoutRolloutAsync(JsonObject manifest, CancellationToken cancellationToken)
     {
         if (await cluster.Api.TryOutCreateAsync(resource, manifest, cancellationToken) is not { } expected)
@@ -109,7 +125,9 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
         }
     }
 
-    /// <summary>Checks that a write has started no rollout of an unexpected template. Otherwise, it pauses that rollout.</summary>
+    /// <summary>
+    /// Checks that a write has started no rollout of an unexpected template. Otherwise, it pauses that rollout.
+    /// </summary>
     /// <exception cref="ConsulPetsException">AdmissionCausedRestart, and others.</exception>
     public async Task VerifyAsync(JsonElement expected, JsonElement result)
     {
@@ -119,13 +137,30 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
         }
 
         // Ctrl-C must not leave the rollout running.
-        await cluster.Api.TryMergeAsync(resource, namespaceName, name, RolloutPause.AddTo([], result, mutation), CancellationToken.None);
+        await cluster.Api.TryMergeAsync(
+            resource,
+            namespaceName,
+            name,
+            RolloutPause.AddTo([], result, mutation),
+            CancellationToken.None
+        );
         throw mutation.AfterWrite().ToException(Target);
     }
 
-    private async Task<JsonElement?> SendAsync(JsonObject patch, JsonElement expected, CancellationToken cancellationToken)
+    private async Task<JsonElement?> SendAsync(
+        JsonObject patch,
+        JsonElement expected,
+        CancellationToken cancellationToken
+    )
     {
-        JsonElement? result = await cluster.Api.MergeAsync(resource, namespaceName, name, patch, dryRun: false, cancellationToken);
+        JsonElement? result = await cluster.Api.MergeAsync(
+            resource,
+            namespaceName,
+            name,
+            patch,
+            dryRun: false,
+            cancellationToken
+        );
         if (result is not null)
         {
             await VerifyAsync(expected, result.Value);
@@ -153,7 +188,12 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
 
     // An account that can only read still gets a plan.
     private Task<T?> IfAllowedAsync<T>(Func<Task<T>> dryRun) =>
-        cluster.TryAsync("cannot check what admission adds to a write", dryRun, ErrorId.KubernetesForbidden, ErrorId.KubernetesInvalid);
+        cluster.TryAsync(
+            "cannot check what admission adds to a write",
+            dryRun,
+            ErrorId.KubernetesForbidden,
+            ErrorId.KubernetesInvalid
+        );
 
     /// <param name="Mutation">How the resulting template differs from the present one. Null if it does not.</param>
     private sealed record DryRun(JsonElement Result, TemplateMutation? Mutation);

@@ -5,19 +5,29 @@ using ConsulPets.Diagnostics;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <summary>The Pod that uses Services as an application would. It has no token and no key, and it only reads.</summary>
+/// <summary>
+/// The Pod that uses Services as an application would. It has no token and no key, and it only reads.
+/// </summary>
 internal static class ApplicationPod
 {
     private const string Folder = "/consul/applications";
 
     /// <param name="hasAssignedUser">Whether the cluster assigns a user to each Pod.</param>
-    public static JsonObject Build(PetSetObservation set, string name, JsonElement template, IReadOnlyList<Entrance> entrances, bool hasAssignedUser)
+    public static JsonObject Build(
+        PetSetObservation set,
+        string name,
+        JsonElement template,
+        IReadOnlyList<Entrance> entrances,
+        bool hasAssignedUser
+    )
     {
         ObservedWorkload workload = set.Workload;
         JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
         IEnumerable<string> arguments = entrances.Select(
             (entrance, index) =>
-                FormattableString.Invariant($"{index} {Words(entrance.Kind)} {entrance.Service.Name}.{workload.Namespace}.svc {entrance.Number}")
+                FormattableString.Invariant(
+                    $"{index} {Words(entrance.Kind)} {entrance.Service.Name}.{workload.Namespace}.svc {entrance.Number}"
+                )
         );
         JsonObject pod = HelperPod.ForCommand(
             name,
@@ -44,8 +54,15 @@ internal static class ApplicationPod
             ["readOnlyRootFilesystem"] = true,
             ["capabilities"] = new JsonObject { ["drop"] = new JsonArray("ALL") },
         };
-        JsonObject context = template.Find("spec", "securityContext")?.Copy("runAsGroup", "fsGroup", "supplementalGroups") ?? [];
-        if ((server.Number("securityContext", "runAsUser") ?? template.Number("spec", "securityContext", "runAsUser")) is > 0 and { } user)
+        JsonObject context = template
+            .Find("spec", "securityContext")
+            ?.Copy("runAsGroup", "fsGroup", "supplementalGroups")
+            ?? [];
+        if (
+            (server.Number("securityContext", "runAsUser") ?? template.Number("spec", "securityContext", "runAsUser"))
+            is > 0
+                and { } user
+        )
         {
             context["runAsUser"] = user;
         }
@@ -63,16 +80,23 @@ internal static class ApplicationPod
     /// <summary>Returns the result for each entrance. Null if the output of the Pod lacks one.</summary>
     public static IReadOnlyList<EntranceResult>? Results(string output, IReadOnlyList<Entrance> entrances)
     {
-        ILookup<string, string[]> lines = output.Split('\n').Select(static line => line.TrimEnd().Split(' ')).ToLookup(static words => words[0]);
+        ILookup<string, string[]> lines = output
+            .Split('\n')
+            .Select(static line => line.TrimEnd().Split(' '))
+            .ToLookup(static words => words[0]);
         var results = new List<EntranceResult>();
         foreach (Entrance entrance in entrances)
         {
-            if (lines[results.Count.ToString(CultureInfo.InvariantCulture)].FirstOrDefault() is not [_, var name, _, ..] words)
+            if (
+                lines[results.Count.ToString(CultureInfo.InvariantCulture)].FirstOrDefault()
+                is not [_, var name, _, ..] words
+            )
             {
                 return null;
             }
 
-            (EntranceOutcome outcome, string text) = entrance.Kind == EntranceKind.Dns ? OfDns(words[2..]) : OfCurl(words[2..]);
+            (EntranceOutcome outcome, string text) =
+                entrance.Kind == EntranceKind.Dns ? OfDns(words[2..]) : OfCurl(words[2..]);
             results.Add(new(entrance, outcome, text) { LacksName = name == "other" });
         }
 
@@ -87,7 +111,8 @@ internal static class ApplicationPod
             _ => "dns udp",
         };
 
-    // Kubernetes reads the certificate, so it is not in the Pod's specification, and a missing one does not keep the Pod from starting.
+    // Kubernetes reads the certificate, so it is not in the Pod's specification, and a missing one does not keep the
+    // Pod from starting.
     private static JsonObject Reference(string variable, CredentialReference source) =>
         new()
         {
@@ -114,7 +139,8 @@ internal static class ApplicationPod
             _ => (EntranceOutcome.NotConnected, string.Empty),
         };
 
-    // The exit code, the verification result, the HTTP status, the seconds until the connection was open, and the first line of the body or the error.
+    // The exit code, the verification result, the HTTP status, the seconds until the connection was open, and the first
+    // line of the body or the error.
     private static (EntranceOutcome, string) OfCurl(string[] words)
     {
         string text = string.Join(' ', words.Skip(4));
@@ -128,7 +154,10 @@ internal static class ApplicationPod
             ["0", _, _, ..] => (EntranceOutcome.Rejected, Status()),
             ["6", ..] => (EntranceOutcome.NotResolved, string.Empty),
             ["7", ..] => (EntranceOutcome.NotConnected, "connection refused"),
-            ["28", _, _, var seconds, ..] when !seconds.AsSpan().ContainsAnyInRange('1', '9') => (EntranceOutcome.NotConnected, "timeout"),
+            ["28", _, _, var seconds, ..] when !seconds.AsSpan().ContainsAnyInRange('1', '9') => (
+                EntranceOutcome.NotConnected,
+                "timeout"
+            ),
             ["77", ..] => (EntranceOutcome.NoCA, string.Empty),
             ["60", ..] => (EntranceOutcome.NotTrusted, error),
             _ => (EntranceOutcome.Broken, error),

@@ -6,11 +6,14 @@ using ConsulPets.Diagnostics;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <summary>Reads the data of <see cref="CapacityChecks"/>. No failure ends the command, and no server delays it for long.</summary>
+/// <summary>
+/// Reads the data of <see cref="CapacityChecks"/>. No failure ends the command, and no server delays it for long.
+/// </summary>
 internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetObservation set)
 {
     // The Raft folder can be another file system, or missing.
-    private const string Script = $"""df -Pk "$0" || exit; df -Pk "$0/raft" 2>/dev/null; {ContainerUsage.CpuScript}; {ContainerUsage.ConnectionScript}; true""";
+    private const string Script =
+        $"""df -Pk "$0" || exit; df -Pk "$0/raft" 2>/dev/null; {ContainerUsage.CpuScript}; {ContainerUsage.ConnectionScript}; true""";
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
@@ -21,7 +24,9 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     private Task<Fact<IReadOnlyList<ObservedThrottling>>>? throttling;
 
     private ObservedPod? Leader { get; } =
-        set.Pods.FirstOrDefault(pod => set.Consul?.Leader is { } leader && ServerMatcher.MemberFor(pod, set.Consul.Members)?.NodeId == leader.Id);
+        set.Pods.FirstOrDefault(pod =>
+            set.Consul?.Leader is { } leader && ServerMatcher.MemberFor(pod, set.Consul.Members)?.NodeId == leader.Id
+        );
 
     public ObservedLimits Limits(JsonElement workload)
     {
@@ -40,7 +45,9 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
         };
     }
 
-    /// <summary>Runs one script in each Consul container, once. It needs no leader, but the permission for <c>pods/exec</c>.</summary>
+    /// <summary>
+    /// Runs one script in each Consul container, once. It needs no leader, but the permission for <c>pods/exec</c>.
+    /// </summary>
     public Task<Fact<IReadOnlyList<ContainerUsage>>> UsageAsync(CancellationToken cancellationToken) =>
         usage ??= EachAsync<ContainerUsage>(
             set.Pods.Where(static pod => pod.Running),
@@ -66,31 +73,53 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     public async Task<Fact<IReadOnlyList<ObservedDisk>>> DisksAsync(CancellationToken cancellationToken)
     {
         Fact<IReadOnlyList<ContainerUsage>> all = await UsageAsync(cancellationToken);
-        return new([.. all.Value!.SelectMany(static one => Disks(one.Pod.Name, one.Pod.DataFolder, one.Output))], all.Failure);
+        return new(
+            [.. all.Value!.SelectMany(static one => Disks(one.Pod.Name, one.Pod.DataFolder, one.Output))],
+            all.Failure
+        );
     }
 
     /// <summary>Measures for two seconds how the servers that can be at their CPU limit are throttled.</summary>
-    public async Task<IReadOnlyList<ObservedThrottling>> ThrottlingAsync(ObservedLimits limits, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<ObservedThrottling>> ThrottlingAsync(
+        ObservedLimits limits,
+        CancellationToken cancellationToken
+    )
     {
-        if (limits.CpuLimit is null || await UsageAsync(cancellationToken) is not { Failure: not { IsDenied: true }, Value: { } all })
+        if (
+            limits.CpuLimit is null
+            || await UsageAsync(cancellationToken) is not { Failure: not { IsDenied: true }, Value: { } all }
+        )
         {
             return [];
         }
 
         IEnumerable<ObservedPod> pods = set.Pods.Where(pod =>
-            LimitRules.CanBeThrottled(new(set, new()), pod, all.FirstOrDefault(one => one.Pod == pod)?.Counters.DefaultIfEmpty(new(pod.Name, 0, 0)).First())
+            LimitRules.CanBeThrottled(
+                new(set, new()),
+                pod,
+                all.FirstOrDefault(one => one.Pod == pod)?.Counters.DefaultIfEmpty(new(pod.Name, 0, 0)).First()
+            )
         );
         return (await (throttling ??= EachAsync(pods, MeasureAsync, cancellationToken, 2 * LongestCommand))).Value!;
     }
 
-    /// <summary>Returns the file systems in the output of df. The first one has the data folder. BusyBox can name any mount of the same device.</summary>
+    /// <summary>
+    /// Returns the file systems in the output of df. The first one has the data folder. BusyBox can name any mount of
+    /// the same device.
+    /// </summary>
     public static IEnumerable<ObservedDisk> Disks(string pod, string folder, string output) =>
         DfLine()
             .Matches(output)
             .DistinctBy(static line => line.Groups["mount"].Value)
             .Select(
                 (line, index) =>
-                    new ObservedDisk(pod, index == 0 ? folder : $"{folder}/raft", Bytes(line, "size"), Bytes(line, "free"), IsDataFolder: index == 0)
+                    new ObservedDisk(
+                        pod,
+                        index == 0 ? folder : $"{folder}/raft",
+                        Bytes(line, "size"),
+                        Bytes(line, "free"),
+                        IsDataFolder: index == 0
+                    )
             )
             .Where(static disk => disk.Size > 0);
 
@@ -98,11 +127,15 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     public Task<Fact<IReadOnlyList<ObservedLoad>>> LoadsAsync(CancellationToken cancellationToken) =>
         LoadsAsync(set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name)), cancellationToken);
 
-    /// <summary>Returns the warning of the check 'CatchUp' if an operation restarts servers. It takes one round trip to the leader.</summary>
+    /// <summary>
+    /// Returns the warning of the check 'CatchUp' if an operation restarts servers. It takes one round trip to the
+    /// leader.
+    /// </summary>
     public async Task<string[]> WarningsAsync(OperationKind operation, CancellationToken cancellationToken) =>
         operation is OperationKind.Restart or OperationKind.Reset or OperationKind.Update or OperationKind.Undo
         && Leader is not null
-        && CapacityChecks.CatchUp(set, await LoadsAsync([Leader], cancellationToken)) is { Result: CheckResult.Warning } verdict
+        && CapacityChecks.CatchUp(set, await LoadsAsync([Leader], cancellationToken))
+            is { Result: CheckResult.Warning } verdict
             ? [verdict.Detail]
             : [];
 
@@ -120,17 +153,31 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
         await Task.Delay(Timeout, cluster.Clock, cancellationToken);
         return await ReadAsync();
 
-        Task<Fact<ObservedMeshCA>> ReadAsync() => ClusterConnection.ReadAsync(deadline => cluster.Agent(set).MeshCAAsync(deadline), Timeout, cancellationToken);
+        Task<Fact<ObservedMeshCA>> ReadAsync() =>
+            ClusterConnection.ReadAsync(
+                deadline => cluster.Agent(set).MeshCAAsync(deadline),
+                Timeout,
+                cancellationToken
+            );
     }
 
-    private Task<Fact<IReadOnlyList<ObservedLoad>>> LoadsAsync(IEnumerable<ObservedPod> pods, CancellationToken cancellationToken) =>
+    private Task<Fact<IReadOnlyList<ObservedLoad>>> LoadsAsync(
+        IEnumerable<ObservedPod> pods,
+        CancellationToken cancellationToken
+    ) =>
         EachAsync<ObservedLoad>(
             pods,
-            async (pod, deadline) => await cluster.Agent(set.Workload, pod).LoadAsync(pod, pod == Leader, deadline) is { } load ? [load] : [],
+            async (pod, deadline) =>
+                await cluster.Agent(set.Workload, pod).LoadAsync(pod, pod == Leader, deadline) is { } load
+                    ? [load]
+                    : [],
             cancellationToken
         );
 
-    private async Task<IEnumerable<ObservedThrottling>> MeasureAsync(ObservedPod pod, CancellationToken cancellationToken)
+    private async Task<IEnumerable<ObservedThrottling>> MeasureAsync(
+        ObservedPod pod,
+        CancellationToken cancellationToken
+    )
     {
         const string Twice = $"{ContainerUsage.CpuScript}; sleep 2; {ContainerUsage.CpuScript}; true";
         string output = await cluster.CommandIn(set.Workload, pod).ReadAsync(["sh", "-c", Twice], cancellationToken);
@@ -157,13 +204,26 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     )
     {
         Fact<IEnumerable<T>>[] all = await Task.WhenAll(
-            pods.Select(pod => ClusterConnection.ReadAsync<IEnumerable<T>>(async deadline => await read(pod, deadline), limit ?? Timeout, cancellationToken))
+            pods.Select(pod =>
+                ClusterConnection.ReadAsync<IEnumerable<T>>(
+                    async deadline => await read(pod, deadline),
+                    limit ?? Timeout,
+                    cancellationToken
+                )
+            )
         );
-        return new([.. all.SelectMany(static one => one.Value ?? [])], Array.Find(all, static one => one.Failure is not null)?.Failure);
+        return new(
+            [.. all.SelectMany(static one => one.Value ?? [])],
+            Array.Find(all, static one => one.Failure is not null)?.Failure
+        );
     }
 
-    private static long Bytes(Match line, string column) => Math.Max(0, long.Parse(line.Groups[column].Value, CultureInfo.InvariantCulture)) * 1024;
+    private static long Bytes(Match line, string column) =>
+        Math.Max(0, long.Parse(line.Groups[column].Value, CultureInfo.InvariantCulture)) * 1024;
 
-    [GeneratedRegex(@" (?<size>[0-9]{1,15}) +[0-9]+ +(?<free>-?[0-9]{1,15}) +[0-9]+% +(?<mount>/.*)", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        @" (?<size>[0-9]{1,15}) +[0-9]+ +(?<free>-?[0-9]{1,15}) +[0-9]+% +(?<mount>/.*)",
+        RegexOptions.CultureInvariant
+    )]
     private static partial Regex DfLine();
 }

@@ -7,11 +7,14 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <summary>Tries the start of a new Pod, with a dry run and with short-lived Pods that have no data and start no server.</summary>
+/// <summary>
+/// Tries the start of a new Pod, with a dry run and with short-lived Pods that have no data and start no server.
+/// </summary>
 /// <param name="live">The StatefulSet or DaemonSet.</param>
 internal sealed class ColdStartTrial(ClusterConnection cluster, PetSetObservation set, JsonElement live)
 {
-    // A lookup can fail for a moment. If the name in $CONTROL fails too, a NetworkPolicy can keep only this Pod from DNS.
+    // A lookup can fail for a moment. If the name in $CONTROL fails too, a NetworkPolicy can keep only this Pod from
+    // DNS.
     private const string Lookup = """
         command -v getent > /dev/null || exit
         for name; do getent hosts "$name" > /dev/null || { sleep 1; getent hosts "$name" > /dev/null; } || echo "$name"; done > /dev/termination-log
@@ -42,9 +45,15 @@ internal sealed class ColdStartTrial(ClusterConnection cluster, PetSetObservatio
                 .Select(static one => one.Text("image"))
                 .Except([workload.Image]),
         ];
-        Task<ImageCheck> consul = images.RunAsync(ImageCheckPod.Build(workload, name, template, workload.Image, null, null), cancellationToken);
+        Task<ImageCheck> consul = images.RunAsync(
+            ImageCheckPod.Build(workload, name, template, workload.Image, null, null),
+            cancellationToken
+        );
         Task<string?[]> problems = Task.WhenAll(
-            others.Select((image, index) => images.PullProblemAsync(workload, $"{name}-{index}", template, image, cancellationToken))
+            others.Select(
+                (image, index) =>
+                    images.PullProblemAsync(workload, $"{name}-{index}", template, image, cancellationToken)
+            )
         );
         Task<string[]?> unresolved = UnresolvedAsync(
             [.. JoinRules.Next(set, start).Select(address => JoinName.Of(address, workload)?.Host).OfType<string>()],
@@ -60,7 +69,13 @@ internal sealed class ColdStartTrial(ClusterConnection cluster, PetSetObservatio
         {
             Consul = await consul,
             IsStartKnown = ImageChecker.IsStartKnown(workload),
-            MissingImages = [.. others.Zip(await problems).Where(static one => one.Second is not null).Select(static one => one.First)],
+            MissingImages =
+            [
+                .. others
+                    .Zip(await problems)
+                    .Where(static one => one.Second is not null)
+                    .Select(static one => one.First),
+            ],
             Unresolved = await unresolved,
         };
     }
@@ -74,7 +89,14 @@ internal sealed class ColdStartTrial(ClusterConnection cluster, PetSetObservatio
 
         JsonElement spec = template.GetProperty("spec");
         string[] command = ["sh", "-c", Lookup.ReplaceLineEndings("\n"), "sh", .. names];
-        JsonObject pod = HelperPod.ForCommand($"{name}-dns", workload.Namespace, HelperPod.Owner(workload), template, ConsulContainer.Find(spec), command);
+        JsonObject pod = HelperPod.ForCommand(
+            $"{name}-dns",
+            workload.Namespace,
+            HelperPod.Owner(workload),
+            template,
+            ConsulContainer.Find(spec),
+            command
+        );
         foreach ((string field, JsonNode? value) in spec.Copy("dnsPolicy", "dnsConfig", "hostAliases"))
         {
             pod["spec"]![field] = value!.DeepClone();
@@ -87,7 +109,9 @@ internal sealed class ColdStartTrial(ClusterConnection cluster, PetSetObservatio
         }
 
         bool asksCluster = (string?)pod["spec"]!["dnsPolicy"] is not ("Default" or "None");
-        pod["spec"]!["containers"]![0]!["env"] = new JsonArray(HelperPod.Variable("CONTROL", asksCluster ? "kubernetes.default.svc" : string.Empty));
+        pod["spec"]!["containers"]![0]!["env"] = new JsonArray(
+            HelperPod.Variable("CONTROL", asksCluster ? "kubernetes.default.svc" : string.Empty)
+        );
         ShortPodResult? result = await cluster.TryAsync(
             $"{workload.FullName}: cannot look up the names in retry_join",
             () => new ShortPod(cluster).RunAsync(Sidecars.Refuse(pod), cancellationToken),
@@ -96,7 +120,9 @@ internal sealed class ColdStartTrial(ClusterConnection cluster, PetSetObservatio
         );
         if (result is { ExitCode: not 0 })
         {
-            cluster.OnDetail?.Invoke($"{workload.FullName}: cannot look up the names in retry_join with getent. {result.Output}");
+            cluster.OnDetail?.Invoke(
+                $"{workload.FullName}: cannot look up the names in retry_join with getent. {result.Output}"
+            );
         }
 
         return result is { ExitCode: 0 } ? result.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries) : null;

@@ -10,30 +10,41 @@ using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <content>What the checks need. A part that cannot be read is reported as a failure, and the other parts are still read.</content>
+/// <content>What the checks need. A part that cannot be read is reported as a failure, and the other parts are still
+/// read.</content>
 internal sealed partial class DiagnosisReader
 {
     public async Task<PetSetSurroundings> SurroundingsAsync(CancellationToken cancellationToken)
     {
         Task<JsonElement> found = LiveAsync(cancellationToken);
-        Task<Fact<IReadOnlyList<ObservedNode>>> allNodes = TryAsync(() => nodes ??= NodesAsync(null, cancellationToken));
+        Task<Fact<IReadOnlyList<ObservedNode>>> allNodes = TryAsync(() =>
+            nodes ??= NodesAsync(null, cancellationToken)
+        );
         Task<Fact<IReadOnlyList<ObservedDisk>>> space = capacity.DisksAsync(cancellationToken);
         Task<ObservedServing> serving = new ServingSurvey(cluster, set, capacity).ReadAsync(found, cancellationToken);
         Task<ObservedReplication?> replication = ReplicationAsync(cancellationToken);
         Task<Fact<IReadOnlyList<ObservedLoad>>> loads = capacity.LoadsAsync(cancellationToken);
-        Task<ObservedActivity> activity = new ActivityReader(cluster, set, capacity).ReadAsync(loads, cancellationToken);
+        Task<ObservedActivity> activity = new ActivityReader(cluster, set, capacity).ReadAsync(
+            loads,
+            cancellationToken
+        );
         Task<Fact<ObservedMeshCA>> meshCA = capacity.MeshCAAsync(cancellationToken);
         bool areBeta = false;
         Task<Fact<IReadOnlyList<ObservedBudget>>> budgets = TryAsync(async () =>
         {
-            (string version, IReadOnlyList<ObservedBudget> all) = await BudgetsAsync(workload.Namespace, cancellationToken);
+            (string version, IReadOnlyList<ObservedBudget> all) = await BudgetsAsync(
+                workload.Namespace,
+                cancellationToken
+            );
             areBeta = version == "v1beta1";
             return all;
         });
         Task<Fact<AutopilotConfiguration>> autopilot = AutopilotAsync(cancellationToken);
         Task<Fact<IReadOnlyList<ObservedBackups>>> backups = TryAsync(() => BackupsAsync(cancellationToken));
         Task<Fact<IReadOnlyList<ObservedCertificate>>> inUse = TryAsync(() => CertificatesAsync(cancellationToken));
-        Task<Fact<IReadOnlyList<ObservedCertificate>>> caCertificates = TryAsync(() => CACertificatesAsync(cancellationToken));
+        Task<Fact<IReadOnlyList<ObservedCertificate>>> caCertificates = TryAsync(() =>
+            CACertificatesAsync(cancellationToken)
+        );
         Task<Fact<GossipKeyUse>?> gossipKeys = new GossipKeyReader(cluster).ReadAsync(set, cancellationToken);
         Task<UnfinishedRotations> rotations = new RotationReader(cluster, workload).ReadAsync(cancellationToken);
         Task<Fact<IReadOnlyList<CatalogNode>>> catalog =
@@ -41,9 +52,15 @@ internal sealed partial class DiagnosisReader
                 ? TryAsync(() => cluster.Agent(set).CatalogNodesAsync(cancellationToken))
                 : Task.FromResult(new Fact<IReadOnlyList<CatalogNode>>(null, null));
         Task<Fact<IReadOnlyList<ServerSetup>>> setups = TryAsync(async () =>
-            workload is { IsOurs: true, Credentials.GossipKey: not null } ? await new RevisionReader(cluster, workload).SetupsAsync(cancellationToken) : []
+            workload is { IsOurs: true, Credentials.GossipKey: not null }
+                ? await new RevisionReader(cluster, workload).SetupsAsync(cancellationToken)
+                : []
         );
-        Task<SourceDifferences?> source = new SetSource(cluster, workload) { Guesses = true }.CompareAsync(null, null, cancellationToken);
+        Task<SourceDifferences?> source = new SetSource(cluster, workload) { Guesses = true }.CompareAsync(
+            null,
+            null,
+            cancellationToken
+        );
         Task<Fact<ObservedWan>> wan = set.Consul?.Datacenter is { } datacenter
             ? TryAsync(() => WanAsync(cluster.Agent(set), datacenter, cancellationToken))
             : Task.FromResult(new Fact<ObservedWan>(null, null));
@@ -54,9 +71,13 @@ internal sealed partial class DiagnosisReader
         // Each request starts as soon as it can, because the API server can be far away.
         JsonElement item = await found;
         var gitOps = new GitOpsReader(cluster.Api);
-        Task<Fact<ObservedBootstrap>> bootstrap = TryAsync(() => new ServerConfigMaps(cluster.Api).BootstrapAsync(workload, item, cancellationToken));
+        Task<Fact<ObservedBootstrap>> bootstrap = TryAsync(() =>
+            new ServerConfigMaps(cluster.Api).BootstrapAsync(workload, item, cancellationToken)
+        );
         Task<Fact<GitOpsController>> controller = gitOps.FindAsync($"{workload.Kind}", item, cancellationToken);
-        Task<ConfigMapChange?> settings = cluster.TryAsync("cannot read the settings", () => gitOps.SettingsAsync(item, cancellationToken));
+        Task<ConfigMapChange?> settings = cluster.TryAsync("cannot read the settings", () =>
+            gitOps.SettingsAsync(item, cancellationToken)
+        );
         return new PetSetSurroundings
         {
             Update = PlacementReader.Update(item),
@@ -88,21 +109,35 @@ internal sealed partial class DiagnosisReader
         };
     }
 
-    private static async Task<ObservedWan> WanAsync(ConsulClient agent, string datacenter, CancellationToken cancellationToken) =>
-        await agent.TryDatacentersAsync(await agent.WanAsync(datacenter, cancellationToken), cancellationToken);
+    private static async Task<ObservedWan> WanAsync(
+        ConsulClient agent,
+        string datacenter,
+        CancellationToken cancellationToken
+    ) => await agent.TryDatacentersAsync(await agent.WanAsync(datacenter, cancellationToken), cancellationToken);
 
     // The request needs no token, because a secondary datacenter that has never reached its primary cannot verify any.
     private async Task<ObservedReplication?> ReplicationAsync(CancellationToken cancellationToken) =>
-        WanChecks.CanReplicate(set) ? await cluster.ReadOptionalAsync(limit => cluster.Agent(set).ReplicationAsync(limit), cancellationToken) : null;
+        WanChecks.CanReplicate(set)
+            ? await cluster.ReadOptionalAsync(limit => cluster.Agent(set).ReplicationAsync(limit), cancellationToken)
+            : null;
 
-    private async Task<(string Version, IReadOnlyList<ObservedBudget> Budgets)> BudgetsAsync(string namespaceName, CancellationToken cancellationToken)
+    private async Task<(string Version, IReadOnlyList<ObservedBudget> Budgets)> BudgetsAsync(
+        string namespaceName,
+        CancellationToken cancellationToken
+    )
     {
         if (await cluster.Api.DisruptionBudgetsAsync(cancellationToken) is not { } resource)
         {
             return (string.Empty, []);
         }
 
-        IReadOnlyList<JsonElement> budgets = await cluster.Api.ListAsync(resource, namespaceName, null, null, cancellationToken);
+        IReadOnlyList<JsonElement> budgets = await cluster.Api.ListAsync(
+            resource,
+            namespaceName,
+            null,
+            null,
+            cancellationToken
+        );
         return (resource.Version, [.. budgets.Select(budget => PlacementReader.Budget(budget, resource.Version))]);
     }
 
@@ -112,7 +147,11 @@ internal sealed partial class DiagnosisReader
             ? await TryAsync(() => cluster.Agent(set).AutopilotConfigurationAsync(stale: false, cancellationToken))
             : new Fact<AutopilotConfiguration>(
                 null,
-                new ObservedFailure(ErrorId.NoConsulLeader, "there is no leader", Advice.Run("To find unavailable servers", $"Get-ConsulPet"))
+                new ObservedFailure(
+                    ErrorId.NoConsulLeader,
+                    "there is no leader",
+                    Advice.Run("To find unavailable servers", $"Get-ConsulPet")
+                )
             );
 
     private static Task<Fact<T>> TryAsync<T>(Func<Task<T>> read)
@@ -121,7 +160,11 @@ internal sealed partial class DiagnosisReader
     private async Task<IReadOnlyList<ObservedBackups>> BackupsAsync(CancellationToken cancellationToken)
     {
         var reader = new BackupReader(cluster.Api);
-        IReadOnlyList<JsonElement> cronJobs = await reader.CronJobsAsync(workload.Namespace, workload.Name, cancellationToken);
+        IReadOnlyList<JsonElement> cronJobs = await reader.CronJobsAsync(
+            workload.Namespace,
+            workload.Name,
+            cancellationToken
+        );
         IReadOnlyList<ObservedBackups> all = await reader.ReadAsync(cronJobs, cancellationToken);
         if (all is not [var backups])
         {
@@ -136,7 +179,11 @@ internal sealed partial class DiagnosisReader
                 : new StoredManifest(cluster, workload).IsOutdatedAsync(cancellationToken);
             BackupObstacle? obstacle = backups.HasActivePod
                 ? null
-                : await new BackupAdmission(cluster, workload).ObstacleAsync(cronJobs[0], backups.Newest?.Time, cancellationToken);
+                : await new BackupAdmission(cluster, workload).ObstacleAsync(
+                    cronJobs[0],
+                    backups.Newest?.Time,
+                    cancellationToken
+                );
             backups = backups with { Obstacle = obstacle, HasOutdatedManifest = await isOutdated };
         }
 
@@ -145,7 +192,9 @@ internal sealed partial class DiagnosisReader
             return [backups];
         }
 
-        destination = await new RemoteBackups(cluster, workload.Namespace, destination).WithEncryptionAsync(cancellationToken);
+        destination = await new RemoteBackups(cluster, workload.Namespace, destination).WithEncryptionAsync(
+            cancellationToken
+        );
         return [backups with { Schedule = backups.Schedule with { Destination = destination } }];
     }
 }

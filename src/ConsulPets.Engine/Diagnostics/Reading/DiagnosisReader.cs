@@ -22,8 +22,16 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
     public async Task<IReadOnlyList<ObservedCertificate>> CACertificatesAsync(CancellationToken cancellationToken)
     {
         var authorities = new X509Certificate2Collection();
-        authorities.ImportFromPem(await new PetSetCredentials(cluster.Api, workload).CACertificateAsync(cancellationToken));
-        return [.. authorities.Select(static certificate => new ObservedCertificate(certificate.Subject, certificate.NotAfter))];
+        authorities.ImportFromPem(
+            await new PetSetCredentials(cluster.Api, workload).CACertificateAsync(cancellationToken)
+        );
+        return
+        [
+            .. authorities.Select(static certificate => new ObservedCertificate(
+                certificate.Subject,
+                certificate.NotAfter
+            )),
+        ];
     }
 
     /// <summary>Returns what a new Pod depends on, and tries it with short-lived Pods.</summary>
@@ -35,10 +43,14 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
         sources = sources is { IsCompletedSuccessfully: true } ? sources : null;
         TemplateSources template = await SourcesAsync(cancellationToken);
         ObservedStart start = StartReader.Read(set, template);
-        return start with { Trial = await new ColdStartTrial(cluster, set, template.Workload).RunAsync(start, cancellationToken) };
+        return start with
+        {
+            Trial = await new ColdStartTrial(cluster, set, template.Workload).RunAsync(start, cancellationToken),
+        };
     }
 
-    private Task<JsonElement> LiveAsync(CancellationToken cancellationToken) => live ??= cluster.GetAsync(workload, cancellationToken);
+    private Task<JsonElement> LiveAsync(CancellationToken cancellationToken) =>
+        live ??= cluster.GetAsync(workload, cancellationToken);
 
     private async Task<TemplateSources> SourcesAsync(CancellationToken cancellationToken) =>
         await (sources ??= TemplateSources.ReadAsync(cluster, await LiveAsync(cancellationToken), cancellationToken));
@@ -47,7 +59,13 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
     private async Task<IReadOnlyList<ObservedNode>> NodesAsync(string? name, CancellationToken cancellationToken)
     {
         string? selector = name is null ? null : $"metadata.name={name}";
-        IReadOnlyList<JsonElement> found = await cluster.Api.ListAsync(KubernetesResource.Nodes, null, null, selector, cancellationToken);
+        IReadOnlyList<JsonElement> found = await cluster.Api.ListAsync(
+            KubernetesResource.Nodes,
+            null,
+            null,
+            selector,
+            cancellationToken
+        );
         return [.. found.Select(PlacementReader.Node).OrderBy(static node => node.Name, PetNameOrder.Instance)];
     }
 }

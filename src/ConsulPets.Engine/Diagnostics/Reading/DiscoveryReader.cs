@@ -4,7 +4,10 @@ using ConsulPets.Engine.Leftovers;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <summary>Reads what applications find in the catalog. A part that the account or the token cannot read in time, or without harm, is empty.</summary>
+/// <summary>
+/// Reads what applications find in the catalog. A part that the account or the token cannot read in time, or without
+/// harm, is empty.
+/// </summary>
 internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservation set)
 {
     private const int MostServices = 20;
@@ -18,7 +21,17 @@ internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservati
             return new();
         }
 
-        var finder = new LeftoverFinder(cluster with { OnWarning = cluster.OnDetail }, [StalePetKind.Service], isOnlyCluster: true) { Waits = false };
+        var finder = new LeftoverFinder(
+            cluster with
+            {
+                OnWarning = cluster.OnDetail,
+            },
+            [StalePetKind.Service],
+            isOnlyCluster: true
+        )
+        {
+            Waits = false,
+        };
         Fact<IReadOnlyList<StalePet>> dead = await ClusterConnection.ReadAsync<IReadOnlyList<StalePet>>(
             async limit => await finder.FindAsync(set.Workload, BetweenSearches, limit),
             LongestSearch,
@@ -39,9 +52,14 @@ internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservati
     }
 
     // All checks can be critical, and a few services can have all instances.
-    private async Task<List<UnavailableService>> UnavailableAsync(ConsulClient agent, CancellationToken cancellationToken)
+    private async Task<List<UnavailableService>> UnavailableAsync(
+        ConsulClient agent,
+        CancellationToken cancellationToken
+    )
     {
-        IEnumerable<JsonElement> checks = (await agent.CriticalChecksAsync(cancellationToken)).DistinctBy(static check => check.Text("ServiceName"));
+        IEnumerable<JsonElement> checks = (await agent.CriticalChecksAsync(cancellationToken)).DistinctBy(
+            static check => check.Text("ServiceName")
+        );
         UnavailableService?[] found = await Task.WhenAll(checks.Take(MostServices).Select(DescribeAsync));
         return [.. found.OfType<UnavailableService>()];
 
@@ -52,7 +70,9 @@ internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservati
                 return null;
             }
 
-            ObservedPod? server = set.Pods.FirstOrDefault(pod => ServerMatcher.MemberFor(pod, set.Consul!.Members)?.Name == check.Text("Node"));
+            ObservedPod? server = set.Pods.FirstOrDefault(pod =>
+                ServerMatcher.MemberFor(pod, set.Consul!.Members)?.Name == check.Text("Node")
+            );
             string output = server is null
                 ? check.Text("Output")
                 : await cluster.Agent(set.Workload, server).CheckOutputAsync(check.Text("CheckID"), cancellationToken);

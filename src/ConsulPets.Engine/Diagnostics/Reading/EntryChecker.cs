@@ -7,19 +7,27 @@ using ConsulPets.Diagnostics;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <summary>Finds the entries of Secrets and ConfigMaps that a server cannot use. <c>consul validate</c> sees neither variables nor certificates.</summary>
+/// <summary>
+/// Finds the entries of Secrets and ConfigMaps that a server cannot use. <c>consul validate</c> sees neither variables
+/// nor certificates.
+/// </summary>
 internal static partial class EntryChecker
 {
     /// <param name="settings">The command line and the configuration files.</param>
     public static IEnumerable<BrokenEntry> Find(TemplateSources sources, string settings, DateTimeOffset now) =>
         Variables(sources, settings).Concat(Certificates(sources, settings, now)).Distinct();
 
-    private static BrokenEntry Broken(SourceEntry entry, EntryFlaw flaw) => new(entry.Kind, entry.Name, entry.Key, flaw);
+    private static BrokenEntry Broken(SourceEntry entry, EntryFlaw flaw) =>
+        new(entry.Kind, entry.Name, entry.Key, flaw);
 
     private static IEnumerable<BrokenEntry> Variables(TemplateSources sources, string settings)
     {
         JsonElement pod = sources.Workload.PodSpec();
-        foreach (JsonElement variable in pod.Items("initContainers").Concat(pod.Items("containers")).SelectMany(static container => container.Items("env")))
+        foreach (
+            JsonElement variable in pod.Items("initContainers")
+                .Concat(pod.Items("containers"))
+                .SelectMany(static container => container.Items("env"))
+        )
         {
             if (sources.OfVariable(variable) is not { Content: [_, ..] content } entry)
             {
@@ -37,7 +45,8 @@ internal static partial class EntryChecker
         }
     }
 
-    private static bool IsGossipKey(string text) => Convert.TryFromBase64String(text, stackalloc byte[32], out int length) && length is 16 or 24 or 32;
+    private static bool IsGossipKey(string text) =>
+        Convert.TryFromBase64String(text, stackalloc byte[32], out int length) && length is 16 or 24 or 32;
 
     private static IEnumerable<BrokenEntry> Certificates(TemplateSources sources, string settings, DateTimeOffset now)
     {
@@ -50,24 +59,38 @@ internal static partial class EntryChecker
             return [Broken(missing, EntryFlaw.Missing)];
         }
 
-        if (files["ca"].Concat(files["cert"]).FirstOrDefault(static entry => entry is not null && Parse(entry).Count == 0) is { } unreadable)
+        if (
+            files["ca"]
+                .Concat(files["cert"])
+                .FirstOrDefault(static entry => entry is not null && Parse(entry).Count == 0) is
+            { } unreadable
+        )
         {
             return [Broken(unreadable, EntryFlaw.NotCertificate)];
         }
 
-        // Consul does not need the server's own certificate to be from its CA if the file is only for HTTPS. So one pair that fits is enough.
+        // Consul does not need the server's own certificate to be from its CA if the file is only for HTTPS. So one
+        // pair that fits is enough.
         SourceEntry[] certificates = [.. files["cert"].OfType<SourceEntry>()];
         BrokenEntry?[] flaws =
         [
-            certificates.FirstOrDefault(entry => Parse(entry)[0].NotAfter <= now) is { } expired ? Broken(expired, EntryFlaw.Expired) : null,
+            certificates.FirstOrDefault(entry => Parse(entry)[0].NotAfter <= now) is { } expired
+                ? Broken(expired, EntryFlaw.Expired)
+                : null,
             NoneFits(files["cert"], files["key"], HasKey) ? Broken(files["key"].First()!, EntryFlaw.OtherKey) : null,
             NoneFits(files["cert"], files["ca"], IsIssuedBy) ? Broken(certificates[0], EntryFlaw.OtherCA) : null,
         ];
         return flaws.OfType<BrokenEntry>();
     }
 
-    private static bool NoneFits(IEnumerable<SourceEntry?> certificates, IEnumerable<SourceEntry?> others, Func<SourceEntry, SourceEntry, bool> fits) =>
-        certificates.Any() && others.Any() && certificates.All(one => one is not null && others.All(other => other is not null && !fits(one, other)));
+    private static bool NoneFits(
+        IEnumerable<SourceEntry?> certificates,
+        IEnumerable<SourceEntry?> others,
+        Func<SourceEntry, SourceEntry, bool> fits
+    ) =>
+        certificates.Any()
+        && others.Any()
+        && certificates.All(one => one is not null && others.All(other => other is not null && !fits(one, other)));
 
     private static X509Certificate2Collection Parse(SourceEntry entry)
     {
@@ -117,6 +140,9 @@ internal static partial class EntryChecker
     private static partial Regex GossipVariable();
 
     // In JSON, in HCL, and escaped in a script.
-    [GeneratedRegex("""(?<![\w])(?<use>ca|cert|key)_file\\?"?\s*[=:]\s*\\?"(?<path>/[\w./-]+)\\?["]""", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        """(?<![\w])(?<use>ca|cert|key)_file\\?"?\s*[=:]\s*\\?"(?<path>/[\w./-]+)\\?["]""",
+        RegexOptions.CultureInvariant
+    )]
     private static partial Regex TlsFile();
 }

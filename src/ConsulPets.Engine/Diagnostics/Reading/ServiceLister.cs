@@ -6,11 +6,21 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <summary>Lists the Services of a set's namespace, with the servers and the ports to which they lead.</summary>
 internal static class ServiceLister
 {
-    public static async Task<IReadOnlyList<ListedService>> ReadAsync(ClusterConnection cluster, ObservedWorkload workload, CancellationToken cancellationToken)
+    public static async Task<IReadOnlyList<ListedService>> ReadAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
         IReadOnlyList<JsonElement>[] lists = await Task.WhenAll(
             cluster.Api.ListAsync(KubernetesResource.Services, workload.Namespace, null, null, cancellationToken),
-            cluster.Api.ListAsync(KubernetesResource.Pods, workload.Namespace, workload.Selector, null, cancellationToken)
+            cluster.Api.ListAsync(
+                KubernetesResource.Pods,
+                workload.Namespace,
+                workload.Selector,
+                null,
+                cancellationToken
+            )
         );
         return [.. lists[0].Select(service => Listed(service, lists[1]))];
     }
@@ -29,8 +39,17 @@ internal static class ServiceLister
             from port in container.Items("ports")
             select (port.Text("name"), port.Count("containerPort"), container.Text("name") != consul),
         ];
-        string[] servers = [.. pods.Where(pod => selector.Count > 0 && Matches(selector, pod.Labels())).Select(static pod => pod.Name())];
-        return new(service.Name(), service.Text("spec", "clusterIP") == "None", servers, [.. service.Items("spec", "ports").Select(Port)])
+        string[] servers =
+        [
+            .. pods.Where(pod => selector.Count > 0 && Matches(selector, pod.Labels()))
+                .Select(static pod => pod.Name()),
+        ];
+        return new(
+            service.Name(),
+            service.Text("spec", "clusterIP") == "None",
+            servers,
+            [.. service.Items("spec", "ports").Select(Port)]
+        )
         {
             HasSelector = selector.Count > 0,
             Temporary = ServiceSelectors.Temporary(service),
@@ -39,7 +58,10 @@ internal static class ServiceLister
         ListedPort Port(JsonElement port)
         {
             int? target = port.Find("targetPort") is { ValueKind: JsonValueKind.String } name
-                ? declared.Where(one => one.Name == name.GetString()).Select(static one => (int?)one.Number).FirstOrDefault()
+                ? declared
+                    .Where(one => one.Name == name.GetString())
+                    .Select(static one => (int?)one.Number)
+                    .FirstOrDefault()
                 : (int?)port.Number("targetPort") ?? port.Count("port");
             return new(port.Text("name"), port.Count("port"), port.Text("protocol") == "UDP", target)
             {

@@ -4,7 +4,9 @@ using ConsulPets.Engine.Manifests;
 
 namespace ConsulPets.Engine.Diagnostics;
 
-/// <summary>Reads the data of <see cref="ServingCheck"/>. No failure ends the command, and all servers are asked at once.</summary>
+/// <summary>
+/// Reads the data of <see cref="ServingCheck"/>. No failure ends the command, and all servers are asked at once.
+/// </summary>
 internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation set, CapacityReader capacity)
 {
     // A server refuses requests for a moment during an election, and if the checks have used up a small rate limit.
@@ -22,21 +24,36 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
                 .Select(pod => cluster.ReadOptionalAsync(limit => LogAsync(pod, limit), cancellationToken))
         );
         Task<ObservedClient[]> clients = LimitedClientsAsync(cancellationToken);
-        IReadOnlyList<ListedService>? services = await cluster.ReadOptionalAsync(limit => ServiceLister.ReadAsync(cluster, workload, limit), cancellationToken);
-        IReadOnlyList<ObservedThrottling> throttling = await capacity.ThrottlingAsync(capacity.Limits(await live), cancellationToken);
+        IReadOnlyList<ListedService>? services = await cluster.ReadOptionalAsync(
+            limit => ServiceLister.ReadAsync(cluster, workload, limit),
+            cancellationToken
+        );
+        IReadOnlyList<ObservedThrottling> throttling = await capacity.ThrottlingAsync(
+            capacity.Limits(await live),
+            cancellationToken
+        );
         Dictionary<string, ObservedReads> answers = await reads;
-        TemporarySelector? selector = services?.FirstOrDefault(service => service.Name == PetSetManifest.ClientServiceName(workload.Name))?.Temporary;
+        TemporarySelector? selector = services
+            ?.FirstOrDefault(service => service.Name == PetSetManifest.ClientServiceName(workload.Name))
+            ?.Temporary;
         var serving = new ObservedServing
         {
             Reads = answers,
             Services = services,
             Selector = selector,
             IsSelectorAbandoned = selector is not null && await IsAbandonedAsync(selector, cancellationToken),
-            ClientService = ExpectedObjects.IsFromParameters(workload) ? PetSetManifest.ClientServiceName(workload.Name) : null,
+            ClientService = ExpectedObjects.IsFromParameters(workload)
+                ? PetSetManifest.ClientServiceName(workload.Name)
+                : null,
             LimitedClients = await clients,
             LacksUsage = (await capacity.UsageAsync(cancellationToken)).Failure is not null,
             Throttling = throttling,
-            Logs = [.. (await logs).OfType<LogEnd>().Select(log => WithLocalTimes(log, answers.GetValueOrDefault(log.Pod)?.ClockOffset ?? default))],
+            Logs =
+            [
+                .. (await logs)
+                    .OfType<LogEnd>()
+                    .Select(log => WithLocalTimes(log, answers.GetValueOrDefault(log.Pod)?.ClockOffset ?? default)),
+            ],
         };
         return serving with { Pods = await PodsAsync(serving, cancellationToken) };
     }
@@ -74,10 +91,20 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
     }
 
     private Task<bool> IsAbandonedAsync(TemporarySelector selector, CancellationToken cancellationToken) =>
-        cluster.TryAsync("cannot check the selector", () => new AbandonedSelector(cluster, workload).IsInAsync(selector.Service, cancellationToken));
+        cluster.TryAsync("cannot check the selector", () =>
+            new AbandonedSelector(cluster, workload).IsInAsync(selector.Service, cancellationToken)
+        );
 
     private Task<LogEnd> LogAsync(ObservedPod pod, CancellationToken cancellationToken) =>
-        LogStreams.RecentAsync(cluster.Api, workload.Namespace, pod, RepeatedLine.Window, RepeatedLine.MostLines, RepeatedLine.Matters, cancellationToken);
+        LogStreams.RecentAsync(
+            cluster.Api,
+            workload.Namespace,
+            pod,
+            RepeatedLine.Window,
+            RepeatedLine.MostLines,
+            RepeatedLine.Matters,
+            cancellationToken
+        );
 
     private async Task<ObservedClient[]> LimitedClientsAsync(CancellationToken cancellationToken) =>
         [
@@ -86,12 +113,24 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
                 .Where(client => client.Connections >= LimitRules.ConnectionLimit(set, client)?.Value),
         ];
 
-    private async Task<Dictionary<string, string>> PodsAsync(ObservedServing serving, CancellationToken cancellationToken)
+    private async Task<Dictionary<string, string>> PodsAsync(
+        ObservedServing serving,
+        CancellationToken cancellationToken
+    )
     {
-        IEnumerable<string?> senders = RepeatedLine.In(serving.Logs, set.Taken).Take(ServingCheck.MostQuotations).Select(static line => line.Sender);
-        string[] addresses = [.. serving.LimitedClients.Take(1).Select(static client => client.Address).Union(senders.OfType<string>())];
+        IEnumerable<string?> senders = RepeatedLine
+            .In(serving.Logs, set.Taken)
+            .Take(ServingCheck.MostQuotations)
+            .Select(static line => line.Sender);
+        string[] addresses =
+        [
+            .. serving.LimitedClients.Take(1).Select(static client => client.Address).Union(senders.OfType<string>()),
+        ];
         string?[] pods = await Task.WhenAll(addresses.Select(address => PodWithAsync(address, cancellationToken)));
-        return addresses.Zip(pods).Where(static one => one.Second is not null).ToDictionary(static one => one.First, static one => one.Second!);
+        return addresses
+            .Zip(pods)
+            .Where(static one => one.Second is not null)
+            .ToDictionary(static one => one.First, static one => one.Second!);
     }
 
     // Most accounts can list Pods only in the set's namespace. The Pods on the host's network share an address.
@@ -100,7 +139,14 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
         foreach (string? space in (string?[])[workload.Namespace, null])
         {
             IReadOnlyList<JsonElement>? pods = await cluster.ReadOptionalAsync(
-                limit => cluster.Api.ListAsync(KubernetesResource.Pods, space, null, $"status.podIP={address},status.phase=Running", limit),
+                limit =>
+                    cluster.Api.ListAsync(
+                        KubernetesResource.Pods,
+                        space,
+                        null,
+                        $"status.podIP={address},status.phase=Running",
+                        limit
+                    ),
                 cancellationToken
             );
             if (pods is [var pod] && !pod.Is("spec", "hostNetwork"))

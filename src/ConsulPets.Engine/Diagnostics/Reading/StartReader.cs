@@ -16,8 +16,14 @@ internal static partial class StartReader
         // Consul reads only these extensions.
         string[] files =
         [
-            .. sources.Mounted().Where(static entry => Path.GetExtension(entry.Key) is ".json" or ".hcl").Select(static entry => entry.Text),
-            .. server.Items("env").Where(static variable => variable.Text("name") == "CONSUL_LOCAL_CONFIG").Select(static variable => variable.Text("value")),
+            .. sources
+                .Mounted()
+                .Where(static entry => Path.GetExtension(entry.Key) is ".json" or ".hcl")
+                .Select(static entry => entry.Text),
+            .. server
+                .Items("env")
+                .Where(static variable => variable.Text("name") == "CONSUL_LOCAL_CONFIG")
+                .Select(static variable => variable.Text("value")),
         ];
         string settings = Comment().Replace(string.Join('\n', files.Prepend(commandLine)), string.Empty);
         Dictionary<string, string> labels = sources.Workload.Template().Labels();
@@ -29,7 +35,8 @@ internal static partial class StartReader
                 .Services?.Select(service => new ObservedService(
                     service.Name(),
                     service.Text("spec", "clusterIP") == "None",
-                    service.Map("spec", "selector") is { Count: > 0 } selector && selector.All(label => CanHave(labels, label)),
+                    service.Map("spec", "selector") is { Count: > 0 } selector
+                        && selector.All(label => CanHave(labels, label)),
                     service.Is("spec", "publishNotReadyAddresses")
                 ))
                 .ToArray(),
@@ -46,7 +53,8 @@ internal static partial class StartReader
 
     // The controller adds labels of its own to each Pod.
     private static bool CanHave(Dictionary<string, string> labels, KeyValuePair<string, string> label) =>
-        labels.GetValueOrDefault(label.Key) == label.Value || label.Key.StartsWith("statefulset.kubernetes.io/", StringComparison.Ordinal);
+        labels.GetValueOrDefault(label.Key) == label.Value
+        || label.Key.StartsWith("statefulset.kubernetes.io/", StringComparison.Ordinal);
 
     private static IEnumerable<ObservedProbe> Probes(TemplateSources sources)
     {
@@ -61,9 +69,16 @@ internal static partial class StartReader
             IEnumerable<string?> scripts = FilePath()
                 .Matches(command)
                 .Select(path => sources.OfFile(path.Value) is { Kind: "ConfigMap" } file ? file.Text : null);
-            double seconds = probe.Count("initialDelaySeconds") + ((probe.Number("periodSeconds") ?? 10) * (probe.Number("failureThreshold") ?? 3));
+            double seconds =
+                probe.Count("initialDelaySeconds")
+                + ((probe.Number("periodSeconds") ?? 10) * (probe.Number("failureThreshold") ?? 3));
             string? request = probe.TextOrNull("httpGet", "path");
-            yield return new(kind, request ?? string.Join('\n', scripts.Prepend(command)), request is not null, TimeSpan.FromSeconds(seconds));
+            yield return new(
+                kind,
+                request ?? string.Join('\n', scripts.Prepend(command)),
+                request is not null,
+                TimeSpan.FromSeconds(seconds)
+            );
         }
     }
 
@@ -73,26 +88,42 @@ internal static partial class StartReader
             .Matches(settings)
             .Concat(JoinSetting().Matches(settings))
             .SelectMany(static match => match.Groups["address"].Captures);
-        string[] addresses = [.. found.Select(address => Variable().Replace(address.Value, name => ValueOf(sources, name.Groups["name"].Value) ?? name.Value))];
+        string[] addresses =
+        [
+            .. found.Select(address =>
+                Variable().Replace(address.Value, name => ValueOf(sources, name.Groups["name"].Value) ?? name.Value)
+            ),
+        ];
         if (addresses.Length > 0)
         {
-            return addresses.Any(static address => address.AsSpan().ContainsAny("${`")) ? null : [.. addresses.Distinct()];
+            return addresses.Any(static address => address.AsSpan().ContainsAny("${`"))
+                ? null
+                : [.. addresses.Distinct()];
         }
 
         var references = new TemplateReferences(sources.Workload);
         bool areAllRead = sources.Files.Count == references.ConfigMaps.Count + references.Secrets.Count;
-        return areAllRead && ImageChecker.IsStartKnown(workload) && !settings.Contains("join", StringComparison.OrdinalIgnoreCase) ? [] : null;
+        return
+            areAllRead
+            && ImageChecker.IsStartKnown(workload)
+            && !settings.Contains("join", StringComparison.OrdinalIgnoreCase)
+            ? []
+            : null;
     }
 
     private static string? ValueOf(TemplateSources sources, string name)
     {
         JsonElement variable = sources.Server.Items("env").FirstOrDefault(one => one.Text("name") == name);
-        return variable.Text("valueFrom", "fieldRef", "fieldPath") == "metadata.namespace" ? sources.Workload.Namespace() : variable.TextOrNull("value");
+        return variable.Text("valueFrom", "fieldRef", "fieldPath") == "metadata.namespace"
+            ? sources.Workload.Namespace()
+            : variable.TextOrNull("value");
     }
 
     private static string? TemporaryData(PetSetObservation set, TemplateSources sources, string[] files)
     {
-        string? reported = set.Servers.Select(static server => server.Settings.GetValueOrDefault("DataDir")).FirstOrDefault(static one => one is not null);
+        string? reported = set
+            .Servers.Select(static server => server.Settings.GetValueOrDefault("DataDir"))
+            .FirstOrDefault(static one => one is not null);
         if ((reported is "" ? reported : DataFolder.Of(sources.Server, files) ?? reported) is not { } folder)
         {
             return null;
@@ -100,8 +131,12 @@ internal static partial class StartReader
 
         // The Raft folder can have a volume of its own.
         string? name = DataFolder.Mount(sources.Server, $"{folder}/raft")?.Text("name");
-        JsonElement volume = sources.Workload.PodSpec().Items("volumes").FirstOrDefault(one => one.Text("name") == name);
-        bool isKept = name is not null && (set.Workload.ClaimTemplates.Contains(name) || !WorkloadReader.IsTemporary(volume));
+        JsonElement volume = sources
+            .Workload.PodSpec()
+            .Items("volumes")
+            .FirstOrDefault(one => one.Text("name") == name);
+        bool isKept =
+            name is not null && (set.Workload.ClaimTemplates.Contains(name) || !WorkloadReader.IsTemporary(volume));
         return isKept || (folder.Length > 0 && !folder.StartsWith('/')) ? null : folder;
     }
 
@@ -115,7 +150,10 @@ internal static partial class StartReader
     private static partial Regex JoinOption();
 
     // In JSON, in HCL, and escaped in a script.
-    [GeneratedRegex("""retry_join\\?"?\s*[=:]\s*\[(\s*\\?"(?<address>[^"\\]+)\\?"\s*,?)+""", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        """retry_join\\?"?\s*[=:]\s*\[(\s*\\?"(?<address>[^"\\]+)\\?"\s*,?)+""",
+        RegexOptions.CultureInvariant
+    )]
     private static partial Regex JoinSetting();
 
     [GeneratedRegex(@"\$(\((?<name>\w+)\)|\{(?<name>\w+)\}|(?<name>\w+))", RegexOptions.CultureInvariant)]

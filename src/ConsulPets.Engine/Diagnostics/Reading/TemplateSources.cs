@@ -10,14 +10,24 @@ internal sealed record SourceEntry(string Kind, string Name, string Key, byte[]?
     public string Text => Encoding.UTF8.GetString(Content ?? []);
 }
 
-/// <summary>A workload with the objects that its Pods depend on. Those that do not exist or cannot be read are missing.</summary>
+/// <summary>
+/// A workload with the objects that its Pods depend on. Those that do not exist or cannot be read are missing.
+/// </summary>
 /// <param name="Files">The Secrets and ConfigMaps.</param>
 /// <param name="Services">All Services of the namespace. Null if they cannot be read.</param>
-internal sealed record TemplateSources(JsonElement Workload, IReadOnlyList<(string Kind, JsonElement Item)> Files, IReadOnlyList<JsonElement>? Services)
+internal sealed record TemplateSources(
+    JsonElement Workload,
+    IReadOnlyList<(string Kind, JsonElement Item)> Files,
+    IReadOnlyList<JsonElement>? Services
+)
 {
     public JsonElement Server => ConsulContainer.Find(Workload.PodSpec());
 
-    public static async Task<TemplateSources> ReadAsync(ClusterConnection cluster, JsonElement workload, CancellationToken cancellationToken)
+    public static async Task<TemplateSources> ReadAsync(
+        ClusterConnection cluster,
+        JsonElement workload,
+        CancellationToken cancellationToken
+    )
     {
         var references = new TemplateReferences(workload);
         Task<IReadOnlyList<JsonElement>?> services = cluster.ReadOptionalAsync(
@@ -33,18 +43,30 @@ internal sealed record TemplateSources(JsonElement Workload, IReadOnlyList<(stri
 
         Task<(string, JsonElement)[]?> FindAsync(KubernetesResource resource, string name) =>
             cluster.ReadOptionalAsync<(string, JsonElement)[]>(
-                async limit => await cluster.Api.FindAsync(resource, workload.Namespace(), name, limit) is { } item ? [(resource.Kind, item)] : [],
+                async limit =>
+                    await cluster.Api.FindAsync(resource, workload.Namespace(), name, limit) is { } item
+                        ? [(resource.Kind, item)]
+                        : [],
                 cancellationToken
             );
     }
 
-    /// <summary>Returns the entry that a variable of a container gets. Null if it has another source, or if that is unknown.</summary>
+    /// <summary>
+    /// Returns the entry that a variable of a container gets. Null if it has another source, or if that is unknown.
+    /// </summary>
     public SourceEntry? OfVariable(JsonElement variable) =>
         variable.Find("valueFrom", "secretKeyRef") is { } secret
             ? Entry("Secret", secret.Text("name"), secret.Text("key"))
-            : Entry("ConfigMap", variable.Text("valueFrom", "configMapKeyRef", "name"), variable.Text("valueFrom", "configMapKeyRef", "key"));
+            : Entry(
+                "ConfigMap",
+                variable.Text("valueFrom", "configMapKeyRef", "name"),
+                variable.Text("valueFrom", "configMapKeyRef", "key")
+            );
 
-    /// <summary>Returns the entry behind a file of the Consul container. Null if it comes from another kind of volume, or if that is unknown.</summary>
+    /// <summary>
+    /// Returns the entry behind a file of the Consul container. Null if it comes from another kind of volume, or if
+    /// that is unknown.
+    /// </summary>
     public SourceEntry? OfFile(string path)
     {
         if (DataFolder.Mount(Server, path) is not { } mount)
@@ -52,7 +74,8 @@ internal sealed record TemplateSources(JsonElement Workload, IReadOnlyList<(stri
             return null;
         }
 
-        string file = $"{mount.Text("subPath")}/{path[mount.Text("mountPath").TrimEnd('/').Length..].TrimStart('/')}".Trim('/');
+        string file =
+            $"{mount.Text("subPath")}/{path[mount.Text("mountPath").TrimEnd('/').Length..].TrimStart('/')}".Trim('/');
         SourceEntry?[] candidates =
         [
             .. from volume in Workload.PodSpec().Items("volumes")
@@ -60,7 +83,8 @@ internal sealed record TemplateSources(JsonElement Workload, IReadOnlyList<(stri
             from source in volume.Items("projected", "sources").DefaultIfEmpty(volume)
             select EntryOf(source, file),
         ];
-        return Array.Find(candidates, static entry => entry?.Content is not null) ?? (candidates is [var only] ? only : null);
+        return Array.Find(candidates, static entry => entry?.Content is not null)
+            ?? (candidates is [var only] ? only : null);
     }
 
     /// <summary>Returns the entries of the ConfigMaps and Secrets that the Consul container mounts.</summary>
@@ -92,13 +116,21 @@ internal sealed record TemplateSources(JsonElement Workload, IReadOnlyList<(stri
 
     private SourceEntry? Entry(string kind, string name, string key)
     {
-        if (Files.FirstOrDefault(file => file.Kind == kind && file.Item.Name() == name) is not { Kind: not null, Item: var item })
+        if (
+            Files.FirstOrDefault(file => file.Kind == kind && file.Item.Name() == name)
+            is not { Kind: not null, Item: var item }
+        )
         {
             return null;
         }
 
         string? encoded = item.Map(kind == "Secret" ? "data" : "binaryData").GetValueOrDefault(key);
         byte[]? content = encoded is null ? null : Convert.FromBase64String(encoded);
-        return new(kind, name, key, content ?? (item.Map("data").GetValueOrDefault(key) is { } text ? Encoding.UTF8.GetBytes(text) : null));
+        return new(
+            kind,
+            name,
+            key,
+            content ?? (item.Map("data").GetValueOrDefault(key) is { } text ? Encoding.UTF8.GetBytes(text) : null)
+        );
     }
 }

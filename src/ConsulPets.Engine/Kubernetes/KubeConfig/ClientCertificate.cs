@@ -12,7 +12,9 @@ internal sealed class ClientCertificate
 
     private readonly X509Certificate2Collection chain = [];
 
-    /// <exception cref="CryptographicException">The certificate or the key is invalid, or they do not match.</exception>
+    /// <exception cref="CryptographicException">
+    /// The certificate or the key is invalid, or they do not match.
+    /// </exception>
     public ClientCertificate(string certificates, string key)
     {
         chain.ImportFromPem(certificates);
@@ -41,7 +43,8 @@ internal sealed class ClientCertificate
 
     public bool IsExpired => Leaf.NotAfter < DateTime.Now;
 
-    public static bool AreSame(ClientCertificate? one, ClientCertificate? other) => one == other || one?.Leaf.Thumbprint == other?.Leaf.Thumbprint;
+    public static bool AreSame(ClientCertificate? one, ClientCertificate? other) =>
+        one == other || one?.Leaf.Thumbprint == other?.Leaf.Thumbprint;
 
     public void AddTo(SslClientAuthenticationOptions tls)
     {

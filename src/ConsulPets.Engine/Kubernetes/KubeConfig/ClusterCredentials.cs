@@ -8,7 +8,8 @@ internal sealed class ClusterCredentials(string? authorization, ClientCertificat
 
     public ClientCertificate? Certificate => certificate;
 
-    public bool IsSameAs(ClusterCredentials other) => Authorization == other.Authorization && ClientCertificate.AreSame(Certificate, other.Certificate);
+    public bool IsSameAs(ClusterCredentials other) =>
+        Authorization == other.Authorization && ClientCertificate.AreSame(Certificate, other.Certificate);
 }
 
 internal interface ICredentialSource
@@ -20,7 +21,11 @@ internal interface ICredentialSource
 
 /// <summary>Credentials in a kubeconfig, or in files that another program can renew.</summary>
 /// <param name="tokenFile">A file that takes precedence over <paramref name="authorization"/>.</param>
-internal sealed class StoredCredentials(string? authorization, TokenFile? tokenFile, Func<ClientCertificate?> readCertificate) : ICredentialSource
+internal sealed class StoredCredentials(
+    string? authorization,
+    TokenFile? tokenFile,
+    Func<ClientCertificate?> readCertificate
+) : ICredentialSource
 {
     private readonly Func<ClientCertificate?> read = readCertificate;
     private volatile ClientCertificate? certificate = readCertificate();
@@ -34,6 +39,9 @@ internal sealed class StoredCredentials(string? authorization, TokenFile? tokenF
             certificate = read();
         }
 
-        return new ClusterCredentials(tokenFile is null ? authorization : $"Bearer {await tokenFile.ReadAsync(cancellationToken)}", certificate);
+        return new ClusterCredentials(
+            tokenFile is null ? authorization : $"Bearer {await tokenFile.ReadAsync(cancellationToken)}",
+            certificate
+        );
     }
 }

@@ -36,7 +36,13 @@ internal sealed record ClusterEndpoint(
             server = new UriBuilder(server) { Host = server.Host == "[::]" ? "[::1]" : "127.0.0.1" }.Uri;
         }
 
-        return new(server, authorities, skip, name, cluster.Text("proxy-url") is { } proxy ? ProxyAt(cluster, proxy) : null);
+        return new(
+            server,
+            authorities,
+            skip,
+            name,
+            cluster.Text("proxy-url") is { } proxy ? ProxyAt(cluster, proxy) : null
+        );
     }
 
     /// <summary>Returns all certificates of a key; null if the key is missing.</summary>
@@ -51,7 +57,9 @@ internal sealed record ClusterEndpoint(
         {
             var certificates = new X509Certificate2Collection();
             certificates.ImportFromPem(pem);
-            return certificates.Count > 0 ? certificates : throw section.InvalidKey(section.DataOrFile(key), "contains no certificate in PEM or DER format");
+            return certificates.Count > 0
+                ? certificates
+                : throw section.InvalidKey(section.DataOrFile(key), "contains no certificate in PEM or DER format");
         }
         catch (CryptographicException)
         {
@@ -65,7 +73,8 @@ internal sealed record ClusterEndpoint(
         {
             ConnectTimeout = ConnectTimeout,
             PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5),
-            // With HTTP/2, all requests share a connection, so a dead one must be noticed. These are the times of kubectl.
+            // With HTTP/2, all requests share a connection, so a dead one must be noticed. These are the times of
+            // kubectl.
             KeepAlivePingDelay = TimeSpan.FromSeconds(30),
             KeepAlivePingTimeout = TimeSpan.FromSeconds(15),
             KeepAlivePingPolicy = HttpKeepAlivePingPolicy.WithActiveRequests,
@@ -90,7 +99,10 @@ internal sealed record ClusterEndpoint(
     private static WebProxy ProxyAt(KubeConfigSection cluster, string text)
     {
         var address = new UriBuilder(Address(cluster, "proxy-url", text, "http", "https", "socks5"));
-        var account = new NetworkCredential(Uri.UnescapeDataString(address.UserName), Uri.UnescapeDataString(address.Password));
+        var account = new NetworkCredential(
+            Uri.UnescapeDataString(address.UserName),
+            Uri.UnescapeDataString(address.Password)
+        );
         return new WebProxy(new UriBuilder(address.Scheme, address.Host, address.Port < 0 ? 1080 : address.Port).Uri)
         {
             Credentials = account.UserName.Length == 0 ? null : account,
@@ -100,5 +112,8 @@ internal sealed record ClusterEndpoint(
     private static Uri Address(KubeConfigSection cluster, string key, string text, params string[] schemes) =>
         text.Any(char.IsWhiteSpace) ? throw cluster.InvalidKey(key, "has a space before, in, or after the address")
         : Uri.TryCreate(text, UriKind.Absolute, out Uri? address) && schemes.Contains(address.Scheme) ? address
-        : throw cluster.InvalidKey(key, $"must be a valid address that starts with {string.Join(":// or ", schemes)}://");
+        : throw cluster.InvalidKey(
+            key,
+            $"must be a valid address that starts with {string.Join(":// or ", schemes)}://"
+        );
 }

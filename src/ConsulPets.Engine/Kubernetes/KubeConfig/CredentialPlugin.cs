@@ -5,14 +5,20 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Kubernetes;
 
-/// <summary>Runs the program under the key <c>exec</c> of a user (kubernetes.io, "Authenticating", client-go credential plugins).</summary>
+/// <summary>
+/// Runs the program under the key <c>exec</c> of a user (kubernetes.io, "Authenticating", client-go credential
+/// plugins).
+/// </summary>
 internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection cluster)
 {
     private const int LongestMessage = 2000;
 
     private string Command => exec.Required("command");
 
-    /// <summary>Returns the path of a program in PATH; null if there is none. .NET would also search the current folder, and miss a .cmd file.</summary>
+    /// <summary>
+    /// Returns the path of a program in PATH; null if there is none. .NET would also search the current folder, and
+    /// miss a .cmd file.
+    /// </summary>
     public static string? Find(string command)
     {
         string[] extensions = OperatingSystem.IsWindows() ? [.. List("PATHEXT"), string.Empty] : [string.Empty];
@@ -21,7 +27,8 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
             : List("PATH").Where(Path.IsPathRooted).Select(folder => Path.Combine(folder, command));
         return paths.SelectMany(path => extensions.Select(extension => path + extension)).FirstOrDefault(File.Exists);
 
-        static string[] List(string variable) => Environment.GetEnvironmentVariable(variable)?.Split(Path.PathSeparator) ?? [];
+        static string[] List(string variable) =>
+            Environment.GetEnvironmentVariable(variable)?.Split(Path.PathSeparator) ?? [];
     }
 
     /// <summary>Returns what the plugin writes to its standard output.</summary>
@@ -73,7 +80,10 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
             Task? grace = null;
             while (await errors.ReadAsync(buffer) is > 0 and int count)
             {
-                said = string.Concat(said.AsSpan(Math.Max(0, said.Length + count - LongestMessage)), buffer.AsSpan(0, count));
+                said = string.Concat(
+                    said.AsSpan(Math.Max(0, said.Length + count - LongestMessage)),
+                    buffer.AsSpan(0, count)
+                );
                 if (!isUnattended && await Task.WhenAny(exit, grace ??= Task.Delay(TimeSpan.FromSeconds(0.5))) != exit)
                 {
                     await Console.Error.WriteAsync(buffer, 0, count);
@@ -86,7 +96,9 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         new(
             ErrorId.CredentialPluginFailed,
             $"The credential plugin '{Command}' of context '{exec.Context}' {problem.TrimEnd('.')}.",
-            action ?? $"Sign in to your provider again, then retry. If the error persists, check the 'exec' section of {exec.Owner} in '{exec.File}'.",
+            action
+                ?? "Sign in to your provider again, then retry. "
+                    + $"If the error persists, check the 'exec' section of {exec.Owner} in '{exec.File}'.",
             exec.Context
         )
         {
@@ -95,8 +107,10 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
 
     private Process Start(bool isInteractive)
     {
-        string install = exec.Text("installHint")?.Trim() ?? $"Install the plugin, or correct the command of {exec.Owner} in '{exec.File}'.";
-        string program = Find(Path.GetFileName(Command) == Command ? Command : exec.FullPath(Command)) ?? throw Failed("was not found", install);
+        string install = exec.Text("installHint")?.Trim()
+            ?? $"Install the plugin, or correct the command of {exec.Owner} in '{exec.File}'.";
+        string program = Find(Path.GetFileName(Command) == Command ? Command : exec.FullPath(Command))
+            ?? throw Failed("was not found", install);
         var start = new ProcessStartInfo(program, exec.Texts("args"))
         {
             // Its arguments and variables, such as AWS_CONFIG_FILE, can be relative paths.
@@ -138,7 +152,9 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
                 ["server"] = cluster.Text("server"),
                 ["tls-server-name"] = cluster.Text("tls-server-name"),
                 ["insecure-skip-tls-verify"] = cluster.Flag("insecure-skip-tls-verify"),
-                ["certificate-authority-data"] = cluster.Pem("certificate-authority") is { } pem ? Convert.ToBase64String(Encoding.UTF8.GetBytes(pem)) : null,
+                ["certificate-authority-data"] = cluster.Pem("certificate-authority") is { } pem
+                    ? Convert.ToBase64String(Encoding.UTF8.GetBytes(pem))
+                    : null,
                 ["proxy-url"] = cluster.Text("proxy-url"),
                 ["config"] = cluster
                     .Sections("extensions")

@@ -5,22 +5,39 @@ namespace ConsulPets.Engine.Kubernetes;
 /// <summary>The places in which kubectl looks for kubeconfig files.</summary>
 internal static partial class KubeConfigFiles
 {
-    /// <summary>Returns the full paths in a value of $KUBECONFIG. On Windows, quotation marks protect a semicolon (Go's filepath.SplitList).</summary>
+    /// <summary>
+    /// Returns the full paths in a value of $KUBECONFIG. On Windows, quotation marks protect a semicolon (Go's
+    /// filepath.SplitList).
+    /// </summary>
     public static string[] InList(string? list, bool isWindows)
     {
         IEnumerable<string> paths = isWindows
-            ? WindowsEntry().Matches(list ?? string.Empty).Select(static entry => entry.Value.Replace("\"", null, StringComparison.Ordinal))
+            ? WindowsEntry()
+                .Matches(list ?? string.Empty)
+                .Select(static entry => entry.Value.Replace("\"", null, StringComparison.Ordinal))
             : list?.Split(':') ?? [];
-        return [.. paths.Select(static path => path.Trim()).Where(static path => path.Length > 0).Select(UserFile.FullPath).Distinct()];
+        return
+        [
+            .. paths
+                .Select(static path => path.Trim())
+                .Where(static path => path.Length > 0)
+                .Select(UserFile.FullPath)
+                .Distinct(),
+        ];
     }
 
-    /// <summary>Returns the file in the first home folder that has one (client-go, util/homedir). If none has, returns all candidates.</summary>
+    /// <summary>
+    /// Returns the file in the first home folder that has one (client-go, util/homedir). If none has, returns all
+    /// candidates.
+    /// </summary>
     public static string[] InHome(bool isWindows)
     {
         string?[] homes =
         [
             Variable("HOME"),
-            isWindows && Variable("HOMEDRIVE") is { } drive && Variable("HOMEPATH") is { } folder ? drive + folder : null,
+            isWindows && Variable("HOMEDRIVE") is { } drive && Variable("HOMEPATH") is { } folder
+                ? drive + folder
+                : null,
             isWindows ? Variable("USERPROFILE") : null,
         ];
         string[] files =
@@ -33,7 +50,8 @@ internal static partial class KubeConfigFiles
         ];
         return Array.Find(files, Path.Exists) is { } found ? [found] : files;
 
-        static string? Variable(string name) => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
+        static string? Variable(string name) =>
+            Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
     }
 
     [GeneratedRegex("""(?:"[^"]*"?|[^;"])+""", RegexOptions.CultureInvariant)]

@@ -8,16 +8,26 @@ namespace ConsulPets.Engine.Kubernetes;
 internal sealed record ClusterChoice(string? KubeConfig, string? Context)
 {
     // One string, so that equal choices share a connection.
-    private readonly string listed = string.Join('\0', KubeConfigFiles.InList(Environment.GetEnvironmentVariable("KUBECONFIG"), OperatingSystem.IsWindows()));
+    private readonly string listed = string.Join(
+        '\0',
+        KubeConfigFiles.InList(Environment.GetEnvironmentVariable("KUBECONFIG"), OperatingSystem.IsWindows())
+    );
 
-    /// <summary>The full paths of the specified file, or of those that $KUBECONFIG named at the time of the choice.</summary>
-    public string[] NamedFiles => KubeConfig is { } file ? [UserFile.FullPath(file)] : listed.Split('\0', StringSplitOptions.RemoveEmptyEntries);
+    /// <summary>
+    /// The full paths of the specified file, or of those that $KUBECONFIG named at the time of the choice.
+    /// </summary>
+    public string[] NamedFiles =>
+        KubeConfig is { } file ? [UserFile.FullPath(file)] : listed.Split('\0', StringSplitOptions.RemoveEmptyEntries);
 }
 
-/// <summary>A cluster, an account, and a namespace, from kubeconfig files or from the Pod that this process runs in.</summary>
+/// <summary>
+/// A cluster, an account, and a namespace, from kubeconfig files or from the Pod that this process runs in.
+/// </summary>
 /// <param name="Context">The name of the context; null for the in-cluster account.</param>
 /// <param name="Impersonation">The headers for the key <c>as</c> and the keys that refine it.</param>
-/// <param name="OmitsCredentials">Whether the user has credentials that are not used, because the connection is not encrypted.</param>
+/// <param name="OmitsCredentials">
+/// Whether the user has credentials that are not used, because the connection is not encrypted.
+/// </param>
 internal sealed record ClusterAccess(
     ClusterEndpoint Endpoint,
     ICredentialSource Credentials,
@@ -28,9 +38,10 @@ internal sealed record ClusterAccess(
 );
 
 /// <summary>
-/// Finds and merges kubeconfig files as kubectl does (kubernetes.io, "Organizing Cluster Access Using kubeconfig Files"). The order is: the specified file, the
-/// files in $KUBECONFIG, ~/.kube/config, the in-cluster account. Unlike kubectl, it uses the in-cluster account only if nothing else was chosen. The client
-/// library's reader is slow, ignores several keys, and confuses names that differ only in case.
+/// Finds and merges kubeconfig files as kubectl does (kubernetes.io, "Organizing Cluster Access Using kubeconfig
+/// Files"). The order is: the specified file, the files in $KUBECONFIG, ~/.kube/config, the in-cluster account. Unlike
+/// kubectl, it uses the in-cluster account only if nothing else was chosen. The client library's reader is slow,
+/// ignores several keys, and confuses names that differ only in case.
 /// </summary>
 internal static class KubeConfigLoader
 {
@@ -39,7 +50,9 @@ internal static class KubeConfigLoader
         choice.NamedFiles is { Length: > 0 } named ? named : KubeConfigFiles.InHome(OperatingSystem.IsWindows());
 
     /// <summary>Reads the kubeconfig. A credential plugin runs only with the first request.</summary>
-    /// <param name="isInPod">Whether this process runs in a Pod with an account. By default, the client library finds out.</param>
+    /// <param name="isInPod">
+    /// Whether this process runs in a Pod with an account. By default, the client library finds out.
+    /// </param>
     public static ClusterAccess Load(ClusterChoice choice, bool? isInPod = null)
     {
         IReadOnlyList<string> files = Files(choice);
@@ -55,12 +68,20 @@ internal static class KubeConfigLoader
         }
 
         KubeConfigSection[] roots = [.. present.Select(KubeConfigSection.Read)];
-        string name = choice.Context ?? roots.Select(static root => root.Text("current-context")).OfType<string>().FirstOrDefault() ?? string.Empty;
-        KubeConfigSection context = Find(roots, "context", name, name) ?? throw ContextNotFound(name, Names(roots, "context"), files);
+        string name = choice.Context
+            ?? roots.Select(static root => root.Text("current-context")).OfType<string>().FirstOrDefault()
+            ?? string.Empty;
+        KubeConfigSection context = Find(roots, "context", name, name)
+            ?? throw ContextNotFound(name, Names(roots, "context"), files);
         KubeConfigSection cluster = Referenced(roots, context, "cluster");
 
         // A context needs no user, for example behind `kubectl proxy`.
-        KubeConfigSection user = context.Text("user") is null ? context with { Node = [] } : Referenced(roots, context, "user");
+        KubeConfigSection user = context.Text("user") is null
+            ? context with
+            {
+                Node = [],
+            }
+            : Referenced(roots, context, "user");
         var endpoint = ClusterEndpoint.Read(cluster);
 
         // As in kubectl, credentials need TLS.
@@ -71,7 +92,17 @@ internal static class KubeConfigLoader
             name,
             context.Text("namespace") ?? "default",
             KubeConfigUser.Impersonation(user),
-            isPlain && user.Keys.Intersect(["token", "tokenFile", "username", "client-certificate", "client-certificate-data", "exec", "auth-provider"]).Any()
+            isPlain
+                && user.Keys.Intersect([
+                        "token",
+                        "tokenFile",
+                        "username",
+                        "client-certificate",
+                        "client-certificate-data",
+                        "exec",
+                        "auth-provider",
+                    ])
+                    .Any()
         );
     }
 
@@ -93,12 +124,21 @@ internal static class KubeConfigLoader
     }
 
     private static string[] Names(IEnumerable<KubeConfigSection> roots, string kind) =>
-        [.. roots.SelectMany(root => root.Sections($"{kind}s")).Select(static entry => entry.Text("name")).OfType<string>().Distinct()];
+        [
+            .. roots
+                .SelectMany(root => root.Sections($"{kind}s"))
+                .Select(static entry => entry.Text("name"))
+                .OfType<string>()
+                .Distinct(),
+        ];
 
     // The first file that has the name provides the whole entry.
     private static KubeConfigSection? Find(KubeConfigSection[] roots, string kind, string name, string context)
     {
-        if (roots.SelectMany(root => root.Sections($"{kind}s")).FirstOrDefault(entry => entry.Text("name") == name) is not { } found)
+        if (
+            roots.SelectMany(root => root.Sections($"{kind}s")).FirstOrDefault(entry => entry.Text("name") == name)
+            is not { } found
+        )
         {
             return null;
         }
@@ -113,7 +153,9 @@ internal static class KubeConfigLoader
         return Find(roots, kind, name, context.Context!)
             ?? throw context.Invalid(
                 $"there is no {kind} '{name}'",
-                Names(roots, kind) is { Length: > 0 } known ? $"Add the {kind}, or change the context to one of these: {string.Join(", ", known)}." : null
+                Names(roots, kind) is { Length: > 0 } known
+                    ? $"Add the {kind}, or change the context to one of these: {string.Join(", ", known)}."
+                    : null
             );
     }
 
@@ -121,7 +163,8 @@ internal static class KubeConfigLoader
         new(
             ErrorId.KubeConfigNotFound,
             $"The kubeconfig file does not exist: {string.Join(", ", files)}.",
-            "Specify the file with -KubeConfig or $env:KUBECONFIG. Your cluster's provider or administrator can create one.",
+            "Specify the file with -KubeConfig or $env:KUBECONFIG. "
+                + "Your cluster's provider or administrator can create one.",
             string.Join(System.IO.Path.PathSeparator, files)
         )
         {
@@ -134,8 +177,12 @@ internal static class KubeConfigLoader
         string known = string.Join(", ", contexts);
         return new ConsulPetsException(
             ErrorId.ContextNotFound,
-            name.Length == 0 ? $"The kubeconfig '{path}' has no current context." : $"The kubeconfig '{path}' has no context '{name}'.",
-            known.Length == 0 ? "Specify another kubeconfig with -KubeConfig." : $"Use -Context to specify one of these: {known}.",
+            name.Length == 0
+                ? $"The kubeconfig '{path}' has no current context."
+                : $"The kubeconfig '{path}' has no context '{name}'.",
+            known.Length == 0
+                ? "Specify another kubeconfig with -KubeConfig."
+                : $"Use -Context to specify one of these: {known}.",
             name
         )
         {

@@ -4,10 +4,18 @@ using YamlDotNet.RepresentationModel;
 
 namespace ConsulPets.Engine.Kubernetes;
 
-/// <summary>A mapping in a kubeconfig file. It knows its origin, so that paths are relative to the right file, and errors name the file and the key.</summary>
+/// <summary>
+/// A mapping in a kubeconfig file. It knows its origin, so that paths are relative to the right file, and errors name
+/// the file and the key.
+/// </summary>
 /// <param name="Owner">The entry that the mapping is part of, for example <c>user 'jane'</c>.</param>
 /// <param name="Context">The context for which the mapping is read.</param>
-internal sealed record KubeConfigSection(string File, YamlMappingNode Node, string? Owner = null, string? Context = null)
+internal sealed record KubeConfigSection(
+    string File,
+    YamlMappingNode Node,
+    string? Owner = null,
+    string? Context = null
+)
 {
     public IEnumerable<string> Keys => Node.Children.Keys.Select(static key => key.ToString());
 
@@ -19,7 +27,13 @@ internal sealed record KubeConfigSection(string File, YamlMappingNode Node, stri
         try
         {
             text = UserFile.ReadText(path);
-            yaml.Load(new LimitedParser(text, (mark, problem) => file.Invalid($"{Position(mark)}: {problem}"), problem => file.Invalid(problem)));
+            yaml.Load(
+                new LimitedParser(
+                    text,
+                    (mark, problem) => file.Invalid($"{Position(mark)}: {problem}"),
+                    problem => file.Invalid(problem)
+                )
+            );
         }
         catch (YamlException exception)
         {
@@ -35,15 +49,19 @@ internal sealed record KubeConfigSection(string File, YamlMappingNode Node, stri
             throw file.Invalid(Directory.Exists(path) ? "it is a folder" : exception.Message);
         }
 
-        return yaml.Documents.Count == 0 || IsNull(yaml.Documents[0].RootNode) ? file : file.Section("the content", yaml.Documents[0].RootNode);
+        return yaml.Documents.Count == 0 || IsNull(yaml.Documents[0].RootNode)
+            ? file
+            : file.Section("the content", yaml.Documents[0].RootNode);
     }
 
     public KubeConfigSection? Section(string key) => Find(Node, key) is { } value ? Section(key, value) : null;
 
-    public IEnumerable<KubeConfigSection> Sections(string key) => Items(key).Select(item => Section($"an item of {key}", item));
+    public IEnumerable<KubeConfigSection> Sections(string key) =>
+        Items(key).Select(item => Section($"an item of {key}", item));
 
     /// <summary>Returns a value; null if it is missing or empty.</summary>
-    public string? Text(string key) => Find(Node, key) is { } value && Text(key, value) is { Length: > 0 } text ? text : null;
+    public string? Text(string key) =>
+        Find(Node, key) is { } value && Text(key, value) is { Length: > 0 } text ? text : null;
 
     public string Required(string key) => Text(key) ?? throw InvalidKey(key, "is missing");
 
@@ -65,7 +83,9 @@ internal sealed record KubeConfigSection(string File, YamlMappingNode Node, stri
 
     public JsonNode? Json(string key) => Find(Node, key) is { } value ? Json(value, 0) : null;
 
-    /// <summary>Returns the key with the suffix <c>-data</c> if it has a value, because it takes precedence over the file.</summary>
+    /// <summary>
+    /// Returns the key with the suffix <c>-data</c> if it has a value, because it takes precedence over the file.
+    /// </summary>
     public string DataOrFile(string key) => Text($"{key}-data") is null ? key : $"{key}-data";
 
     /// <summary>Returns a certificate or a key, which is embedded or in a file; null if there is none.</summary>
@@ -91,9 +111,15 @@ internal sealed record KubeConfigSection(string File, YamlMappingNode Node, stri
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)
         {
             // The value must not appear in the message if it is a private key. "LS0t" is the start of PEM in base64.
-            if (value!.Contains("-----", StringComparison.Ordinal) || value.StartsWith("LS0t", StringComparison.Ordinal))
+            if (
+                value!.Contains("-----", StringComparison.Ordinal) || value.StartsWith("LS0t", StringComparison.Ordinal)
+            )
             {
-                throw InvalidKey(key, "must be the path of a file", $"To embed the content, use {key}-data with base64.");
+                throw InvalidKey(
+                    key,
+                    "must be the path of a file",
+                    $"To embed the content, use {key}-data with base64."
+                );
             }
 
             throw !OperatingSystem.IsWindows() && value.Contains('\\', StringComparison.Ordinal)
@@ -107,7 +133,11 @@ internal sealed record KubeConfigSection(string File, YamlMappingNode Node, stri
     }
 
     public ConsulPetsException Redacted(string key) =>
-        InvalidKey(key, "is a placeholder of kubectl", Advice.Run("To copy a kubeconfig with its credentials", $"kubectl config view --raw"));
+        InvalidKey(
+            key,
+            "is a placeholder of kubectl",
+            Advice.Run("To copy a kubeconfig with its credentials", $"kubectl config view --raw")
+        );
 
     public ConsulPetsException InvalidKey(string key, string problem, Advice? action = null) =>
         Invalid(Owner is null ? $"{key} {problem}" : $"{key} of {Owner} {problem}", action);
@@ -115,7 +145,8 @@ internal sealed record KubeConfigSection(string File, YamlMappingNode Node, stri
     public ConsulPetsException Invalid(string problem, Advice? action = null) =>
         new(
             ErrorId.KubeConfigInvalid,
-            $"Cannot use the kubeconfig '{File}'{(Context is null ? null : $" for context '{Context}'")}: {problem.TrimEnd('.')}.",
+            $"Cannot use the kubeconfig '{File}'{(Context is null ? null : $" for context '{Context}'")}: "
+                + $"{problem.TrimEnd('.')}.",
             action ?? "Correct the file, or specify another with -KubeConfig.",
             File
         )
@@ -123,12 +154,19 @@ internal sealed record KubeConfigSection(string File, YamlMappingNode Node, stri
             EndsCommand = true,
         };
 
-    private KubeConfigSection Section(string key, YamlNode value) => this with { Node = value as YamlMappingNode ?? throw Unexpected(key, value, "a mapping") };
+    private KubeConfigSection Section(string key, YamlNode value) =>
+        this with
+        {
+            Node = value as YamlMappingNode ?? throw Unexpected(key, value, "a mapping"),
+        };
 
-    private string Text(string key, YamlNode value) => (value as YamlScalarNode ?? throw Unexpected(key, value, "text")).Value ?? string.Empty;
+    private string Text(string key, YamlNode value) =>
+        (value as YamlScalarNode ?? throw Unexpected(key, value, "text")).Value ?? string.Empty;
 
     private IEnumerable<YamlNode> Items(string key) =>
-        Find(Node, key) is { } value ? (value as YamlSequenceNode ?? throw Unexpected(key, value, "a list")).Where(static item => !IsNull(item)) : [];
+        Find(Node, key) is { } value
+            ? (value as YamlSequenceNode ?? throw Unexpected(key, value, "a list")).Where(static item => !IsNull(item))
+            : [];
 
     // The key "<<" merges other mappings.
     private static YamlNode? Find(YamlNode node, string key)
@@ -148,7 +186,9 @@ internal sealed record KubeConfigSection(string File, YamlMappingNode Node, stri
             return null;
         }
 
-        return ((merged as YamlSequenceNode)?.Children ?? [merged]).Select(other => Find(other, key)).FirstOrDefault(static found => found is not null);
+        return ((merged as YamlSequenceNode)?.Children ?? [merged])
+            .Select(other => Find(other, key))
+            .FirstOrDefault(static found => found is not null);
     }
 
     private JsonNode? Json(YamlNode node, int depth) =>
@@ -156,10 +196,14 @@ internal sealed record KubeConfigSection(string File, YamlMappingNode Node, stri
         {
             _ when depth > 32 => throw Invalid($"{Position(node.Start)}: the values are nested too deeply"),
             _ when IsNull(node) => null,
-            YamlMappingNode map => new JsonObject(map.Select(pair => KeyValuePair.Create(pair.Key.ToString(), Json(pair.Value, depth + 1)))),
+            YamlMappingNode map => new JsonObject(
+                map.Select(pair => KeyValuePair.Create(pair.Key.ToString(), Json(pair.Value, depth + 1)))
+            ),
             YamlSequenceNode list => new JsonArray([.. list.Select(item => Json(item, depth + 1))]),
-            YamlScalarNode { Style: ScalarStyle.Plain } plain when bool.TryParse(plain.Value, out bool flag) => JsonValue.Create(flag),
-            YamlScalarNode { Style: ScalarStyle.Plain } plain when long.TryParse(plain.Value, out long number) => JsonValue.Create(number),
+            YamlScalarNode { Style: ScalarStyle.Plain } plain when bool.TryParse(plain.Value, out bool flag) =>
+                JsonValue.Create(flag),
+            YamlScalarNode { Style: ScalarStyle.Plain } plain when long.TryParse(plain.Value, out long number) =>
+                JsonValue.Create(number),
             _ => JsonValue.Create(node.ToString()),
         };
 
@@ -172,12 +216,19 @@ internal sealed record KubeConfigSection(string File, YamlMappingNode Node, stri
                 : line.TrimStart(' ').StartsWith('\t') ? "is indented with a tab"
                 : null
             )
-            .Select(static (problem, index) => problem is null ? null : FormattableString.Invariant($". Probable cause: line {index + 1} {problem}"))
+            .Select(
+                static (problem, index) =>
+                    problem is null
+                        ? null
+                        : FormattableString.Invariant($". Probable cause: line {index + 1} {problem}")
+            )
             .FirstOrDefault(static hint => hint is not null);
 
-    private static bool IsNull(YamlNode node) => node is YamlScalarNode { Style: ScalarStyle.Plain, Value: null or "" or "~" or "null" or "Null" or "NULL" };
+    private static bool IsNull(YamlNode node) =>
+        node is YamlScalarNode { Style: ScalarStyle.Plain, Value: null or "" or "~" or "null" or "Null" or "NULL" };
 
     private static string Position(Mark mark) => FormattableString.Invariant($"line {mark.Line}, column {mark.Column}");
 
-    private ConsulPetsException Unexpected(string key, YamlNode value, string expected) => InvalidKey(key, $"must be {expected} ({Position(value.Start)})");
+    private ConsulPetsException Unexpected(string key, YamlNode value, string expected) =>
+        InvalidKey(key, $"must be {expected} ({Position(value.Start)})");
 }

@@ -7,14 +7,17 @@ namespace ConsulPets.Engine.Kubernetes;
 /// <summary>Reads the credentials and the impersonation of a user in a kubeconfig.</summary>
 internal static class KubeConfigUser
 {
-    /// <summary>Returns the source of the credentials. As in kubectl, a plugin runs only if the user has no other credentials.</summary>
+    /// <summary>
+    /// Returns the source of the credentials. As in kubectl, a plugin runs only if the user has no other credentials.
+    /// </summary>
     public static ICredentialSource Credentials(KubeConfigSection user, KubeConfigSection cluster)
     {
         TokenFile? tokenFile = user.Text("tokenFile") is { } path ? new TokenFile(user.FullPath(path)) : null;
         var stored = new StoredCredentials(Authorization(user), tokenFile, () => Certificate(user));
         return !stored.IsEmpty ? stored
             : user.Section("exec") is { } exec ? new PluginCredentials(new CredentialPlugin(exec, cluster))
-            : user.Section("auth-provider") is { } provider ? new StoredCredentials($"Bearer {IdToken(provider)}", null, static () => null)
+            : user.Section("auth-provider") is { } provider
+                ? new StoredCredentials($"Bearer {IdToken(provider)}", null, static () => null)
             : stored;
     }
 
@@ -36,7 +39,11 @@ internal static class KubeConfigUser
         }
         else if (headers.Count > 0)
         {
-            throw user.InvalidKey("as", "is missing", "Add the key 'as', or remove as-groups, as-uid, and as-user-extra.");
+            throw user.InvalidKey(
+                "as",
+                "is missing",
+                "Add the key 'as', or remove as-groups, as-uid, and as-user-extra."
+            );
         }
 
         return headers;
@@ -55,7 +62,9 @@ internal static class KubeConfigUser
         {
             "REDACTED" => throw user.Redacted("token"),
             { Length: > 0 } token => $"Bearer {OneLine(user, "token", token)}",
-            _ => user.Text("username") is { } name ? $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{name}:{user.Text("password")}"))}" : null,
+            _ => user.Text("username") is { } name
+                ? $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{name}:{user.Text("password")}"))}"
+                : null,
         };
 
     private static ClientCertificate? Certificate(KubeConfigSection user)
@@ -63,12 +72,18 @@ internal static class KubeConfigUser
         try
         {
             return user.Pem("client-certificate") is { } pem
-                ? new ClientCertificate(pem, user.Pem("client-key") ?? throw user.InvalidKey("client-key", "is missing"))
+                ? new ClientCertificate(
+                    pem,
+                    user.Pem("client-key") ?? throw user.InvalidKey("client-key", "is missing")
+                )
                 : null;
         }
         catch (CryptographicException exception)
         {
-            throw user.InvalidKey($"{user.DataOrFile("client-certificate")} and {user.DataOrFile("client-key")}", $"cannot be used: {exception.Message}");
+            throw user.InvalidKey(
+                $"{user.DataOrFile("client-certificate")} and {user.DataOrFile("client-key")}",
+                $"cannot be used: {exception.Message}"
+            );
         }
     }
 
@@ -81,7 +96,8 @@ internal static class KubeConfigUser
             throw provider.InvalidKey(
                 "auth-provider",
                 $"is '{name}', which kubectl and this module do not support",
-                "Get a kubeconfig with a credential plugin, for example gke-gcloud-auth-plugin for GKE or kubelogin for AKS."
+                "Get a kubeconfig with a credential plugin, for example gke-gcloud-auth-plugin for GKE "
+                    + "or kubelogin for AKS."
             );
         }
 
@@ -96,7 +112,9 @@ internal static class KubeConfigUser
         string claims = (token.Split('.').ElementAtOrDefault(1) ?? string.Empty).Replace('-', '+').Replace('_', '/');
         try
         {
-            using var json = JsonDocument.Parse(Convert.FromBase64String(claims.PadRight((claims.Length + 3) / 4 * 4, '=')));
+            using var json = JsonDocument.Parse(
+                Convert.FromBase64String(claims.PadRight((claims.Length + 3) / 4 * 4, '='))
+            );
             return json.RootElement.Number("exp") < DateTimeOffset.UtcNow.ToUnixTimeSeconds();
         }
         catch (Exception exception) when (exception is FormatException or JsonException)
@@ -106,5 +124,7 @@ internal static class KubeConfigUser
     }
 
     private static string OneLine(KubeConfigSection user, string key, string value) =>
-        value.Any(char.IsControl) ? throw user.InvalidKey(key, "contains a line break or another control character") : value;
+        value.Any(char.IsControl)
+            ? throw user.InvalidKey(key, "contains a line break or another control character")
+            : value;
 }

@@ -4,7 +4,9 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ConsulPets.Engine.Kubernetes;
 
-/// <summary>Reads a certificate or a private key as PEM, also if it is stored as DER, which Windows exports by default.</summary>
+/// <summary>
+/// Reads a certificate or a private key as PEM, also if it is stored as DER, which Windows exports by default.
+/// </summary>
 internal static class PemText
 {
     private const byte SequenceTag = 0x30;
@@ -14,7 +16,9 @@ internal static class PemText
     public static string Of(byte[] content)
     {
         using var text = new StreamReader(new MemoryStream(content));
-        return content is [SequenceTag, ..] && LabelOf(content) is { } label ? PemEncoding.WriteString(label, content) : text.ReadToEnd();
+        return content is [SequenceTag, ..] && LabelOf(content) is { } label
+            ? PemEncoding.WriteString(label, content)
+            : text.ReadToEnd();
     }
 
     // A key starts with its version. The next field shows its format: PKCS 1, SEC 1, or PKCS 8.
@@ -39,7 +43,9 @@ internal static class PemText
         }
     }
 
-    /// <summary>Returns each certificate in the same form, because other tools write PEM with other line ends and comments.</summary>
+    /// <summary>
+    /// Returns each certificate in the same form, because other tools write PEM with other line ends and comments.
+    /// </summary>
     public static string[] Split(string pem)
     {
         var all = new X509Certificate2Collection();

@@ -4,8 +4,8 @@ using System.Text.Json;
 namespace ConsulPets.Engine.Kubernetes;
 
 /// <summary>
-/// Keeps the credentials of a plugin until they expire or are rejected. Parallel requests share one run. It outlasts a request that times out, because a person
-/// can be signing in.
+/// Keeps the credentials of a plugin until they expire or are rejected. Parallel requests share one run. It outlasts a
+/// request that times out, because a person can be signing in.
 /// </summary>
 internal sealed class PluginCredentials(CredentialPlugin plugin) : ICredentialSource
 {
@@ -26,7 +26,8 @@ internal sealed class PluginCredentials(CredentialPlugin plugin) : ICredentialSo
             bool isUsable = run switch
             {
                 { IsCompleted: false } => !isRunUnattended || Unattended.Value,
-                { IsCompletedSuccessfully: true } => run.Result.Credentials != rejected && DateTimeOffset.UtcNow < run.Result.RenewAt,
+                { IsCompletedSuccessfully: true } => run.Result.Credentials != rejected
+                    && DateTimeOffset.UtcNow < run.Result.RenewAt,
                 _ => false,
             };
             if (!isUsable)
@@ -60,9 +61,13 @@ internal sealed class PluginCredentials(CredentialPlugin plugin) : ICredentialSo
             DateTimeOffset end = answer.Time("status", "expirationTimestamp") ?? DateTimeOffset.MaxValue;
             end = certificate?.Leaf.NotAfter.ToUniversalTime() is { } notAfter && notAfter < end ? notAfter : end;
 
-            // A plugin with a cache returns the same credentials until they expire. A fixed margin would run it for every request then.
+            // A plugin with a cache returns the same credentials until they expire. A fixed margin would run it for
+            // every request then.
             double margin = Math.Clamp((end - DateTimeOffset.UtcNow).TotalSeconds / 2, 0, MarginSeconds);
-            return new Issued(new ClusterCredentials(token is null ? null : $"Bearer {token}", certificate), end.AddSeconds(-margin));
+            return new Issued(
+                new ClusterCredentials(token is null ? null : $"Bearer {token}", certificate),
+                end.AddSeconds(-margin)
+            );
         }
         catch (JsonException)
         {

@@ -1,8 +1,8 @@
 namespace ConsulPets.Engine.Kubernetes;
 
 /// <summary>
-/// A bearer token in a file that another program refreshes. Each request reads it again, so a new token takes effect at once. If the file cannot be read, for
-/// example while it is replaced, the previous token is used.
+/// A bearer token in a file that another program refreshes. Each request reads it again, so a new token takes effect at
+/// once. If the file cannot be read, for example while it is replaced, the previous token is used.
 /// </summary>
 internal sealed class TokenFile(string path)
 {
@@ -13,7 +13,10 @@ internal sealed class TokenFile(string path)
         try
         {
             string token = (await Task.Run(() => UserFile.ReadText(path), cancellationToken)).Trim();
-            last = token.Length > 0 && !token.Any(char.IsControl) ? token : last ?? throw new IOException($"The token file '{path}' must contain one line.");
+            last =
+                token.Length > 0 && !token.Any(char.IsControl)
+                    ? token
+                    : last ?? throw new IOException($"The token file '{path}' must contain one line.");
         }
         catch (Exception exception) when (last is not null && exception is IOException or UnauthorizedAccessException)
         {

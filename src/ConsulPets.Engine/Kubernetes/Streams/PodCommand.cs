@@ -5,8 +5,8 @@ using System.Text.Json;
 namespace ConsulPets.Engine.Kubernetes;
 
 /// <summary>
-/// Runs a command in a container of a Pod, as <c>kubectl exec</c> does. The account needs the verb <c>get</c> on <c>pods/exec</c>, and since Kubernetes 1.35
-/// also <c>create</c>.
+/// Runs a command in a container of a Pod, as <c>kubectl exec</c> does. The account needs the verb <c>get</c> on
+/// <c>pods/exec</c>, and since Kubernetes 1.35 also <c>create</c>.
 /// </summary>
 internal sealed class PodCommand(KubernetesConnection connection, string namespaceName, string pod, string container)
 {
@@ -18,12 +18,15 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
     public Action? OnOutput { get; init; }
 
     /// <summary>
-    /// What the command reads. The protocol cannot end the input, so the command must know its length. The command must read all of it even if it fails,
-    /// because containerd otherwise never reports its end.
+    /// What the command reads. The protocol cannot end the input, so the command must know its length. The command must
+    /// read all of it even if it fails, because containerd otherwise never reports its end.
     /// </summary>
     public Stream? Input { get; init; }
 
-    /// <summary>How long a command with <see cref="Input"/> can neither read nor write. It can have been killed with unread input.</summary>
+    /// <summary>
+    /// How long a command with <see cref="Input"/> can neither read nor write. It can have been killed with unread
+    /// input.
+    /// </summary>
     public TimeSpan LongestSilence { get; init; } = TimeSpan.FromMinutes(3);
 
     /// <summary>Runs the command, and returns its output.</summary>
@@ -40,12 +43,20 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
     {
         IEnumerable<string> arguments = command.Select(static argument => $"command={Uri.EscapeDataString(argument)}");
         string stdin = Input is null ? string.Empty : "&stdin=true";
-        string query = $"container={Uri.EscapeDataString(container)}{stdin}&stdout=true&stderr=true&{string.Join('&', arguments)}";
+        string query =
+            $"container={Uri.EscapeDataString(container)}{stdin}&stdout=true&stderr=true&{string.Join('&', arguments)}";
         using var errors = new MemoryStream();
         using var status = new MemoryStream();
         try
         {
-            using ClientWebSocket socket = await PodSocket.ConnectAsync(connection, namespaceName, pod, "exec", query, cancellationToken);
+            using ClientWebSocket socket = await PodSocket.ConnectAsync(
+                connection,
+                namespaceName,
+                pod,
+                "exec",
+                query,
+                cancellationToken
+            );
             using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             void OnProgress() => ended.CancelAfter(Input is null ? Timeout.InfiniteTimeSpan : LongestSilence);
             OnProgress();
@@ -54,7 +65,8 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
             {
                 await ReceiveAsync(socket, output, errors, status, OnProgress, ended.Token);
             }
-            catch (Exception exception) when (ended.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+            catch (Exception exception)
+                when (ended.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
             {
                 throw Failed("it has stopped responding", exception);
             }
@@ -84,7 +96,10 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
     // With an exit code, the message of the status only repeats the command, which can be a whole script.
     private static string ProblemOf(JsonElement? status, string errors)
     {
-        string? code = status?.Items("details", "causes").FirstOrDefault(static cause => cause.Text("reason") == "ExitCode").TextOrNull("message");
+        string? code = status
+            ?.Items("details", "causes")
+            .FirstOrDefault(static cause => cause.Text("reason") == "ExitCode")
+            .TextOrNull("message");
         return code switch
         {
             "137" => "it was killed (exit code 137), because the container stopped or ran out of memory",
@@ -94,7 +109,12 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
         };
     }
 
-    private static async Task SendAsync(ClientWebSocket socket, Stream input, Action onProgress, CancellationToken cancellationToken)
+    private static async Task SendAsync(
+        ClientWebSocket socket,
+        Stream input,
+        Action onProgress,
+        CancellationToken cancellationToken
+    )
     {
         // The first byte stays 0, which is the channel of the input.
         byte[] buffer = new byte[32 * 1024];
@@ -102,7 +122,12 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
         {
             while (await input.ReadAsync(buffer.AsMemory(1), cancellationToken) is > 0 and int count)
             {
-                await socket.SendAsync(buffer.AsMemory(0, count + 1), WebSocketMessageType.Binary, endOfMessage: true, cancellationToken);
+                await socket.SendAsync(
+                    buffer.AsMemory(0, count + 1),
+                    WebSocketMessageType.Binary,
+                    endOfMessage: true,
+                    cancellationToken
+                );
                 onProgress();
             }
         }
@@ -118,12 +143,22 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
         }
     }
 
-    private async Task ReceiveAsync(ClientWebSocket socket, Stream output, Stream errors, Stream status, Action onProgress, CancellationToken cancellationToken)
+    private async Task ReceiveAsync(
+        ClientWebSocket socket,
+        Stream output,
+        Stream errors,
+        Stream status,
+        Action onProgress,
+        CancellationToken cancellationToken
+    )
     {
         byte[] buffer = new byte[64 * 1024];
         int channel = -1;
         ValueWebSocketReceiveResult received;
-        while ((received = await socket.ReceiveAsync(buffer.AsMemory(), cancellationToken)).MessageType != WebSocketMessageType.Close)
+        while (
+            (received = await socket.ReceiveAsync(buffer.AsMemory(), cancellationToken)).MessageType
+            != WebSocketMessageType.Close
+        )
         {
             onProgress();
 

@@ -5,8 +5,9 @@ using System.Text;
 namespace ConsulPets.Engine.Kubernetes;
 
 /// <summary>
-/// One connection to a port of a Pod. Each WebSocket message starts with a channel number: 0 for data in both directions, 1 for errors. The first message of
-/// each channel only contains the port (kubernetes, pkg/kubelet/cri/streaming/portforward/websocket.go).
+/// One connection to a port of a Pod. Each WebSocket message starts with a channel number: 0 for data in both
+/// directions, 1 for errors. The first message of each channel only contains the port (kubernetes,
+/// pkg/kubelet/cri/streaming/portforward/websocket.go).
 /// </summary>
 internal sealed class PodPortStream(ClientWebSocket socket, string pod) : Stream
 {
@@ -61,7 +62,10 @@ internal sealed class PodPortStream(ClientWebSocket socket, string pod) : Stream
         return count;
     }
 
-    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    public override async ValueTask WriteAsync(
+        ReadOnlyMemory<byte> buffer,
+        CancellationToken cancellationToken = default
+    )
     {
         byte[] message = ArrayPool<byte>.Shared.Rent(LongestMessage);
         await writing.WaitAsync(cancellationToken);
@@ -72,7 +76,12 @@ internal sealed class PodPortStream(ClientWebSocket socket, string pod) : Stream
             {
                 int count = Math.Min(buffer.Length, LongestMessage - 1);
                 buffer[..count].CopyTo(message.AsMemory(1));
-                await socket.SendAsync(message.AsMemory(0, count + 1), WebSocketMessageType.Binary, endOfMessage: true, cancellationToken);
+                await socket.SendAsync(
+                    message.AsMemory(0, count + 1),
+                    WebSocketMessageType.Binary,
+                    endOfMessage: true,
+                    cancellationToken
+                );
                 buffer = buffer[count..];
             }
         }
@@ -93,9 +102,11 @@ internal sealed class PodPortStream(ClientWebSocket socket, string pod) : Stream
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    public override int Read(byte[] buffer, int offset, int count) => ReadAsync(buffer.AsMemory(offset, count)).AsTask().GetAwaiter().GetResult();
+    public override int Read(byte[] buffer, int offset, int count) =>
+        ReadAsync(buffer.AsMemory(offset, count)).AsTask().GetAwaiter().GetResult();
 
-    public override void Write(byte[] buffer, int offset, int count) => WriteAsync(buffer.AsMemory(offset, count)).AsTask().GetAwaiter().GetResult();
+    public override void Write(byte[] buffer, int offset, int count) =>
+        WriteAsync(buffer.AsMemory(offset, count)).AsTask().GetAwaiter().GetResult();
 
     public override void Flush() { }
 
@@ -150,7 +161,9 @@ internal sealed class PodPortStream(ClientWebSocket socket, string pod) : Stream
 
         if (channel == Problem && from < result.Count)
         {
-            throw new IOException(Unreachable(pod, Encoding.UTF8.GetString(received, from, result.Count - from)).Message);
+            throw new IOException(
+                Unreachable(pod, Encoding.UTF8.GetString(received, from, result.Count - from)).Message
+            );
         }
 
         (start, end) = channel == Data ? (from, result.Count) : (0, 0);

@@ -2,10 +2,16 @@ using System.Net;
 
 namespace ConsulPets.Engine.Kubernetes;
 
-/// <summary>Sends requests to a Pod through the API server's proxy. The account needs rights on <c>pods/proxy</c>.</summary>
-internal sealed class PodProxyHandler(KubernetesConnection connection, string namespaceName, string pod) : HttpMessageHandler
+/// <summary>
+/// Sends requests to a Pod through the API server's proxy. The account needs rights on <c>pods/proxy</c>.
+/// </summary>
+internal sealed class PodProxyHandler(KubernetesConnection connection, string namespaceName, string pod)
+    : HttpMessageHandler
 {
-    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    protected override async Task<HttpResponseMessage> SendAsync(
+        HttpRequestMessage request,
+        CancellationToken cancellationToken
+    )
     {
         HttpResponseMessage response = await connection.SendAsync(request, Timeout.InfiniteTimeSpan, cancellationToken);
         if (response.IsSuccessStatusCode)
@@ -23,14 +29,23 @@ internal sealed class PodProxyHandler(KubernetesConnection connection, string na
         using (response)
         {
             throw response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
-                ? KubernetesErrors.FromStatus(connection, new KubernetesCall(Verb(request.Method), "pods/proxy", namespaceName, pod), response.StatusCode, body)
-                : new HttpRequestException(WasNotSent(response, problem) ? HttpRequestError.ConnectionError : HttpRequestError.Unknown, problem);
+                ? KubernetesErrors.FromStatus(
+                    connection,
+                    new KubernetesCall(Verb(request.Method), "pods/proxy", namespaceName, pod),
+                    response.StatusCode,
+                    body
+                )
+                : new HttpRequestException(
+                    WasNotSent(response, problem) ? HttpRequestError.ConnectionError : HttpRequestError.Unknown,
+                    problem
+                );
         }
     }
 
     // The Pod is missing, has no address yet, or accepts no connection.
     private static bool WasNotSent(HttpResponseMessage response, string problem) =>
-        response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.BadRequest || problem.Contains("dial tcp", StringComparison.Ordinal);
+        response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.BadRequest
+        || problem.Contains("dial tcp", StringComparison.Ordinal);
 
     // The verb that the API server's authorizer requires (k8s.io/apiserver, pkg/endpoints/request/requestinfo.go).
     private static string Verb(HttpMethod method) =>

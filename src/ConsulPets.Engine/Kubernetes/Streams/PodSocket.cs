@@ -4,8 +4,8 @@ using System.Net.WebSockets;
 namespace ConsulPets.Engine.Kubernetes;
 
 /// <summary>
-/// Opens the WebSocket of a port-forward or a command in a Pod. Each of its messages starts with a channel number. Every supported version of Kubernetes serves
-/// this subprotocol.
+/// Opens the WebSocket of a port-forward or a command in a Pod. Each of its messages starts with a channel number.
+/// Every supported version of Kubernetes serves this subprotocol.
 /// </summary>
 internal static class PodSocket
 {
@@ -23,7 +23,9 @@ internal static class PodSocket
         CancellationToken cancellationToken
     )
     {
-        var address = new UriBuilder(new Uri(connection.Server, $"{KubernetesResource.Pods.Path(namespaceName, pod)}/{subresource}?{query}"))
+        var address = new UriBuilder(
+            new Uri(connection.Server, $"{KubernetesResource.Pods.Path(namespaceName, pod)}/{subresource}?{query}")
+        )
         {
             Scheme = connection.Server.Scheme == Uri.UriSchemeHttps ? Uri.UriSchemeWss : Uri.UriSchemeWs,
         };
@@ -31,7 +33,9 @@ internal static class PodSocket
         try
         {
             socket.Options.AddSubProtocol(Protocol);
-            using var invoker = new HttpMessageInvoker(new Upgrade(connection, new KubernetesCall("get", $"pods/{subresource}", namespaceName, pod)));
+            using var invoker = new HttpMessageInvoker(
+                new Upgrade(connection, new KubernetesCall("get", $"pods/{subresource}", namespaceName, pod))
+            );
             await socket.ConnectAsync(address.Uri, invoker, cancellationToken);
             return socket;
         }
@@ -50,7 +54,10 @@ internal static class PodSocket
     // ClientWebSocket would discard the Status object that says why the API server refused the upgrade.
     private sealed class Upgrade(KubernetesConnection connection, KubernetesCall call) : HttpMessageHandler
     {
-        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        protected override async Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request,
+            CancellationToken cancellationToken
+        )
         {
             HttpResponseMessage response = await connection.SendAsync(request, UpgradeTimeout, cancellationToken);
             if (response.StatusCode == HttpStatusCode.SwitchingProtocols)

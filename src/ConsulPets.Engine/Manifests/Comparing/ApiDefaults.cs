@@ -3,10 +3,12 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Engine.Manifests;
 
 /// <summary>
-/// The values that the API server sets for omitted fields. They have not changed since Kubernetes 1.20 (pkg/apis/core/v1/defaults.go,
-/// pkg/apis/apps/v1/defaults.go).
+/// The values that the API server sets for omitted fields. They have not changed since Kubernetes 1.20
+/// (pkg/apis/core/v1/defaults.go, pkg/apis/apps/v1/defaults.go).
 /// </summary>
-/// <remarks><c>managedFields</c> cannot replace this table, because they are reliable only for server-side apply.</remarks>
+/// <remarks>
+/// <c>managedFields</c> cannot replace this table, because they are reliable only for server-side apply.
+/// </remarks>
 internal static class ApiDefaults
 {
     private const string Pod = "spec.template.spec";
@@ -51,8 +53,9 @@ internal static class ApiDefaults
         ("spec.publishNotReadyAddresses", "false"),
     ];
 
-    // Exported manifests keep these. Without a protocol, kubectl merges two ports of the same number (kubernetes/kubernetes#39188). Without a partition, the
-    // controller of Kubernetes 1.20 recreates a deleted Pod from the old template (newVersionedStatefulSetPod).
+    // Exported manifests keep these. Without a protocol, kubectl merges two ports of the same number
+    // (kubernetes/kubernetes#39188). Without a partition, the controller of Kubernetes 1.20 recreates a deleted Pod
+    // from the old template (newVersionedStatefulSetPod).
     private static readonly (string Path, string Value)[] ExportedDefaults =
     [
         ("spec.ports[].protocol", "\"TCP\""),
@@ -67,7 +70,14 @@ internal static class ApiDefaults
     ];
 
     public static bool AreKnown(string kind) =>
-        kind is "StatefulSet" or "DaemonSet" or "Service" or "ConfigMap" or "Secret" or "ServiceAccount" or "PodDisruptionBudget";
+        kind
+            is "StatefulSet"
+                or "DaemonSet"
+                or "Service"
+                or "ConfigMap"
+                or "Secret"
+                or "ServiceAccount"
+                or "PodDisruptionBudget";
 
     /// <summary>Removes fields that have their default value.</summary>
     /// <param name="forComparing">Whether to also remove the defaults that an exported manifest keeps.</param>
@@ -122,7 +132,9 @@ internal static class ApiDefaults
                         ($"{container}.{probe}.httpGet.path", "\"/\""),
                     ]
             ),
-            .. ((string[])["postStart", "preStop"]).Select(hook => ($"{container}.lifecycle.{hook}.httpGet.scheme", "\"HTTP\"")),
+            .. ((string[])["postStart", "preStop"]).Select(hook =>
+                ($"{container}.lifecycle.{hook}.httpGet.scheme", "\"HTTP\"")
+            ),
         ];
 
     private static void Remove(JsonObject item, IEnumerable<(string Path, string Value)> defaults)
@@ -143,12 +155,19 @@ internal static class ApiDefaults
 
     private static void RemovePullPolicies(JsonObject item, bool forComparing)
     {
-        foreach (JsonObject container in item.ObjectsAt($"{Pod}.containers[]").Concat(item.ObjectsAt($"{Pod}.initContainers[]")))
+        foreach (
+            JsonObject container in item.ObjectsAt($"{Pod}.containers[]")
+                .Concat(item.ObjectsAt($"{Pod}.initContainers[]"))
+        )
         {
-            string defaultPolicy = (string?)container["image"] is { } image && ImageReference.Parse(image).IsFloating ? "Always" : "IfNotPresent";
+            string defaultPolicy =
+                (string?)container["image"] is { } image && ImageReference.Parse(image).IsFloating
+                    ? "Always"
+                    : "IfNotPresent";
             if (forComparing)
             {
-                // The default depends on the image. Two objects with different images can have the same policy, so compare explicit values.
+                // The default depends on the image. Two objects with different images can have the same policy, so
+                // compare explicit values.
                 container["imagePullPolicy"] ??= defaultPolicy;
             }
             else if ((string?)container["imagePullPolicy"] == defaultPolicy)
@@ -167,7 +186,8 @@ internal static class ApiDefaults
         }
 
         foreach (
-            JsonObject port in item.ObjectsAt($"{Pod}.containers[].ports[]").Where(static port => JsonNode.DeepEquals(port["hostPort"], port["containerPort"]))
+            JsonObject port in item.ObjectsAt($"{Pod}.containers[].ports[]")
+                .Where(static port => JsonNode.DeepEquals(port["hostPort"], port["containerPort"]))
         )
         {
             port.Remove("hostPort");
@@ -176,7 +196,10 @@ internal static class ApiDefaults
 
     private static void RemoveTargetPorts(JsonObject item)
     {
-        foreach (JsonObject port in item.ObjectsAt("spec.ports[]").Where(static port => JsonNode.DeepEquals(port["targetPort"], port["port"])))
+        foreach (
+            JsonObject port in item.ObjectsAt("spec.ports[]")
+                .Where(static port => JsonNode.DeepEquals(port["targetPort"], port["port"]))
+        )
         {
             port.Remove("targetPort");
         }

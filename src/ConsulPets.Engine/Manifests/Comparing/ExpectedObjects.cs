@@ -5,41 +5,75 @@ using ConsulPets.Manifests;
 namespace ConsulPets.Engine.Manifests;
 
 /// <summary>
-/// The objects that New-ConsulPetSet would create for an existing set. Values that a user can choose are read from the set, so only other changes are
-/// differences.
+/// The objects that New-ConsulPetSet would create for an existing set. Values that a user can choose are read from the
+/// set, so only other changes are differences.
 /// </summary>
 internal static class ExpectedObjects
 {
-    public static IReadOnlyList<(KubernetesResource Resource, JsonObject Desired)> Of(ObservedWorkload workload, PetSetObjects set)
+    public static IReadOnlyList<(KubernetesResource Resource, JsonObject Desired)> Of(
+        ObservedWorkload workload,
+        PetSetObjects set
+    )
     {
         LiveObject? configMap = ConfigMap(set);
         PetSetSpecification specification = Specification(workload, set.Workload.Json, Configuration(configMap));
-        string policyVersion = set.Objects.FirstOrDefault(static item => item.Resource.Kind == "PodDisruptionBudget")?.Resource.Version ?? "v1";
-        return [.. PetSetManifest.Build(specification, policyVersion).Select(item => (item.Resource, KeepUserChanges(item, workload, set, configMap?.Name)))];
+        string policyVersion = set.Objects.FirstOrDefault(static item =>
+            item.Resource.Kind == "PodDisruptionBudget"
+        )?.Resource.Version
+            ?? "v1";
+        return
+        [
+            .. PetSetManifest
+                .Build(specification, policyVersion)
+                .Select(item => (item.Resource, KeepUserChanges(item, workload, set, configMap?.Name))),
+        ];
     }
 
     /// <summary>Returns whether New-ConsulPetSet created the set from parameters, and not from a manifest.</summary>
     public static bool IsFromParameters(ObservedWorkload workload) =>
-        workload.IsOurs && workload.Selector.Split(',').ToHashSet().SetEquals(PetSetLabels.SelectorText(workload.Name).Split(','));
+        workload.IsOurs
+        && workload.Selector.Split(',').ToHashSet().SetEquals(PetSetLabels.SelectorText(workload.Name).Split(','));
 
     public static bool IsClientService(JsonObject item, ObservedWorkload workload) =>
-        (string?)item["kind"] == KubernetesResource.Services.Kind && item.Name() == PetSetManifest.ClientServiceName(workload.Name);
+        (string?)item["kind"] == KubernetesResource.Services.Kind
+        && item.Name() == PetSetManifest.ClientServiceName(workload.Name);
 
     /// <summary>Returns the values of an existing set, for a creation that continues.</summary>
     public static PetSetSpecification SpecificationOf(ObservedWorkload workload, PetSetObjects set)
     {
         string configuration = Configuration(ConfigMap(set));
-        PetSetSpecification specification = Specification(workload, set.Workload.Json, configuration) with { ServerConfigJson = null };
+        PetSetSpecification specification = Specification(workload, set.Workload.Json, configuration) with
+        {
+            ServerConfigJson = null,
+        };
 
         // Without the module's own settings, so that those for another size or datacenter can follow.
-        JsonObject own = MergePatch.Between(JsonNode.Parse(NewServerConfiguration.Build(specification))!.AsObject(), JsonNode.Parse(configuration)!.AsObject());
-        return specification with { ServerConfigJson = own.Count == 0 || configuration == "{}" ? null : own.ToJsonString() };
+        JsonObject own = MergePatch.Between(
+            JsonNode.Parse(NewServerConfiguration.Build(specification))!.AsObject(),
+            JsonNode.Parse(configuration)!.AsObject()
+        );
+        return specification with
+        {
+            ServerConfigJson = own.Count == 0 || configuration == "{}" ? null : own.ToJsonString(),
+        };
     }
 
     /// <summary>Checks the value of -ServerConfig against the settings that an existing set controls.</summary>
-    public static void CheckSettings(ObservedWorkload workload, string current, string settings, Action<string>? onRemark)
+    public static void CheckSettings(
+        ObservedWorkload workload,
+        string current,
+        string settings,
+        Action<string>? onRemark
+    )
     {
-        foreach (string remark in NewServerConfiguration.CheckControlled(current, settings, workload.Replicas, IsFromParameters(workload)))
+        foreach (
+            string remark in NewServerConfiguration.CheckControlled(
+                current,
+                settings,
+                workload.Replicas,
+                IsFromParameters(workload)
+            )
+        )
         {
             onRemark?.Invoke(remark);
         }
@@ -47,9 +81,12 @@ internal static class ExpectedObjects
 
     /// <summary>Returns the ConfigMap with the servers' configuration; null if the module does not manage it.</summary>
     public static LiveObject? ConfigMap(PetSetObjects set) =>
-        set.Objects.FirstOrDefault(static item => item.Resource.Kind == "ConfigMap" && item.Json.Map("data").ContainsKey(ServerConfigMaps.File));
+        set.Objects.FirstOrDefault(static item =>
+            item.Resource.Kind == "ConfigMap" && item.Json.Map("data").ContainsKey(ServerConfigMaps.File)
+        );
 
-    private static string Configuration(LiveObject? configMap) => configMap?.Json.Map("data")[ServerConfigMaps.File] ?? "{}";
+    private static string Configuration(LiveObject? configMap) =>
+        configMap?.Json.Map("data")[ServerConfigMaps.File] ?? "{}";
 
     private static PetSetSpecification Specification(ObservedWorkload workload, JsonElement item, string configuration)
     {
@@ -64,7 +101,9 @@ internal static class ExpectedObjects
             Namespace = workload.Namespace,
             Kind = workload.Kind,
             Replicas = BootstrapSettings.Read(configuration) ?? workload.Replicas,
-            Template = PodTemplateEditor.Read(PodTemplate.SetServiceLabel(JsonObject.Create(item.Template())!, isPresent: false)),
+            Template = PodTemplateEditor.Read(
+                PodTemplate.SetServiceLabel(JsonObject.Create(item.Template())!, isPresent: false)
+            ),
             Datacenter = ServerConfiguration.Datacenter(configuration),
             Ephemeral = claim.ValueKind == JsonValueKind.Undefined,
             StorageSize = claim.Text("spec", "resources", "requests", "storage"),
@@ -76,16 +115,24 @@ internal static class ExpectedObjects
                 workload.TokenSecret is not null
             ),
             ReadyWhenVoting = ConsulContainer.IsReadyWhenVoting(container),
-            PrefersZones = PlacementReader.Placement(item).Rules.Any(static rule => rule.TopologyKey == PlacementRules.Zone),
+            PrefersZones = PlacementReader
+                .Placement(item)
+                .Rules.Any(static rule => rule.TopologyKey == PlacementRules.Zone),
             HasGuard = item.Template().Annotations().ContainsKey(ServerStart.Annotation),
             HasOverlay = SettingsOverlay.IsIn(pod),
             HasServiceLabel = item.Template().Labels().ContainsKey(ServiceLabel.Name),
             License = ServerLicense.Of(container),
-            HasAssignedUser = pod.Is("securityContext", "runAsNonRoot") && pod.Find("securityContext", "runAsUser") is null,
+            HasAssignedUser =
+                pod.Is("securityContext", "runAsNonRoot") && pod.Find("securityContext", "runAsUser") is null,
         };
     }
 
-    private static JsonObject KeepUserChanges(ManifestObject item, ObservedWorkload workload, PetSetObjects set, string? configMap)
+    private static JsonObject KeepUserChanges(
+        ManifestObject item,
+        ObservedWorkload workload,
+        PetSetObjects set,
+        string? configMap
+    )
     {
         JsonObject desired = item.Json;
         JsonNode metadata = desired["metadata"]!;
@@ -106,7 +153,10 @@ internal static class ExpectedObjects
         metadata["labels"] = PetSetLabels.Json(labels);
 
         // An export for Git adds this label.
-        if (IsClientService(desired, workload) && live?.Json.TextOrNull("spec", "selector", ServiceLabel.Name) == ServiceLabel.Inside)
+        if (
+            IsClientService(desired, workload)
+            && live?.Json.TextOrNull("spec", "selector", ServiceLabel.Name) == ServiceLabel.Inside
+        )
         {
             desired["spec"]!["selector"]![ServiceLabel.Name] = ServiceLabel.Inside;
         }
@@ -132,12 +182,16 @@ internal static class ExpectedObjects
         ReadinessProbe.MatchAge(desired.ObjectsAt("spec.template.spec.containers[].readinessProbe").Single(), probe);
 
         // Before 0.5, a template kept the default ports whatever the settings were.
-        ServerPorts.CopyDefaults(JsonObject.Create(set.Workload.Json.Template())!, desired["spec"]!["template"]!.AsObject());
+        ServerPorts.CopyDefaults(
+            JsonObject.Create(set.Workload.Json.Template())!,
+            desired["spec"]!["template"]!.AsObject()
+        );
         if (configMap is not null)
         {
-            desired.ObjectsAt("spec.template.spec.volumes[]").Single(static volume => (string?)volume["name"] == PetSetVolumes.ConfigVolume)["configMap"]![
-                "name"
-            ] = configMap;
+            desired
+                .ObjectsAt("spec.template.spec.volumes[]")
+                .Single(static volume => (string?)volume["name"] == PetSetVolumes.ConfigVolume)["configMap"]!["name"] =
+                configMap;
         }
 
         return desired;

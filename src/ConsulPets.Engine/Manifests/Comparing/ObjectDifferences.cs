@@ -26,9 +26,20 @@ internal static class ObjectDifferences
 
         // The defaults of other kinds are unknown, so compare only the fields that the manifest contains.
         return FieldDifference
-            .Between(ObjectNormalizer.Normalize(resource, existing, forComparing: true), ObjectNormalizer.Normalize(resource, desired, forComparing: true))
-            .Where(field => (field.Desired is not null || ApiDefaults.AreKnown(resource.Kind)) && !IsToolMetadata(field, set.Name))
-            .Select(field => Difference(field.Path, Text(resource, field.Path, field.Live), Text(resource, field.Path, field.Desired)));
+            .Between(
+                ObjectNormalizer.Normalize(resource, existing, forComparing: true),
+                ObjectNormalizer.Normalize(resource, desired, forComparing: true)
+            )
+            .Where(field =>
+                (field.Desired is not null || ApiDefaults.AreKnown(resource.Kind)) && !IsToolMetadata(field, set.Name)
+            )
+            .Select(field =>
+                Difference(
+                    field.Path,
+                    Text(resource, field.Path, field.Live),
+                    Text(resource, field.Path, field.Desired)
+                )
+            );
 
         ConsulPetSetDifference Difference(string path, string? liveValue, string? desiredValue) =>
             new()
@@ -51,11 +62,16 @@ internal static class ObjectDifferences
             return false;
         }
 
-        string key = field.Path.Split('\'') is [_, { } quoted, ..] ? quoted : field.Path[(field.Path.LastIndexOf('.') + 1)..];
+        string key = field.Path.Split('\'') is [_, { } quoted, ..]
+            ? quoted
+            : field.Path[(field.Path.LastIndexOf('.') + 1)..];
         string? value = field.Live?.ToString();
         return ManagingTool.IsTrackingMetadata(key, value)
             || key.StartsWith("consulpets.io/", StringComparison.Ordinal)
-            || (field.Path.StartsWith("metadata.", StringComparison.Ordinal) && PetSetLabels.All(set).GetValueOrDefault(key) == value);
+            || (
+                field.Path.StartsWith("metadata.", StringComparison.Ordinal)
+                && PetSetLabels.All(set).GetValueOrDefault(key) == value
+            );
     }
 
     private static string? Text(KubernetesResource resource, string path, JsonNode? value)
@@ -70,7 +86,10 @@ internal static class ObjectDifferences
             return "(secret)";
         }
 
-        string text = value.GetValueKind() == JsonValueKind.String ? value.GetValue<string>() : value.ToJsonString(JsonObjects.Readable);
+        string text =
+            value.GetValueKind() == JsonValueKind.String
+                ? value.GetValue<string>()
+                : value.ToJsonString(JsonObjects.Readable);
         return text.Length <= MaxValueLength ? text : text[..(MaxValueLength - 1)] + "…";
     }
 }

@@ -4,7 +4,10 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>Turns an object from the cluster into a manifest: without namespace, status, defaults, and other tools' metadata, in a stable order.</summary>
+/// <summary>
+/// Turns an object from the cluster into a manifest: without namespace, status, defaults, and other tools' metadata, in
+/// a stable order.
+/// </summary>
 internal static class ObjectNormalizer
 {
     // The admission of GKE Autopilot records its adjustments under this prefix.
@@ -27,7 +30,16 @@ internal static class ObjectNormalizer
     ];
 
     // In these maps, an empty string is a value.
-    private static readonly string[] UserMaps = ["data", "stringData", "binaryData", "labels", "annotations", "matchLabels", "nodeSelector"];
+    private static readonly string[] UserMaps =
+    [
+        "data",
+        "stringData",
+        "binaryData",
+        "labels",
+        "annotations",
+        "matchLabels",
+        "nodeSelector",
+    ];
 
     // For these fields, false and missing have different meanings.
     private static readonly string[] DefaultsToTrue =
@@ -54,7 +66,9 @@ internal static class ObjectNormalizer
         JsonObject item = original.DeepClone().AsObject();
         item["apiVersion"] = resource.ApiVersion;
         item["kind"] = resource.Kind;
-        string? managedFields = item["metadata"]?["resourceVersion"] is null ? null : $"{item["metadata"]!["managedFields"]?.ToJsonString()}";
+        string? managedFields = item["metadata"]?["resourceVersion"] is null
+            ? null
+            : $"{item["metadata"]!["managedFields"]?.ToJsonString()}";
         item["metadata"] = Metadata(item["metadata"] as JsonObject, forComparing);
         item.Remove("status");
         switch (resource.Kind)
@@ -139,7 +153,9 @@ internal static class ObjectNormalizer
                 .. (original?[part] as JsonObject ?? [])
                     .Where(entry => !ToolAnnotations.Contains(entry.Key))
                     .Where(static entry => !entry.Key.StartsWith(GkeAutopilotPrefix, StringComparison.Ordinal))
-                    .Where(entry => keepTracking || !ManagingTool.IsTrackingMetadata(entry.Key, entry.Value?.ToString()))
+                    .Where(entry =>
+                        keepTracking || !ManagingTool.IsTrackingMetadata(entry.Key, entry.Value?.ToString())
+                    )
                     .Select(static entry => KeyValuePair.Create(entry.Key, entry.Value?.DeepClone())),
             ];
             if (kept.Length > 0)
@@ -151,11 +167,13 @@ internal static class ObjectNormalizer
         return metadata;
     }
 
-    // Removes the addresses and node ports that the cluster allocated. If a user requested them, managedFields contains them, because the cluster allocates
-    // after it records the fields (kubernetes, pkg/registry/core/service/storage). A manifest has no managedFields, and all its fields are requested.
+    // Removes the addresses and node ports that the cluster allocated. If a user requested them, managedFields contains
+    // them, because the cluster allocates after it records the fields (kubernetes, pkg/registry/core/service/storage).
+    // A manifest has no managedFields, and all its fields are requested.
     private static void RemoveAllocated(JsonObject spec, string? managedFields)
     {
-        bool IsAllocated(string field) => managedFields is not null && !managedFields.Contains($"\"f:{field}\"", StringComparison.Ordinal);
+        bool IsAllocated(string field) =>
+            managedFields is not null && !managedFields.Contains($"\"f:{field}\"", StringComparison.Ordinal);
         if ((string?)spec["clusterIP"] != "None" && IsAllocated("clusterIP"))
         {
             spec.Remove("clusterIP");
@@ -198,7 +216,12 @@ internal static class ObjectNormalizer
     {
         bool isStatefulSet = (string?)item["kind"] == "StatefulSet";
         PetSetKind kind = isStatefulSet ? PetSetKind.StatefulSet : PetSetKind.DaemonSet;
-        var state = OperationAnnotation.Read<OperationState>(OperationAnnotation.Name, operation, kind, $"{item["metadata"]!["name"]}");
+        var state = OperationAnnotation.Read<OperationState>(
+            OperationAnnotation.Name,
+            operation,
+            kind,
+            $"{item["metadata"]!["name"]}"
+        );
         if ((state?.Replaced ?? state) is not { TemplateHash: not null } update)
         {
             return;
@@ -218,7 +241,9 @@ internal static class ObjectNormalizer
         {
             JsonObject map => new JsonObject(
                 map.Where(static entry => entry.Value is not null)
-                    .OrderBy(static entry => Array.IndexOf(First, entry.Key) is >= 0 and int index ? index : First.Length)
+                    .OrderBy(static entry =>
+                        Array.IndexOf(First, entry.Key) is >= 0 and int index ? index : First.Length
+                    )
                     .ThenBy(static entry => entry.Key, StringComparer.Ordinal)
                     .Select(static entry => KeyValuePair.Create(entry.Key, Sort(entry.Value)))
             ),

@@ -7,14 +7,18 @@ namespace ConsulPets.Engine.Manifests;
 /// <param name="Original">The object before its conversion; null if unknown.</param>
 internal sealed record DesiredObject(JsonObject Converted, JsonObject? Original);
 
-/// <summary>Compares a set with its manifest, and its servers with their configuration. It only reads, and uses no dry runs.</summary>
+/// <summary>
+/// Compares a set with its manifest, and its servers with their configuration. It only reads, and uses no dry runs.
+/// </summary>
 internal sealed class PetSetComparer(ClusterConnection cluster)
 {
     /// <summary>Receives a message for each part that could not be compared.</summary>
     public Action<string>? OnSkipped { get; init; }
 
     /// <param name="manifest">The manifest's objects. Objects that only the cluster has are not compared.</param>
-    /// <exception cref="ConsulPetsException">PetSetNotInManifest, ManifestNamespaceMismatch, ManifestKindNotServed.</exception>
+    /// <exception cref="ConsulPetsException">
+    /// PetSetNotInManifest, ManifestNamespaceMismatch, ManifestKindNotServed.
+    /// </exception>
     public async Task<IReadOnlyList<ConsulPetSetDifference>> CompareWithManifestAsync(
         ObservedWorkload workload,
         IReadOnlyList<DesiredObject> manifest,
@@ -22,7 +26,12 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
     )
     {
         manifest = Rename([.. manifest.Where(static item => HelmHooks.IsInstalled(item.Converted))], workload);
-        if (!manifest.Any(item => (string?)item.Converted["kind"] == $"{workload.Kind}" && (string?)item.Converted["metadata"]?["name"] == workload.Name))
+        if (
+            !manifest.Any(item =>
+                (string?)item.Converted["kind"] == $"{workload.Kind}"
+                && (string?)item.Converted["metadata"]?["name"] == workload.Name
+            )
+        )
         {
             throw new ConsulPetsException(
                 ErrorId.PetSetNotInManifest,
@@ -32,18 +41,31 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
             );
         }
 
-        PetSetObjects set = await new PetSetObjectReader(cluster).ReadAsync(workload, withSecrets: false, cancellationToken);
+        PetSetObjects set = await new PetSetObjectReader(cluster).ReadAsync(
+            workload,
+            withSecrets: false,
+            cancellationToken
+        );
         var differences = new List<ConsulPetSetDifference>();
         foreach ((JsonObject desired, JsonObject? original) in manifest)
         {
             PreparedManifest.CheckNamespace(desired, workload.Namespace);
-            KubernetesResource resource = await cluster.Api.ResourceAsync((string)desired["apiVersion"]!, (string)desired["kind"]!, cancellationToken);
+            KubernetesResource resource = await cluster.Api.ResourceAsync(
+                (string)desired["apiVersion"]!,
+                (string)desired["kind"]!,
+                cancellationToken
+            );
             string name = desired.Name();
             JsonElement? live;
             try
             {
                 live = set.Find(resource.Kind, name)?.Json
-                    ?? await cluster.Api.FindAsync(resource, resource.IsNamespaced ? workload.Namespace : null, name, cancellationToken);
+                    ?? await cluster.Api.FindAsync(
+                        resource,
+                        resource.IsNamespaced ? workload.Namespace : null,
+                        name,
+                        cancellationToken
+                    );
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
             {
@@ -51,12 +73,22 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
                 continue;
             }
 
-            ConsulPetSetDifference[] found = [.. ObjectDifferences.Between((workload.Namespace, workload.Name), resource, live, desired)];
+            ConsulPetSetDifference[] found =
+            [
+                .. ObjectDifferences.Between((workload.Namespace, workload.Name), resource, live, desired),
+            ];
 
             // If the manifest was applied with kubectl, the set matches the original and not the improved object.
-            if (found.Length > 0 && original is not null && JsonNode.DeepEquals(original["apiVersion"], desired["apiVersion"]))
+            if (
+                found.Length > 0
+                && original is not null
+                && JsonNode.DeepEquals(original["apiVersion"], desired["apiVersion"])
+            )
             {
-                ConsulPetSetDifference[] others = [.. ObjectDifferences.Between((workload.Namespace, workload.Name), resource, live, original)];
+                ConsulPetSetDifference[] others =
+                [
+                    .. ObjectDifferences.Between((workload.Namespace, workload.Name), resource, live, original),
+                ];
                 found = others.Length < found.Length ? others : found;
             }
 
@@ -72,15 +104,26 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
     }
 
     /// <summary>Compares a set of New-ConsulPetSet with the objects that this version would create.</summary>
-    public async Task<IReadOnlyList<ConsulPetSetDifference>> CompareWithDefaultsAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<ConsulPetSetDifference>> CompareWithDefaultsAsync(
+        ObservedWorkload workload,
+        CancellationToken cancellationToken
+    )
     {
-        PetSetObjects set = await new PetSetObjectReader(cluster).ReadAsync(workload, withSecrets: false, cancellationToken);
+        PetSetObjects set = await new PetSetObjectReader(cluster).ReadAsync(
+            workload,
+            withSecrets: false,
+            cancellationToken
+        );
         if (!ExpectedObjects.IsFromParameters(workload))
         {
             throw new ConsulPetsException(
                 ErrorId.PetSetNotManaged,
-                $"Cannot compare '{workload.FullName}' without a manifest, because New-ConsulPetSet did not create it from parameters.",
-                Advice.Run("To compare it with its manifest", $"Compare-ConsulPetSet {workload.Name} -Manifest {workload.Name}.yaml"),
+                $"Cannot compare '{workload.FullName}' without a manifest, "
+                    + "because New-ConsulPetSet did not create it from parameters.",
+                Advice.Run(
+                    "To compare it with its manifest",
+                    $"Compare-ConsulPetSet {workload.Name} -Manifest {workload.Name}.yaml"
+                ),
                 workload.FullName
             );
         }
@@ -116,7 +159,14 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
             if (await new AbandonedSelector(cluster, workload).IsInAsync(service.Name, cancellationToken))
             {
                 JsonObject normal = JsonObject.Create(ServiceSelectors.Restored(service.Json))!;
-                differences.AddRange(ObjectDifferences.Between((workload.Namespace, workload.Name), service.Resource, service.Json, normal));
+                differences.AddRange(
+                    ObjectDifferences.Between(
+                        (workload.Namespace, workload.Name),
+                        service.Resource,
+                        service.Json,
+                        normal
+                    )
+                );
             }
         }
 
@@ -148,13 +198,20 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        PetSetObservation observation = await cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), cancellationToken);
+        PetSetObservation observation = await cluster.Observer.ObserveAsync(
+            workload,
+            new ConsulQuestions(ToleratesRefusal: true),
+            cancellationToken
+        );
         if (workload.Replicas == 0)
         {
             return [];
         }
 
-        if (observation.Consul is not { HasLeader: true } consul || observation.Pods.FirstOrDefault(pod => pod.Name == consul.AnsweredBy) is not { } pod)
+        if (
+            observation.Consul is not { HasLeader: true } consul
+            || observation.Pods.FirstOrDefault(pod => pod.Name == consul.AnsweredBy) is not { } pod
+        )
         {
             OnSkipped?.Invoke($"Cannot compare the settings of Consul, because '{workload.FullName}' has no leader.");
             return [];
@@ -162,14 +219,19 @@ internal sealed class PetSetComparer(ClusterConnection cluster)
 
         ConsulPetSetDifference[] versions = [.. ConsulSettingDifferences.Versions(observation)];
         IEnumerable<LiveObject> configMaps = set.Objects.Where(static item => item.Resource.Kind == "ConfigMap");
-        if (ServerConfiguration.Autopilot([.. configMaps.SelectMany(static item => item.Json.Map("data").Values)]) is not { } configured)
+        if (
+            ServerConfiguration.Autopilot([.. configMaps.SelectMany(static item => item.Json.Map("data").Values)])
+            is not { } configured
+        )
         {
             return versions;
         }
 
         try
         {
-            AutopilotConfiguration live = await cluster.Agent(workload, pod).AutopilotConfigurationAsync(stale: false, cancellationToken);
+            AutopilotConfiguration live = await cluster
+                .Agent(workload, pod)
+                .AutopilotConfigurationAsync(stale: false, cancellationToken);
             return [.. versions, .. ConsulSettingDifferences.Autopilot(observation, live, configured)];
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)

@@ -1,6 +1,8 @@
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>Converts beta versions of the kinds that accompany a set (kubernetes.io/docs/reference/using-api/deprecation-guide).</summary>
+/// <summary>
+/// Converts beta versions of the kinds that accompany a set (kubernetes.io/docs/reference/using-api/deprecation-guide).
+/// </summary>
 internal static class ApiVersionRules
 {
     public static void Convert(EditableObject item)
@@ -13,8 +15,14 @@ internal static class ApiVersionRules
         const string Rewrite = "Rewrite the object for v1, which has other fields";
         (string? current, string? advice) = (group, item.Kind) switch
         {
-            ("policy", "PodDisruptionBudget") when HasEmptySelector(item) => (null, "Add a selector, because an empty one selects all Pods in policy/v1"),
-            ("policy", "PodDisruptionBudget") or ("batch", "CronJob") or ("rbac.authorization.k8s.io", _) => (group, null),
+            ("policy", "PodDisruptionBudget") when HasEmptySelector(item) => (
+                null,
+                "Add a selector, because an empty one selects all Pods in policy/v1"
+            ),
+            ("policy", "PodDisruptionBudget") or ("batch", "CronJob") or ("rbac.authorization.k8s.io", _) => (
+                group,
+                null
+            ),
             ("scheduling.k8s.io", "PriorityClass") or ("storage.k8s.io", "StorageClass") => (group, null),
             ("apps" or "extensions", "Deployment" or "ReplicaSet") => ("apps", null),
             ("extensions", "NetworkPolicy") => ("networking.k8s.io", null),
@@ -41,5 +49,6 @@ internal static class ApiVersionRules
     }
 
     private static bool HasEmptySelector(EditableObject item) =>
-        item.Json.Map("spec", "selector", "matchLabels").Count == 0 && !item.Json.Items("spec", "selector", "matchExpressions").Any();
+        item.Json.Map("spec", "selector", "matchLabels").Count == 0
+        && !item.Json.Items("spec", "selector", "matchExpressions").Any();
 }

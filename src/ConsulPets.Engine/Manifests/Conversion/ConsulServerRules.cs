@@ -2,7 +2,9 @@ using System.Text.Json;
 
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>Corrects settings in old manifests with which a Consul server does not work, or loses its data or identity.</summary>
+/// <summary>
+/// Corrects settings in old manifests with which a Consul server does not work, or loses its data or identity.
+/// </summary>
 internal static class ConsulServerRules
 {
     private const int SecondsToLeave = 30;
@@ -11,7 +13,15 @@ internal static class ConsulServerRules
     // The 2016 article's example uses one of these.
     private static readonly string[] PublicResolvers = ["8.8.8.8", "8.8.4.4", "1.1.1.1", "1.0.0.1", "9.9.9.9"];
 
-    private static readonly string[] UsualDataFolders = ["/data", PetSetVolumes.DataFolder, "/consul-data", "/var/consul", "/var/lib/consul", "/opt/consul"];
+    private static readonly string[] UsualDataFolders =
+    [
+        "/data",
+        PetSetVolumes.DataFolder,
+        "/consul-data",
+        "/var/consul",
+        "/var/lib/consul",
+        "/opt/consul",
+    ];
 
     /// <param name="index">The index of the container that runs the server.</param>
     /// <param name="configMaps">The ConfigMaps in the manifest that the workload uses.</param>
@@ -25,7 +35,10 @@ internal static class ConsulServerRules
         CheckImage(item, container, path);
         RemovePublicResolvers(item, container, path);
         RemoveHostCertificates(item, podSpec, container, path);
-        string? folder = DataFolder.Of(item.Json.PodSpec().Items("containers").ElementAt(index), configMaps.SelectMany(static map => map.Map("data").Values));
+        string? folder = DataFolder.Of(
+            item.Json.PodSpec().Items("containers").ElementAt(index),
+            configMaps.SelectMany(static map => map.Map("data").Values)
+        );
         CorrectDataVolume(item, podSpec, container, path, folder);
         CheckBootstrapExpect(item, container, path, index);
     }
@@ -38,7 +51,8 @@ internal static class ConsulServerRules
                 scalar,
                 "spec.template.spec.terminationGracePeriodSeconds",
                 SecondsToLeave,
-                "with 0, the server cannot leave the cluster, and the next Pod of the same name can start while the old one still runs"
+                "with 0, the server cannot leave the cluster, and the next Pod of the same name can start "
+                    + "while the old one still runs"
             );
         }
     }
@@ -51,7 +65,8 @@ internal static class ConsulServerRules
                 scalar,
                 $"{path}.imagePullPolicy",
                 "IfNotPresent",
-                "with Always, a server cannot restart while the registry is unavailable, and can restart with another version"
+                "with Always, a server cannot restart while the registry is unavailable, "
+                    + "and can restart with another version"
             );
         }
     }
@@ -63,13 +78,23 @@ internal static class ConsulServerRules
             return;
         }
 
-        if (image.Text.Split(':')[0] is "consul" or "docker.io/consul" or "library/consul" or "docker.io/library/consul")
+        if (
+            image.Text.Split(':')[0] is "consul" or "docker.io/consul" or "library/consul" or "docker.io/library/consul"
+        )
         {
-            item.Warn(image, $"{path}.image", $"the image '{image.Text}' has no new versions since 1.15, so use hashicorp/consul with a version");
+            item.Warn(
+                image,
+                $"{path}.image",
+                $"the image '{image.Text}' has no new versions since 1.15, so use hashicorp/consul with a version"
+            );
         }
         else if (ImageReference.Parse(image.Text).IsFloating)
         {
-            item.Warn(image, $"{path}.image", $"the image '{image.Text}' has no version, so servers can restart with different versions");
+            item.Warn(
+                image,
+                $"{path}.image",
+                $"the image '{image.Text}' has no version, so servers can restart with different versions"
+            );
         }
     }
 
@@ -81,7 +106,8 @@ internal static class ConsulServerRules
         }
 
         const string Reason =
-            "a public DNS server cannot resolve names of the cluster, and many clusters block it. If you need a recursor, add your own to the configuration";
+            "a public DNS server cannot resolve names of the cluster, and many clusters block it. "
+            + "If you need a recursor, add your own to the configuration";
         for (int index = 0; index < arguments.Items.Count; index++)
         {
             string text = Text(arguments.Items[index]);
@@ -89,7 +115,11 @@ internal static class ConsulServerRules
             {
                 item.Remove(arguments, index, $"{path}.args", Reason);
             }
-            else if (text is "-recursor" or "--recursor" && index + 1 < arguments.Items.Count && PublicResolvers.Contains(Text(arguments.Items[index + 1])))
+            else if (
+                text is "-recursor" or "--recursor"
+                && index + 1 < arguments.Items.Count
+                && PublicResolvers.Contains(Text(arguments.Items[index + 1]))
+            )
             {
                 item.Remove(arguments, index, $"{path}.args", Reason);
                 item.Remove(arguments, ++index, $"{path}.args", "the value of -recursor");
@@ -97,7 +127,12 @@ internal static class ConsulServerRules
         }
     }
 
-    private static void RemoveHostCertificates(EditableObject item, ManifestMap podSpec, ManifestMap container, string path)
+    private static void RemoveHostCertificates(
+        EditableObject item,
+        ManifestMap podSpec,
+        ManifestMap container,
+        string path
+    )
     {
         ManifestMap[] mounts = item.Maps(container, "volumeMounts");
         ManifestMap[] volumes = item.Maps(podSpec, "volumes");
@@ -105,7 +140,11 @@ internal static class ConsulServerRules
         {
             string? name = item.Text(mounts[index], "name");
             int volume = Array.FindIndex(volumes, volume => item.Text(volume, "name") == name);
-            if (item.Text(mounts[index], "mountPath")?.TrimEnd('/') != SystemCertificates || volume < 0 || item.Map(volumes[volume], "hostPath") is null)
+            if (
+                item.Text(mounts[index], "mountPath")?.TrimEnd('/') != SystemCertificates
+                || volume < 0
+                || item.Map(volumes[volume], "hostPath") is null
+            )
             {
                 continue;
             }
@@ -122,7 +161,8 @@ internal static class ConsulServerRules
                     item.List(podSpec, "volumes")!,
                     volume,
                     "spec.template.spec.volumes",
-                    "no container mounts the volume now, and clusters with Pod security standards reject hostPath volumes"
+                    "no container mounts the volume now, and clusters with Pod security standards "
+                        + "reject hostPath volumes"
                 );
             }
         }
@@ -134,7 +174,13 @@ internal static class ConsulServerRules
             .SelectMany(static container => container.Items("volumeMounts"))
             .Select(static mount => mount.Text("name"));
 
-    private static void CorrectDataVolume(EditableObject item, ManifestMap podSpec, ManifestMap container, string path, string? folder)
+    private static void CorrectDataVolume(
+        EditableObject item,
+        ManifestMap podSpec,
+        ManifestMap container,
+        string path,
+        string? folder
+    )
     {
         ManifestMap[] mounts = item.Maps(container, "volumeMounts");
         if (folder is null)
@@ -142,12 +188,16 @@ internal static class ConsulServerRules
             item.Warn(
                 container.Entries[0].Key,
                 $"{path}.volumeMounts",
-                "the manifest does not show where Consul stores its data, so check that a volume is mounted at the folder in its setting 'data_dir'"
+                "the manifest does not show where Consul stores its data, so check that a volume is mounted at "
+                    + "the folder in its setting 'data_dir'"
             );
             return;
         }
 
-        if (Array.Find(mounts, mount => DataFolder.IsIn(folder, item.Text(mount, "mountPath") ?? string.Empty)) is { } current)
+        if (
+            Array.Find(mounts, mount => DataFolder.IsIn(folder, item.Text(mount, "mountPath") ?? string.Empty)) is
+            { } current
+        )
         {
             CheckDataVolume(item, podSpec, current);
             return;
@@ -155,11 +205,18 @@ internal static class ConsulServerRules
 
         int[] candidates =
         [
-            .. Enumerable.Range(0, mounts.Length).Where(index => UsualDataFolders.Contains(item.Text(mounts[index], "mountPath")?.TrimEnd('/'))),
+            .. Enumerable
+                .Range(0, mounts.Length)
+                .Where(index => UsualDataFolders.Contains(item.Text(mounts[index], "mountPath")?.TrimEnd('/'))),
         ];
         if (candidates is [int data] && item.Scalar(mounts[data], "mountPath") is { } mountPath)
         {
-            item.Change(mountPath, FormattableString.Invariant($"{path}.volumeMounts[{data}].mountPath"), folder, "Consul stores its data in this folder");
+            item.Change(
+                mountPath,
+                FormattableString.Invariant($"{path}.volumeMounts[{data}].mountPath"),
+                folder,
+                "Consul stores its data in this folder"
+            );
             CheckDataVolume(item, podSpec, mounts[data]);
         }
         else
@@ -167,7 +224,8 @@ internal static class ConsulServerRules
             item.Warn(
                 container.Entries[0].Key,
                 $"{path}.volumeMounts",
-                $"no volume is mounted at {folder}, where Consul stores its data, so a restart of the container deletes the data"
+                $"no volume is mounted at {folder}, where Consul stores its data, "
+                    + "so a restart of the container deletes the data"
             );
         }
     }

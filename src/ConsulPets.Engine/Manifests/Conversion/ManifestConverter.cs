@@ -5,12 +5,18 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Engine.Manifests;
 
 /// <param name="Text">The original text with the changes.</param>
-/// <param name="Written">The objects before the conversion, in the same order. Null for an object that has not changed.</param>
-internal sealed record ConvertedManifest(string Text, IReadOnlyList<ConsulPetManifest> Manifests, IReadOnlyList<JsonElement?> Written);
+/// <param name="Written">
+/// The objects before the conversion, in the same order. Null for an object that has not changed.
+/// </param>
+internal sealed record ConvertedManifest(
+    string Text,
+    IReadOnlyList<ConsulPetManifest> Manifests,
+    IReadOnlyList<JsonElement?> Written
+);
 
 /// <summary>
-/// Converts old manifests for current versions of Kubernetes. It edits the text and reads the objects from the result, so that both are equal. A second
-/// conversion changes nothing.
+/// Converts old manifests for current versions of Kubernetes. It edits the text and reads the objects from the result,
+/// so that both are equal. A second conversion changes nothing.
 /// </summary>
 internal static class ManifestConverter
 {
@@ -29,7 +35,9 @@ internal static class ManifestConverter
         "deletionGracePeriodSeconds",
     ];
 
-    /// <exception cref="ConsulPetsException">ManifestInvalid, ManifestNotRendered, ManifestNotConvertible, ManifestTooLarge.</exception>
+    /// <exception cref="ConsulPetsException">
+    /// ManifestInvalid, ManifestNotRendered, ManifestNotConvertible, ManifestTooLarge.
+    /// </exception>
     public static ConvertedManifest Convert(string text, string? path)
     {
         var errors = new ManifestErrors(path ?? ManifestErrors.Input, text);
@@ -47,7 +55,11 @@ internal static class ManifestConverter
     public static IReadOnlyList<JsonObject> Read(string text, string? path)
     {
         var errors = new ManifestErrors(path ?? ManifestErrors.Input);
-        return [.. Elements(ManifestLists.Normalize(text.TrimStart(ByteOrderMark), errors), errors).Select(static item => JsonObject.Create(item)!)];
+        return
+        [
+            .. Elements(ManifestLists.Normalize(text.TrimStart(ByteOrderMark), errors), errors)
+                .Select(static item => JsonObject.Create(item)!),
+        ];
     }
 
     private static ConvertedManifest Convert(string text, string? path, ManifestErrors errors)
@@ -55,14 +67,16 @@ internal static class ManifestConverter
         string mark = text.StartsWith(ByteOrderMark) ? text[..1] : string.Empty;
         string content = ManifestLists.Normalize(text[mark.Length..], errors);
 
-        // The parsed text is 30 times as large as the text. Each step has its own method, so that only one such tree is in memory.
+        // The parsed text is 30 times as large as the text. Each step has its own method, so that only one such tree is
+        // in memory.
         (string edited, EditedObject[]? objects) = Edit(content, errors);
         if (objects is null)
         {
             return Convert(mark + edited, path);
         }
 
-        JsonElement[] converted = edited == content ? [.. objects.Select(static item => item.Json)] : Elements(edited, errors);
+        JsonElement[] converted =
+            edited == content ? [.. objects.Select(static item => item.Json)] : Elements(edited, errors);
         return new ConvertedManifest(
             mark + edited,
             [.. objects.Zip(converted, (item, json) => Manifest(json, item, path))],
@@ -85,11 +99,18 @@ internal static class ManifestConverter
         ManifestLists.ConvertOldLists(documents, editor);
         return editor.ExpandEditedAliases(documents) is { } expanded
             ? (expanded, null)
-            : (editor.Build(), [.. objects.Select(static item => new EditedObject(item.Json, item.Root.Line, item.Changes))]);
+            : (
+                editor.Build(),
+                [.. objects.Select(static item => new EditedObject(item.Json, item.Root.Line, item.Changes))]
+            );
     }
 
     private static JsonElement[] Elements(string text, ManifestErrors errors) =>
-        [.. ManifestLists.Objects(ManifestReader.Read(text, errors), errors).Select(map => ManifestJson.Element(map, errors))];
+        [
+            .. ManifestLists
+                .Objects(ManifestReader.Read(text, errors), errors)
+                .Select(map => ManifestJson.Element(map, errors)),
+        ];
 
     private static void Convert(EditableObject[] objects)
     {
@@ -98,7 +119,9 @@ internal static class ManifestConverter
             .ToLookup(static item => item.Name, static item => item.Json);
         foreach (EditableObject item in objects)
         {
-            JsonElement[] configMaps = item.IsWorkload ? [.. new TemplateReferences(item.Json).ConfigMaps.SelectMany(name => named[name])] : [];
+            JsonElement[] configMaps = item.IsWorkload
+                ? [.. new TemplateReferences(item.Json).ConfigMaps.SelectMany(name => named[name])]
+                : [];
             item.FindConsul(configMaps);
             RemoveServerFields(item);
             ApiVersionRules.Convert(item);
@@ -115,13 +138,16 @@ internal static class ManifestConverter
         // Indexed by label, so that the time stays linear for thousands of objects.
         ILookup<(string, string), EditableObject> workloads = objects
             .Where(static item => item.IsWorkload)
-            .SelectMany(static workload => workload.TemplateLabels.Select(label => (Label: (label.Key, label.Value), Workload: workload)))
+            .SelectMany(static workload =>
+                workload.TemplateLabels.Select(label => (Label: (label.Key, label.Value), Workload: workload))
+            )
             .ToLookup(static pair => pair.Label, static pair => pair.Workload);
         foreach (EditableObject service in objects)
         {
             if (
                 ServiceRules.Selector(service) is { Count: > 0 } selector
-                && workloads[(selector.First().Key, selector.First().Value)].FirstOrDefault(workload => ServiceRules.Selects(selector, workload))
+                && workloads[(selector.First().Key, selector.First().Value)]
+                    .FirstOrDefault(workload => ServiceRules.Selects(selector, workload))
                     is { } workload
             )
             {
@@ -150,7 +176,11 @@ internal static class ManifestConverter
         }
     }
 
-    private static IEnumerable<EditableObject> Objects(IReadOnlyList<ManifestNode> documents, ManifestEditor editor, ManifestErrors errors)
+    private static IEnumerable<EditableObject> Objects(
+        IReadOnlyList<ManifestNode> documents,
+        ManifestEditor editor,
+        ManifestErrors errors
+    )
     {
         foreach (ManifestMap map in ManifestLists.Objects(documents, errors))
         {
@@ -178,12 +208,19 @@ internal static class ManifestConverter
             throw item.Errors.NotRendered(map.Line, map.Column);
         }
 
-        ManifestMap metadata = item.MapAt("metadata") ?? throw item.Errors.Invalid(map, $"the {item.Kind} has no metadata");
+        ManifestMap metadata = item.MapAt("metadata")
+            ?? throw item.Errors.Invalid(map, $"the {item.Kind} has no metadata");
         foreach (string key in (string[])["name", "namespace"])
         {
-            if (item.Json.Find("metadata", key) is { ValueKind: not JsonValueKind.String } && item.Scalar(metadata, key) is { } scalar)
+            if (
+                item.Json.Find("metadata", key) is { ValueKind: not JsonValueKind.String }
+                && item.Scalar(metadata, key) is { } scalar
+            )
             {
-                throw item.Errors.Invalid(scalar, $"the {key} must be a string, so put '{scalar.Text}' in quotation marks");
+                throw item.Errors.Invalid(
+                    scalar,
+                    $"the {key} must be a string, so put '{scalar.Text}' in quotation marks"
+                );
             }
         }
 

@@ -3,7 +3,10 @@ using System.Text.Json;
 
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>The forms in which one text contains several objects: documents, a List, a typed list such as ServiceList, and consecutive JSON objects.</summary>
+/// <summary>
+/// The forms in which one text contains several objects: documents, a List, a typed list such as ServiceList, and
+/// consecutive JSON objects.
+/// </summary>
 internal static class ManifestLists
 {
     /// <summary>Returns the text as valid YAML in which each object has its own kind.</summary>
@@ -34,15 +37,24 @@ internal static class ManifestLists
         return editor.Build();
     }
 
-    /// <summary>Turns typed lists of alpha and beta versions, such as PetSetList, into Lists. Their items can get another kind or version.</summary>
+    /// <summary>
+    /// Turns typed lists of alpha and beta versions, such as PetSetList, into Lists. Their items can get another kind
+    /// or version.
+    /// </summary>
     public static void ConvertOldLists(IEnumerable<ManifestNode> nodes, ManifestEditor editor)
     {
         foreach (ManifestMap map in nodes.OfType<ManifestMap>())
         {
-            if (Scalar(map, "kind") is { Text: [.., 'L', 'i', 's', 't'] } kind && map.Entry("items")?.Content.Value is ManifestList items)
+            if (
+                Scalar(map, "kind") is { Text: [.., 'L', 'i', 's', 't'] } kind
+                && map.Entry("items")?.Content.Value is ManifestList items
+            )
             {
                 ConvertOldLists(items.Items, editor);
-                if (Scalar(map, "apiVersion") is { } version && version.Text.Split('/')[^1] is "v1alpha1" or "v1beta1" or "v1beta2" or "v2alpha1")
+                if (
+                    Scalar(map, "apiVersion") is { } version
+                    && version.Text.Split('/')[^1] is "v1alpha1" or "v1beta1" or "v1beta2" or "v2alpha1"
+                )
                 {
                     editor.Replace(version, "v1");
                     editor.Replace(kind, "List");
@@ -56,7 +68,8 @@ internal static class ManifestLists
 
     private static IEnumerable<ManifestMap> Objects(ManifestNode node, ManifestErrors errors)
     {
-        ManifestMap map = node.Value as ManifestMap ?? throw errors.Invalid(node, "expected a Kubernetes object, which is a mapping");
+        ManifestMap map =
+            node.Value as ManifestMap ?? throw errors.Invalid(node, "expected a Kubernetes object, which is a mapping");
         if (Text(map, "apiVersion")?.StartsWith("kustomize.config.k8s.io/", StringComparison.Ordinal) == true)
         {
             // The configuration of Kustomize is not an object in the cluster.
@@ -67,10 +80,8 @@ internal static class ManifestLists
         // Aliases of nested lists could repeat objects almost without end.
         return (Text(map, "kind"), map.Entry("items")?.Content) switch
         {
-            ([.., 'L', 'i', 's', 't'], { Value: ManifestList items } content) when node.Parent is null || (node == map && content == items) => Objects(
-                items.Items,
-                errors
-            ),
+            ([.., 'L', 'i', 's', 't'], { Value: ManifestList items } content)
+                when node.Parent is null || (node == map && content == items) => Objects(items.Items, errors),
             ("List", _) => throw errors.Invalid(map, "the List has no items"),
             _ => [map],
         };
@@ -78,7 +89,8 @@ internal static class ManifestLists
 
     private static string? Text(ManifestMap map, string key) => Scalar(map, key)?.Text;
 
-    private static ManifestScalar? Scalar(ManifestMap map, string key) => map.Entry(key)?.Content.Value as ManifestScalar;
+    private static ManifestScalar? Scalar(ManifestMap map, string key) =>
+        map.Entry(key)?.Content.Value as ManifestScalar;
 
     // Consecutive objects become a List, and stay on their lines.
     private static string JoinJson(string text)
@@ -91,7 +103,11 @@ internal static class ManifestLists
         var objects = new List<string>();
         try
         {
-            for (ReadOnlySpan<byte> rest = Encoding.UTF8.GetBytes(text.TrimEnd()); !rest.IsEmpty && objects.Count <= LimitedParser.MaxValues; )
+            for (
+                ReadOnlySpan<byte> rest = Encoding.UTF8.GetBytes(text.TrimEnd());
+                !rest.IsEmpty && objects.Count <= LimitedParser.MaxValues;
+
+            )
             {
                 var reader = new Utf8JsonReader(rest);
                 reader.Read();
@@ -106,6 +122,8 @@ internal static class ManifestLists
             return text;
         }
 
-        return objects.Count == 1 ? text : $$"""{"apiVersion": "v1", "kind": "List", "items": [{{string.Join(',', objects)}}]}""";
+        return objects.Count == 1
+            ? text
+            : $$"""{"apiVersion": "v1", "kind": "List", "items": [{{string.Join(',', objects)}}]}""";
     }
 }

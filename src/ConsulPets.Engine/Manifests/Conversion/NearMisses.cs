@@ -26,10 +26,14 @@ internal static partial class NearMisses
         if (
             !item.ApiVersion.Contains('.', StringComparison.Ordinal)
             && !Kinds.Contains(item.Kind)
-            && Array.Find(Kinds, kind => Spelling.Distance(kind.ToLowerInvariant(), item.Kind.ToLowerInvariant()) <= 1) is { } meant
+            && Array.Find(Kinds, kind => Spelling.Distance(kind.ToLowerInvariant(), item.Kind.ToLowerInvariant()) <= 1)
+                is { } meant
         )
         {
-            throw item.Errors.Invalid(item.Scalar(item.Root, "kind")!, $"the kind '{item.Kind}' must be written '{meant}'");
+            throw item.Errors.Invalid(
+                item.Scalar(item.Root, "kind")!,
+                $"the kind '{item.Kind}' must be written '{meant}'"
+            );
         }
 
         if (!item.IsWorkload || item.MapAt("spec", "template", "spec") is not { } pod)
@@ -37,9 +41,16 @@ internal static partial class NearMisses
             return;
         }
 
-        foreach ((ManifestMap container, JsonElement json) in item.Maps(pod, "containers").Zip(item.Json.PodSpec().Items("containers")))
+        foreach (
+            (ManifestMap container, JsonElement json) in item.Maps(pod, "containers")
+                .Zip(item.Json.PodSpec().Items("containers"))
+        )
         {
-            foreach (ManifestNode word in ((string[])["command", "args"]).SelectMany(key => item.List(container, key)?.Items ?? []))
+            foreach (
+                ManifestNode word in ((string[])["command", "args"]).SelectMany(key =>
+                    item.List(container, key)?.Items ?? []
+                )
+            )
             {
                 if (
                     word.Value is ManifestScalar scalar
@@ -48,13 +59,18 @@ internal static partial class NearMisses
                     && ConsulSigns.Points(json) >= ConsulSigns.Proof
                 )
                 {
-                    throw item.Errors.Invalid(word, $"the option '{found.Groups[1]}' has a typographic dash or quotation mark, so type it again with '-'");
+                    throw item.Errors.Invalid(
+                        word,
+                        $"the option '{found.Groups[1]}' has a typographic dash or quotation mark, "
+                            + "so type it again with '-'"
+                    );
                 }
             }
         }
     }
 
-    // At the start of a line, or after "agent" or another option. Comments do not count. With backtracking, a long line takes quadratic time.
+    // At the start of a line, or after "agent" or another option. Comments do not count. With backtracking, a long line
+    // takes quadratic time.
     [GeneratedRegex(
         @"^[ \t]*(?:(?:[^#\n]*\bagent|-\w)[^#\n]*?[ \t])??((?:-?[\u2010-\u2015\u2212]-?|[\u2018-\u201F]--?)[a-z][a-z-]+)",
         RegexOptions.CultureInvariant | RegexOptions.Multiline | RegexOptions.NonBacktracking

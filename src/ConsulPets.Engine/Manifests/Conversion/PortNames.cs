@@ -4,8 +4,8 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Engine.Manifests;
 
 /// <summary>
-/// Corrects the names of container ports, and references to them. A name has at most 15 characters, of a-z, 0-9, and single hyphens inside, with at least one
-/// letter (RFC 6335; k8s.io/apimachinery, IsValidPortName).
+/// Corrects the names of container ports, and references to them. A name has at most 15 characters, of a-z, 0-9, and
+/// single hyphens inside, with at least one letter (RFC 6335; k8s.io/apimachinery, IsValidPortName).
 /// </summary>
 internal static partial class PortNames
 {
@@ -47,9 +47,17 @@ internal static partial class PortNames
         IReadOnlyDictionary<string, string> newNames = NewNames(item.Json.PodSpec());
         foreach (string list in newNames.Count == 0 ? [] : (string[])["initContainers", "containers"])
         {
-            foreach ((int index, ManifestMap container) in item.Maps(podSpec, list).Select(static (map, index) => (index, map)))
+            foreach (
+                (int index, ManifestMap container) in item.Maps(podSpec, list)
+                    .Select(static (map, index) => (index, map))
+            )
             {
-                ConvertContainer(item, container, FormattableString.Invariant($"spec.template.spec.{list}[{index}]"), newNames);
+                ConvertContainer(
+                    item,
+                    container,
+                    FormattableString.Invariant($"spec.template.spec.{list}[{index}]"),
+                    newNames
+                );
             }
         }
     }
@@ -57,15 +65,32 @@ internal static partial class PortNames
     /// <summary>Renames the target ports of a Service.</summary>
     public static void ConvertService(EditableObject item, IReadOnlyDictionary<string, string> newNames)
     {
-        foreach ((int index, ManifestMap port) in item.Maps(item.MapAt("spec")!, "ports").Select(static (map, index) => (index, map)))
+        foreach (
+            (int index, ManifestMap port) in item.Maps(item.MapAt("spec")!, "ports")
+                .Select(static (map, index) => (index, map))
+        )
         {
-            Rename(item, port, "targetPort", FormattableString.Invariant($"spec.ports[{index}].targetPort"), newNames, "the port of the Pods has a new name");
+            Rename(
+                item,
+                port,
+                "targetPort",
+                FormattableString.Invariant($"spec.ports[{index}].targetPort"),
+                newNames,
+                "the port of the Pods has a new name"
+            );
         }
     }
 
-    private static void ConvertContainer(EditableObject item, ManifestMap container, string path, IReadOnlyDictionary<string, string> newNames)
+    private static void ConvertContainer(
+        EditableObject item,
+        ManifestMap container,
+        string path,
+        IReadOnlyDictionary<string, string> newNames
+    )
     {
-        foreach ((int index, ManifestMap port) in item.Maps(container, "ports").Select(static (map, index) => (index, map)))
+        foreach (
+            (int index, ManifestMap port) in item.Maps(container, "ports").Select(static (map, index) => (index, map))
+        )
         {
             string reason = "a port name has at most 15 characters, of a-z, 0-9, and '-', with at least one letter";
             Rename(item, port, "name", FormattableString.Invariant($"{path}.ports[{index}].name"), newNames, reason);
@@ -83,7 +108,14 @@ internal static partial class PortNames
         }
     }
 
-    private static void Rename(EditableObject item, ManifestMap map, string key, string path, IReadOnlyDictionary<string, string> newNames, string reason)
+    private static void Rename(
+        EditableObject item,
+        ManifestMap map,
+        string key,
+        string path,
+        IReadOnlyDictionary<string, string> newNames,
+        string reason
+    )
     {
         if (item.Scalar(map, key) is { } scalar && newNames.TryGetValue(scalar.Text, out string? name))
         {
@@ -92,7 +124,10 @@ internal static partial class PortNames
     }
 
     private static bool IsValid(string name) =>
-        name.Length <= MaxLength && ValidName().IsMatch(name) && name.Any(char.IsAsciiLetterLower) && !name.Contains("--", StringComparison.Ordinal);
+        name.Length <= MaxLength
+        && ValidName().IsMatch(name)
+        && name.Any(char.IsAsciiLetterLower)
+        && !name.Contains("--", StringComparison.Ordinal);
 
     private static string Correct(string name)
     {

@@ -25,19 +25,24 @@ internal static class ServiceRules
         }
 
         bool toleratesUnready = false;
-        if (service.MapAt("metadata", "annotations") is { } annotations && EditableObject.Find(annotations, TolerateUnready) is { } found)
+        if (
+            service.MapAt("metadata", "annotations") is { } annotations
+            && EditableObject.Find(annotations, TolerateUnready) is { } found
+        )
         {
             toleratesUnready = found.Entry.Content.Value is ManifestScalar { Text: "true" };
             service.Remove(
                 found.Map,
                 found.Entry,
                 $"metadata.annotations['{TolerateUnready}']",
-                "the field publishNotReadyAddresses replaced the annotation, and Kubernetes ignores it since version 1.24"
+                "the field publishNotReadyAddresses replaced the annotation, "
+                    + "and Kubernetes ignores it since version 1.24"
             );
         }
 
         ManifestMap spec = service.MapAt("spec")!;
-        bool isForServers = workload.ConsulContainerIndex is not null && service.Json.Text("spec", "clusterIP") == "None";
+        bool isForServers =
+            workload.ConsulContainerIndex is not null && service.Json.Text("spec", "clusterIP") == "None";
         if ((toleratesUnready || isForServers) && spec.Entry("publishNotReadyAddresses") is null)
         {
             service.Add(
@@ -48,7 +53,8 @@ internal static class ServiceRules
                 "spec.publishNotReadyAddresses",
                 toleratesUnready
                     ? "the field replaces the annotation"
-                    : "servers must find each other by this name before they are ready, because they become ready when they have a leader"
+                    : "servers must find each other by this name before they are ready, "
+                        + "because they become ready when they have a leader"
             );
         }
     }

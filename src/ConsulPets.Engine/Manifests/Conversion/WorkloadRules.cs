@@ -3,7 +3,9 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>Converts a PetSet, StatefulSet, or DaemonSet of an old API version, so that it behaves the same in apps/v1.</summary>
+/// <summary>
+/// Converts a PetSet, StatefulSet, or DaemonSet of an old API version, so that it behaves the same in apps/v1.
+/// </summary>
 internal static class WorkloadRules
 {
     private const string Initialized = "pod.alpha.kubernetes.io/initialized";
@@ -21,7 +23,8 @@ internal static class WorkloadRules
         [("apps/v1", "DaemonSet")] = ("DaemonSet", string.Empty),
     };
 
-    // The versions whose default update strategy was OnDelete (SetDefaults_StatefulSet, SetDefaults_DaemonSet). PetSets had no updates.
+    // The versions whose default update strategy was OnDelete (SetDefaults_StatefulSet, SetDefaults_DaemonSet). PetSets
+    // had no updates.
     private static readonly string[] OnDeleteVersions = ["apps/v1alpha1", "apps/v1beta1", "extensions/v1beta1"];
 
     // Annotations of Pod templates that became fields.
@@ -68,13 +71,24 @@ internal static class WorkloadRules
         ConvertClaims(item, spec);
         if (kind.Text == "DaemonSet" && EditableObject.Find(spec, "templateGeneration") is { } generation)
         {
-            item.Remove(generation.Map, generation.Entry, "spec.templateGeneration", "apps/v1 does not contain this field of extensions/v1beta1");
+            item.Remove(
+                generation.Map,
+                generation.Entry,
+                "spec.templateGeneration",
+                "apps/v1 does not contain this field of extensions/v1beta1"
+            );
         }
 
         PortNames.Convert(item, podSpec);
 
         T Require<T>(T? node, ManifestMap parent, string path)
-            where T : ManifestNode => node ?? throw item.Errors.NotConvertible(parent, $"the {kind.Text} has no {path}", $"Add {path} to the manifest.");
+            where T : ManifestNode =>
+            node
+            ?? throw item.Errors.NotConvertible(
+                parent,
+                $"the {kind.Text} has no {path}",
+                $"Add {path} to the manifest."
+            );
     }
 
     public static void ConvertSelector(EditableObject item, ManifestMap spec, ManifestMap template)
@@ -83,7 +97,11 @@ internal static class WorkloadRules
         Dictionary<string, string> labels = item.TemplateLabels;
         if (labels.Count == 0)
         {
-            throw item.Errors.NotConvertible(template, "the Pods have no labels, so a selector cannot find them", "Add spec.template.metadata.labels.");
+            throw item.Errors.NotConvertible(
+                template,
+                "the Pods have no labels, so a selector cannot find them",
+                "Add spec.template.metadata.labels."
+            );
         }
 
         ManifestMap? selector = item.Map(spec, "selector");
@@ -91,11 +109,22 @@ internal static class WorkloadRules
         {
             if (spec.Entry("selector") is { } empty)
             {
-                throw item.Errors.NotConvertible(empty.Key, "the selector is empty", "Add the labels of the Pods to the selector, or remove the selector.");
+                throw item.Errors.NotConvertible(
+                    empty.Key,
+                    "the selector is empty",
+                    "Add the labels of the Pods to the selector, or remove the selector."
+                );
             }
 
             var value = new JsonObject { ["matchLabels"] = PetSetLabels.Json(labels) };
-            item.Add(spec, "template", "selector", value, Path, "apps/v1 requires a selector, and earlier versions used the labels of the Pods");
+            item.Add(
+                spec,
+                "template",
+                "selector",
+                value,
+                Path,
+                "apps/v1 requires a selector, and earlier versions used the labels of the Pods"
+            );
             return;
         }
 
@@ -114,7 +143,11 @@ internal static class WorkloadRules
 
     private static void ConvertUpdateStrategy(EditableObject item, ManifestMap spec, string apiVersion)
     {
-        if (OnDeleteVersions.Contains(apiVersion) && spec.Entry("updateStrategy") is null && item.Map(spec, "updateStrategy") is null)
+        if (
+            OnDeleteVersions.Contains(apiVersion)
+            && spec.Entry("updateStrategy") is null
+            && item.Map(spec, "updateStrategy") is null
+        )
         {
             item.Add(
                 spec,
@@ -122,14 +155,18 @@ internal static class WorkloadRules
                 "updateStrategy",
                 new JsonObject { ["type"] = "OnDelete" },
                 "spec.updateStrategy",
-                $"OnDelete was the default in {apiVersion}, while apps/v1 replaces Pods after each change without checking the quorum"
+                $"OnDelete was the default in {apiVersion}, while apps/v1 replaces Pods after each change "
+                    + "without checking the quorum"
             );
         }
     }
 
     private static void ConvertAnnotations(EditableObject item, ManifestMap template, ManifestMap podSpec)
     {
-        if (item.Map(template, "metadata") is not { } metadata || item.Map(metadata, "annotations") is not { } annotations)
+        if (
+            item.Map(template, "metadata") is not { } metadata
+            || item.Map(metadata, "annotations") is not { } annotations
+        )
         {
             return;
         }
@@ -143,7 +180,8 @@ internal static class WorkloadRules
                 gate.Entry,
                 $"{Path}['{Initialized}']",
                 isPaused
-                    ? "only PetSets used the annotation, which paused the start of Pods. Without it, the Pods start when you apply the manifest"
+                    ? "only PetSets used the annotation, which paused the start of Pods. "
+                        + "Without it, the Pods start when you apply the manifest"
                     : "only PetSets used the annotation"
             );
         }
@@ -156,10 +194,25 @@ internal static class WorkloadRules
             }
 
             JsonNode value = Parse(item, found.Entry, kind);
-            item.Remove(found.Map, found.Entry, $"{Path}['{annotation}']", $"the field {field} replaced the annotation");
-            if (podSpec.Entry(field) is null && item.Changes.All(change => change.Path != $"spec.template.spec.{field}"))
+            item.Remove(
+                found.Map,
+                found.Entry,
+                $"{Path}['{annotation}']",
+                $"the field {field} replaced the annotation"
+            );
+            if (
+                podSpec.Entry(field) is null
+                && item.Changes.All(change => change.Path != $"spec.template.spec.{field}")
+            )
             {
-                item.Add(podSpec, "containers", field, value, $"spec.template.spec.{field}", $"the field replaces the annotation {annotation}");
+                item.Add(
+                    podSpec,
+                    "containers",
+                    field,
+                    value,
+                    $"spec.template.spec.{field}",
+                    $"the field replaces the annotation {annotation}"
+                );
             }
         }
     }
@@ -168,7 +221,11 @@ internal static class WorkloadRules
     {
         try
         {
-            if (entry.Content.Value is ManifestScalar scalar && JsonNode.Parse(scalar.Text) is { } node && node.GetValueKind() == kind)
+            if (
+                entry.Content.Value is ManifestScalar scalar
+                && JsonNode.Parse(scalar.Text) is { } node
+                && node.GetValueKind() == kind
+            )
             {
                 // Only reading all values shows a repeated key or an invalid escape sequence.
                 _ = JsonNode.DeepEquals(node, JsonNode.Parse(node.ToJsonString()));
@@ -182,14 +239,18 @@ internal static class WorkloadRules
 
         throw item.Errors.NotConvertible(
             entry.Content,
-            $"the annotation '{entry.Key.Text}' must contain a JSON {(kind == JsonValueKind.Array ? "array" : "object")}",
+            $"the annotation '{entry.Key.Text}' must contain a JSON "
+                + $"{(kind == JsonValueKind.Array ? "array" : "object")}",
             "Correct the value of the annotation."
         );
     }
 
     private static void ConvertClaims(EditableObject item, ManifestMap spec)
     {
-        foreach ((int index, ManifestMap claim) in item.Maps(spec, "volumeClaimTemplates").Select(static (map, index) => (index, map)))
+        foreach (
+            (int index, ManifestMap claim) in item.Maps(spec, "volumeClaimTemplates")
+                .Select(static (map, index) => (index, map))
+        )
         {
             if (
                 item.Map(claim, "metadata") is { } metadata
@@ -200,7 +261,9 @@ internal static class WorkloadRules
                 item.Remove(
                     found.Map,
                     found.Entry,
-                    FormattableString.Invariant($"spec.volumeClaimTemplates[{index}].metadata.annotations['{AlphaStorageClass}']"),
+                    FormattableString.Invariant(
+                        $"spec.volumeClaimTemplates[{index}].metadata.annotations['{AlphaStorageClass}']"
+                    ),
                     "the annotation requested any volume, which is now the default storage class"
                 );
             }

@@ -11,7 +11,8 @@ internal static class ManifestCompleter
         var references = new TemplateReferences(PreparedManifest.Element(workload));
         foreach (JsonObject item in objects)
         {
-            // Remove-ConsulPetSet deletes the labeled objects. Others in the manifest can belong to another application.
+            // Remove-ConsulPetSet deletes the labeled objects. Others in the manifest can belong to another
+            // application.
             if (item == workload || references.Include(PreparedManifest.Element(item)))
             {
                 AddLabels(item, set, changes);
@@ -26,13 +27,19 @@ internal static class ManifestCompleter
         }
     }
 
-    /// <summary>Adds the set's labels to an object, but not to its Pod template, because selectors cannot change. Existing labels stay.</summary>
+    /// <summary>
+    /// Adds the set's labels to an object, but not to its Pod template, because selectors cannot change. Existing
+    /// labels stay.
+    /// </summary>
     public static void AddLabels(JsonObject item, string set, ManifestChanges changes)
     {
         JsonObject metadata = item["metadata"]!.AsObject();
         JsonObject labels = metadata["labels"] as JsonObject ?? [];
         metadata["labels"] ??= labels;
-        KeyValuePair<string, string>[] missing = [.. PetSetLabels.All(set).Where(label => !labels.ContainsKey(label.Key))];
+        KeyValuePair<string, string>[] missing =
+        [
+            .. PetSetLabels.All(set).Where(label => !labels.ContainsKey(label.Key)),
+        ];
         foreach ((string key, string value) in missing)
         {
             labels[key] = value;
@@ -40,18 +47,27 @@ internal static class ManifestCompleter
 
         if (missing.Length > 0)
         {
-            changes.Add(item, "metadata.labels", null, string.Join(", ", missing.Select(static label => label.Key)), "Remove-ConsulPetSet finds the object");
+            changes.Add(
+                item,
+                "metadata.labels",
+                null,
+                string.Join(", ", missing.Select(static label => label.Key)),
+                "Remove-ConsulPetSet finds the object"
+            );
         }
     }
 
     /// <summary>
-    /// Adds the default partition to a StatefulSet. Without it, the controller of Kubernetes 1.20 recreates a deleted Pod from the old template
-    /// (newVersionedStatefulSetPod).
+    /// Adds the default partition to a StatefulSet. Without it, the controller of Kubernetes 1.20 recreates a deleted
+    /// Pod from the old template (newVersionedStatefulSetPod).
     /// </summary>
     public static void AddPartition(JsonObject workload, ManifestChanges changes)
     {
         JsonObject strategy = workload["spec"]!["updateStrategy"] as JsonObject ?? [];
-        if ((string?)strategy["type"] is not (null or "" or "RollingUpdate") || strategy["rollingUpdate"]?["partition"] is not null)
+        if (
+            (string?)strategy["type"] is not (null or "" or "RollingUpdate")
+            || strategy["rollingUpdate"]?["partition"] is not null
+        )
         {
             return;
         }
@@ -70,13 +86,18 @@ internal static class ManifestCompleter
         );
     }
 
-    // Server-side apply identifies a port by number and protocol. Kubernetes 1.20 does not set the default protocol first (kubernetes/kubernetes#92332).
+    // Server-side apply identifies a port by number and protocol. Kubernetes 1.20 does not set the default protocol
+    // first (kubernetes/kubernetes#92332).
     private static void AddProtocols(JsonObject item, ManifestChanges changes)
     {
         string[] paths = PreparedManifest.KindOf(item) switch
         {
             "Service" => ["spec.ports[]"],
-            "StatefulSet" or "DaemonSet" or "Deployment" => ["spec.template.spec.containers[].ports[]", "spec.template.spec.initContainers[].ports[]"],
+            "StatefulSet" or "DaemonSet" or "Deployment" =>
+            [
+                "spec.template.spec.containers[].ports[]",
+                "spec.template.spec.initContainers[].ports[]",
+            ],
             _ => [],
         };
         JsonObject[] incomplete = [.. paths.SelectMany(item.ObjectsAt).Where(static port => port["protocol"] is null)];
@@ -87,7 +108,13 @@ internal static class ManifestCompleter
 
         if (incomplete.Length > 0)
         {
-            changes.Add(item, paths[0] + ".protocol", null, "TCP", "the default value, without which an older cluster rejects the port");
+            changes.Add(
+                item,
+                paths[0] + ".protocol",
+                null,
+                "TCP",
+                "the default value, without which an older cluster rejects the port"
+            );
         }
     }
 }

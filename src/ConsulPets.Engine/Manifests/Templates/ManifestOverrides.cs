@@ -5,7 +5,14 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Engine.Manifests;
 
 /// <summary>Values that replace those of a user's manifest. Null keeps the manifest's value.</summary>
-internal sealed record ManifestOverrides(string? Name, int? Replicas, string? Image, string? Namespace, string? StorageClass = null, string? StorageSize = null)
+internal sealed record ManifestOverrides(
+    string? Name,
+    int? Replicas,
+    string? Image,
+    string? Namespace,
+    string? StorageClass = null,
+    string? StorageSize = null
+)
 {
     /// <summary>Sets the image, the volumes, and the number of servers.</summary>
     public void Apply(IReadOnlyList<JsonObject> objects, JsonObject workload, ManifestChanges changes)
@@ -44,7 +51,11 @@ internal sealed record ManifestOverrides(string? Name, int? Replicas, string? Im
         }
 
         IReadOnlyList<string> mounted = new TemplateReferences(json).ConfigMaps;
-        foreach (JsonObject item in objects.Where(item => PreparedManifest.KindOf(item) == "ConfigMap" && mounted.Contains(PreparedManifest.NameOf(item))))
+        foreach (
+            JsonObject item in objects.Where(item =>
+                PreparedManifest.KindOf(item) == "ConfigMap" && mounted.Contains(PreparedManifest.NameOf(item))
+            )
+        )
         {
             SetBootstrapExpect(item, servers, changes);
         }
@@ -53,11 +64,15 @@ internal sealed record ManifestOverrides(string? Name, int? Replicas, string? Im
     private void SetStorage(JsonObject workload, ManifestChanges changes)
     {
         const string Path = "spec.volumeClaimTemplates[0].spec";
-        if (workload.ObjectsAt("spec.volumeClaimTemplates[]") is not [var claim] || claim.ObjectsAt("spec.resources.requests") is not [var requests])
+        if (
+            workload.ObjectsAt("spec.volumeClaimTemplates[]") is not [var claim]
+            || claim.ObjectsAt("spec.resources.requests") is not [var requests]
+        )
         {
             throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
-                "-StorageClass and -StorageSize need a manifest with exactly one complete entry in volumeClaimTemplates.",
+                "-StorageClass and -StorageSize need a manifest with exactly one complete entry in "
+                    + "volumeClaimTemplates.",
                 "Omit these parameters, and change the volumes in the manifest.",
                 PreparedManifest.NameOf(workload)
             );
@@ -65,7 +80,13 @@ internal sealed record ManifestOverrides(string? Name, int? Replicas, string? Im
 
         if (StorageClass is not null)
         {
-            changes.Add(workload, $"{Path}.storageClassName", claim["spec"]!["storageClassName"]?.ToString(), StorageClass, "-StorageClass");
+            changes.Add(
+                workload,
+                $"{Path}.storageClassName",
+                claim["spec"]!["storageClassName"]?.ToString(),
+                StorageClass,
+                "-StorageClass"
+            );
             claim["spec"]!["storageClassName"] = StorageClass;
 
             // Kubernetes prefers the old annotation to the field.
@@ -75,12 +96,24 @@ internal sealed record ManifestOverrides(string? Name, int? Replicas, string? Im
         if (StorageSize is not null)
         {
             Quantity.CheckVolumeSize(StorageSize);
-            changes.Add(workload, $"{Path}.resources.requests.storage", requests["storage"]?.ToString(), StorageSize, "-StorageSize");
+            changes.Add(
+                workload,
+                $"{Path}.resources.requests.storage",
+                requests["storage"]?.ToString(),
+                StorageSize,
+                "-StorageSize"
+            );
             requests["storage"] = StorageSize;
         }
     }
 
-    private static void SetBootstrapExpect(JsonObject workload, JsonArray arguments, string path, string count, ManifestChanges changes)
+    private static void SetBootstrapExpect(
+        JsonObject workload,
+        JsonArray arguments,
+        string path,
+        string count,
+        ManifestChanges changes
+    )
     {
         bool isValue = false;
         for (int index = 0; index < arguments.Count; index++)

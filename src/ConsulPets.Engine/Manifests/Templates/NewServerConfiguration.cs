@@ -17,18 +17,23 @@ internal static class NewServerConfiguration
             ["bootstrap_expect"] = specification.Replicas,
             ["client_addr"] = "0.0.0.0",
 
-            // A server that starts before DNS knows the others waits for the next attempt. Consul's default is 30 s. The Pod's arguments contain -retry-join.
+            // A server that starts before DNS knows the others waits for the next attempt. Consul's default is 30 s.
+            // The Pod's arguments contain -retry-join.
             ["retry_interval"] = "3s",
 
-            // Otherwise a restarted server, with its old ID and a new address, disturbs the leader until gossip reports the old address as failed
-            // (hashicorp/consul-k8s#3000).
+            // Otherwise a restarted server, with its old ID and a new address, disturbs the leader until gossip reports
+            // the old address as failed (hashicorp/consul-k8s#3000).
             ["leave_on_terminate"] = true,
 
-            // Prevents autopilot from removing so many servers that the quorum shrinks (hashicorp/consul#5922). Consul reads it only during bootstrap. Later,
-            // Resize-ConsulPetSet changes it through the API.
+            // Prevents autopilot from removing so many servers that the quorum shrinks (hashicorp/consul#5922). Consul
+            // reads it only during bootstrap. Later, Resize-ConsulPetSet changes it through the API.
             ["autopilot"] = new JsonObject { ["min_quorum"] = RaftQuorum.Majority(specification.Replicas) },
         };
-        ProtectionSettings.Apply(configuration, ProtectionStages.Of(default), ProtectionStages.Of(specification.Security));
+        ProtectionSettings.Apply(
+            configuration,
+            ProtectionStages.Of(default),
+            ProtectionStages.Of(specification.Security)
+        );
         if (specification.Security.Acl && OtherPrimary(specification) is not null)
         {
             // Otherwise, the servers accept no new token while the primary is unavailable.
@@ -39,8 +44,8 @@ internal static class NewServerConfiguration
     }
 
     /// <summary>
-    /// Returns the settings of a new set without those in -ServerConfig that other parameters set. Scripts for version 0.1 specify them. Contradictions stay,
-    /// and <see cref="ServerConfiguration.Check"/> refuses them.
+    /// Returns the settings of a new set without those in -ServerConfig that other parameters set. Scripts for version
+    /// 0.1 specify them. Contradictions stay, and <see cref="ServerConfiguration.Check"/> refuses them.
     /// </summary>
     public static GivenSettings WithoutParameters(GivenSettings given)
     {
@@ -49,13 +54,17 @@ internal static class NewServerConfiguration
             return given;
         }
 
-        string? datacenter = settings["datacenter"]?.ToString() is { } name && name == (given.Datacenter ?? name) ? name : null;
+        string? datacenter =
+            settings["datacenter"]?.ToString() is { } name && name == (given.Datacenter ?? name) ? name : null;
         if (datacenter is not null)
         {
             settings.Remove("datacenter");
         }
 
-        if (settings["bootstrap_expect"]?.ToString() == FormattableString.Invariant($"{given.Replicas ?? PetSetSpecification.DefaultReplicas}"))
+        if (
+            settings["bootstrap_expect"]?.ToString()
+            == FormattableString.Invariant($"{given.Replicas ?? PetSetSpecification.DefaultReplicas}")
+        )
         {
             settings.Remove("bootstrap_expect");
         }
@@ -69,18 +78,27 @@ internal static class NewServerConfiguration
 
     /// <summary>Checks the user's settings against those that a set controls.</summary>
     /// <inheritdoc cref="ControlledSettings.Check"/>
-    public static IReadOnlyList<string> CheckControlled(string current, string settings, int servers, bool hasOwnObjects)
+    public static IReadOnlyList<string> CheckControlled(
+        string current,
+        string settings,
+        int servers,
+        bool hasOwnObjects
+    )
     {
         JsonObject after = ServerConfigText.Parse(current);
         ServerConfiguration.Merge(after, ServerConfigText.Parse(settings));
-        return ControlledSettings.Check(new SettingsChange(Values(ServerConfigText.Parse(current)), Values(after), servers, hasOwnObjects));
+        return ControlledSettings.Check(
+            new SettingsChange(Values(ServerConfigText.Parse(current)), Values(after), servers, hasOwnObjects)
+        );
 
         // Consul reads a list with one item as that item.
         static Func<string, string?> Values(JsonObject configuration) =>
             path =>
             {
                 JsonNode? value = ServerConfiguration.Find(configuration, path);
-                return $"{(value is JsonArray and [var only] ? only : value)}" is { Length: > 0 } text ? text.ToLowerInvariant() : null;
+                return $"{(value is JsonArray and [var only] ? only : value)}" is { Length: > 0 } text
+                    ? text.ToLowerInvariant()
+                    : null;
             };
     }
 
@@ -89,8 +107,8 @@ internal static class NewServerConfiguration
         settings is not null && ServerConfigText.Parse(settings)["retry_join"] is not (null or JsonArray { Count: 0 });
 
     /// <summary>
-    /// Returns a note if the servers join the user's addresses instead of their own Service. With both, they could form their own cluster while the other
-    /// servers are unreachable.
+    /// Returns a note if the servers join the user's addresses instead of their own Service. With both, they could form
+    /// their own cluster while the other servers are unreachable.
     /// </summary>
     public static string? JoinNote(PetSetSpecification specification) =>
         HasJoinAddresses(specification.ServerConfigJson)
@@ -100,7 +118,8 @@ internal static class NewServerConfiguration
 
     /// <summary>Returns the primary datacenter. Null if it is the set's own.</summary>
     public static string? OtherPrimary(PetSetSpecification specification) =>
-        ServerConfigText.Parse(specification.ServerConfigJson ?? "{}")["primary_datacenter"]?.ToString() is { Length: > 0 } primary
+        ServerConfigText.Parse(specification.ServerConfigJson ?? "{}")["primary_datacenter"]?.ToString()
+            is { Length: > 0 } primary
         && !primary.Equals(specification.Datacenter, StringComparison.OrdinalIgnoreCase)
             ? primary
             : null;

@@ -3,12 +3,17 @@ using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>Builds the objects of a new set. <see cref="PodTemplate"/> and <see cref="NewServerConfiguration"/> have the settings of its servers.</summary>
+/// <summary>
+/// Builds the objects of a new set. <see cref="PodTemplate"/> and <see cref="NewServerConfiguration"/> have the
+/// settings of its servers.
+/// </summary>
 internal static class PetSetManifest
 {
     /// <summary>Checks values that Kubernetes would accept although no server can start with them.</summary>
     /// <exception cref="ConsulPetsException">InvalidArgument, ServerConfigInvalid, ServerConfigSecret.</exception>
-    public static (IReadOnlyList<string> Warnings, IReadOnlyList<string> Remarks) Check(PetSetSpecification specification)
+    public static (IReadOnlyList<string> Warnings, IReadOnlyList<string> Remarks) Check(
+        PetSetSpecification specification
+    )
     {
         Quantity.CheckVolumeSize(specification.StorageSize);
         if (specification.ServerConfigJson is not { } settings)
@@ -24,20 +29,35 @@ internal static class PetSetManifest
     }
 
     /// <summary>Returns the objects in the order in which to apply them. The workload is the last.</summary>
-    /// <param name="policyVersion">The version of the API group "policy"; null if the cluster does not serve it.</param>
+    /// <param name="policyVersion">
+    /// The version of the API group "policy"; null if the cluster does not serve it.
+    /// </param>
     public static IReadOnlyList<ManifestObject> Build(PetSetSpecification specification, string? policyVersion)
     {
         var objects = new List<ManifestObject>
         {
-            Item(KubernetesResource.ServiceAccounts, specification, specification.Name, new JsonObject { ["automountServiceAccountToken"] = false }),
+            Item(
+                KubernetesResource.ServiceAccounts,
+                specification,
+                specification.Name,
+                new JsonObject { ["automountServiceAccountToken"] = false }
+            ),
             Item(
                 KubernetesResource.ConfigMaps,
                 specification,
                 ServerConfigMaps.NameOf(specification.Name),
-                new JsonObject { ["data"] = new JsonObject { ["server.json"] = NewServerConfiguration.Build(specification) } }
+                new JsonObject
+                {
+                    ["data"] = new JsonObject { ["server.json"] = NewServerConfiguration.Build(specification) },
+                }
             ),
             Item(KubernetesResource.Services, specification, specification.Name, HeadlessService(specification)),
-            Item(KubernetesResource.Services, specification, ClientServiceName(specification.Name), ClientService(specification)),
+            Item(
+                KubernetesResource.Services,
+                specification,
+                ClientServiceName(specification.Name),
+                ClientService(specification)
+            ),
         };
 
         // A PodDisruptionBudget does not support DaemonSets, and draining a node ignores their Pods.
@@ -110,17 +130,27 @@ internal static class PetSetManifest
             // Servers can start in any order. One that cannot start must not delay the others.
             spec["podManagementPolicy"] = "Parallel";
 
-            // Without the default partition, the controller of Kubernetes 1.20 recreates a deleted Pod from the old template during a rollout
-            // (pkg/controller/statefulset, newVersionedStatefulSetPod). Then nothing could replace a wrong image.
+            // Without the default partition, the controller of Kubernetes 1.20 recreates a deleted Pod from the old
+            // template during a rollout (pkg/controller/statefulset, newVersionedStatefulSetPod). Then nothing could
+            // replace a wrong image.
             spec["updateStrategy"]!["rollingUpdate"] = new JsonObject { ["partition"] = 0 };
             if (!specification.Ephemeral)
             {
                 spec["volumeClaimTemplates"] = new JsonArray(ClaimTemplate(specification));
-                spec["persistentVolumeClaimRetentionPolicy"] = new JsonObject { ["whenDeleted"] = "Retain", ["whenScaled"] = "Retain" };
+                spec["persistentVolumeClaimRetentionPolicy"] = new JsonObject
+                {
+                    ["whenDeleted"] = "Retain",
+                    ["whenScaled"] = "Retain",
+                };
             }
         }
 
-        JsonObject workload = Object(KubernetesResource.Of(specification.Kind), specification, specification.Name, new JsonObject { ["spec"] = spec });
+        JsonObject workload = Object(
+            KubernetesResource.Of(specification.Kind),
+            specification,
+            specification.Name,
+            new JsonObject { ["spec"] = spec }
+        );
         if (CredentialAnnotations(specification) is { Count: > 0 } annotations)
         {
             workload["metadata"]!["annotations"] = annotations;
@@ -153,7 +183,9 @@ internal static class PetSetManifest
                 ["publishNotReadyAddresses"] = true,
                 ["selector"] = Selector(specification),
                 ["ports"] = new JsonArray([
-                    .. PodTemplate.Ports(specification.Security).Select(static port => (JsonNode)ServicePort(port.Name, port.Number, port.Protocol, port.Name)),
+                    .. PodTemplate
+                        .Ports(specification.Security)
+                        .Select(static port => (JsonNode)ServicePort(port.Name, port.Number, port.Protocol, port.Name)),
                 ]),
             },
         };
@@ -166,7 +198,9 @@ internal static class PetSetManifest
                 ["type"] = "ClusterIP",
                 ["selector"] = Selector(specification),
                 ["ports"] = new JsonArray(
-                    specification.Security.Tls ? ServicePort("https", 8501, "TCP", "https") : ServicePort("http", 8500, "TCP", "http"),
+                    specification.Security.Tls
+                        ? ServicePort("https", 8501, "TCP", "https")
+                        : ServicePort("http", 8500, "TCP", "http"),
                     ServicePort("dns-tcp", 53, "TCP", "dns-tcp"),
                     ServicePort("dns-udp", 53, "UDP", "dns-udp")
                 ),
@@ -182,10 +216,19 @@ internal static class PetSetManifest
             ["targetPort"] = target,
         };
 
-    private static ManifestObject Item(KubernetesResource resource, PetSetSpecification specification, string name, JsonObject content) =>
-        new(resource, Object(resource, specification, name, content), []);
+    private static ManifestObject Item(
+        KubernetesResource resource,
+        PetSetSpecification specification,
+        string name,
+        JsonObject content
+    ) => new(resource, Object(resource, specification, name, content), []);
 
-    public static JsonObject Object(KubernetesResource resource, PetSetSpecification specification, string name, JsonObject content)
+    public static JsonObject Object(
+        KubernetesResource resource,
+        PetSetSpecification specification,
+        string name,
+        JsonObject content
+    )
     {
         var json = new JsonObject
         {
@@ -207,5 +250,6 @@ internal static class PetSetManifest
         return json;
     }
 
-    private static JsonObject Selector(PetSetSpecification specification) => PetSetLabels.Json(PetSetLabels.Selector(specification.Name));
+    private static JsonObject Selector(PetSetSpecification specification) =>
+        PetSetLabels.Json(PetSetLabels.Selector(specification.Name));
 }

@@ -4,10 +4,16 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Engine.Manifests;
 
 /// <summary>
-/// Renames a manifest's set. It renames all objects whose name is the old name or starts with it and a hyphen, and every reference to them. Labels whose value
-/// is the old name get the new one, so that two sets from one manifest can share a namespace.
+/// Renames a manifest's set. It renames all objects whose name is the old name or starts with it and a hyphen, and
+/// every reference to them. Labels whose value is the old name get the new one, so that two sets from one manifest can
+/// share a namespace.
 /// </summary>
-internal sealed partial class PetSetRenamer(IReadOnlyList<JsonObject> objects, string oldName, string newName, ManifestChanges changes)
+internal sealed partial class PetSetRenamer(
+    IReadOnlyList<JsonObject> objects,
+    string oldName,
+    string newName,
+    ManifestChanges changes
+)
 {
     // Fields with the name of another object, and its kind.
     private static readonly Dictionary<string, string> References = new(StringComparer.Ordinal)
@@ -73,14 +79,22 @@ internal sealed partial class PetSetRenamer(IReadOnlyList<JsonObject> objects, s
         {
             case JsonObject map:
                 // A reference with a kind, for example the subject of a RoleBinding.
-                if (map["kind"]?.ToString() is { } kind && map["name"]?.ToString() is { } name && newNames.TryGetValue((kind, name), out string? target))
+                if (
+                    map["kind"]?.ToString() is { } kind
+                    && map["name"]?.ToString() is { } name
+                    && newNames.TryGetValue((kind, name), out string? target)
+                )
                 {
                     map["name"] = target;
                 }
 
                 foreach ((string child, JsonNode? value) in map.ToArray())
                 {
-                    if (value is JsonValue scalar && scalar.TryGetValue(out string? text) && NewText(map, child, key, text) is { } renamed)
+                    if (
+                        value is JsonValue scalar
+                        && scalar.TryGetValue(out string? text)
+                        && NewText(map, child, key, text) is { } renamed
+                    )
                     {
                         map[child] = renamed;
                     }
@@ -119,11 +133,15 @@ internal sealed partial class PetSetRenamer(IReadOnlyList<JsonObject> objects, s
         if (parent is "labels" or "matchLabels" or "selector")
         {
             // On the objects themselves, this label is the application, and the instance is the set.
-            bool isApplication = key == "app.kubernetes.io/name" && map.ContainsKey("app.kubernetes.io/instance") && map.Root["metadata"]?["labels"] == map;
+            bool isApplication =
+                key == "app.kubernetes.io/name"
+                && map.ContainsKey("app.kubernetes.io/instance")
+                && map.Root["metadata"]?["labels"] == map;
             return text == oldName && !isApplication ? newName : null;
         }
 
-        string? kind = References.GetValueOrDefault(key) ?? (key == "name" ? NamedReferences.GetValueOrDefault(parent) : null);
+        string? kind = References.GetValueOrDefault(key)
+            ?? (key == "name" ? NamedReferences.GetValueOrDefault(parent) : null);
         return kind is null ? null : newNames.GetValueOrDefault((kind, text));
     }
 
@@ -136,7 +154,8 @@ internal sealed partial class PetSetRenamer(IReadOnlyList<JsonObject> objects, s
             string text = $"{arguments[index]}";
             string renamed = isHost
                 ? RenameHost(text)
-                : JoinOption().Replace(text, option => option.Groups["head"].Value + RenameHost(option.Groups["host"].Value));
+                : JoinOption()
+                    .Replace(text, option => option.Groups["head"].Value + RenameHost(option.Groups["host"].Value));
             isHost = text.TrimStart('-') is "retry-join" or "join" && text.StartsWith('-');
             if (renamed != text)
             {
@@ -152,11 +171,19 @@ internal sealed partial class PetSetRenamer(IReadOnlyList<JsonObject> objects, s
         {
             string text = $"{content}";
             string renamed = JoinSetting()
-                .Replace(text, setting => QuotedValue().Replace(setting.Value, host => $"\"{RenameHost(host.Groups["host"].Value)}\""));
+                .Replace(text, setting =>
+                    QuotedValue().Replace(setting.Value, host => $"\"{RenameHost(host.Groups["host"].Value)}\"")
+                );
             if (renamed != text)
             {
                 files[file] = renamed;
-                changes.Add(item, $"data['{file}'].retry_join", oldName, newName, "-Name, so that the servers do not join the other set");
+                changes.Add(
+                    item,
+                    $"data['{file}'].retry_join",
+                    oldName,
+                    newName,
+                    "-Name, so that the servers do not join the other set"
+                );
             }
         }
     }
@@ -167,7 +194,9 @@ internal sealed partial class PetSetRenamer(IReadOnlyList<JsonObject> objects, s
         int port = host.IndexOf(':', StringComparison.Ordinal);
         string[] labels = (port < 0 ? host : host[..port]).Split('.');
         bool hasServer =
-            labels.Length > 1 && labels[0].StartsWith(oldName + "-", StringComparison.Ordinal) && labels[0][(oldName.Length + 1)..].All(char.IsAsciiDigit);
+            labels.Length > 1
+            && labels[0].StartsWith(oldName + "-", StringComparison.Ordinal)
+            && labels[0][(oldName.Length + 1)..].All(char.IsAsciiDigit);
         int service = hasServer ? 1 : 0;
         if (!newNames.TryGetValue(("Service", labels[service]), out string? renamed))
         {
@@ -189,10 +218,16 @@ internal sealed partial class PetSetRenamer(IReadOnlyList<JsonObject> objects, s
     )]
     private static partial Regex JoinOption();
 
-    [GeneratedRegex("""(?<!\w)(retry|start)_join(_wan)?"?\s*[=:]\s*(\[[^\]]*\]|"[^"]*")""", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        """(?<!\w)(retry|start)_join(_wan)?"?\s*[=:]\s*(\[[^\]]*\]|"[^"]*")""",
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
+    )]
     private static partial Regex JoinSetting();
 
     // A colon follows the quoted name of the setting itself.
-    [GeneratedRegex("""(?<!\w)"(?<host>[^"]*)"(?!\s*:)""", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        """(?<!\w)"(?<host>[^"]*)"(?!\s*:)""",
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
+    )]
     private static partial Regex QuotedValue();
 }

@@ -6,13 +6,16 @@ namespace ConsulPets.Engine.Manifests;
 /// <summary>Builds the Pod template of a new set.</summary>
 internal static class PodTemplate
 {
-    public const string SecretsArgument = $"-config-file={PetSetVolumes.SecretsFolder}/{SecretNames.ConfigurationEntry}";
+    public const string SecretsArgument =
+        $"-config-file={PetSetVolumes.SecretsFolder}/{SecretNames.ConfigurationEntry}";
 
     private const string ConfigFolder = "/consul/config";
 
     private const int OwnerAndGroupRead = 288; // 0440
 
-    /// <summary>Returns the ports of a server. Gossip needs TCP and UDP. With TLS, the HTTP API is only available over HTTPS.</summary>
+    /// <summary>
+    /// Returns the ports of a server. Gossip needs TCP and UDP. With TLS, the HTTP API is only available over HTTPS.
+    /// </summary>
     public static IReadOnlyList<(string Name, int Number, string Protocol)> Ports(PetSetSecurity security) =>
         [
             security.Tls ? ("https", 8501, "TCP") : ("http", 8500, "TCP"),
@@ -27,9 +30,16 @@ internal static class PodTemplate
 
     public static JsonObject Build(PetSetSpecification specification)
     {
-        var metadata = new JsonObject { ["labels"] = PetSetLabels.Json(specification.Labels, PetSetLabels.Selector(specification.Name)) };
+        var metadata = new JsonObject
+        {
+            ["labels"] = PetSetLabels.Json(specification.Labels, PetSetLabels.Selector(specification.Name)),
+        };
         var template = new JsonObject { ["metadata"] = metadata, ["spec"] = PodSpec(specification) };
-        foreach ((PodSetting setting, JsonNode value) in specification.Template.Ordered.Where(static given => given.Setting != PodSetting.Label))
+        foreach (
+            (PodSetting setting, JsonNode value) in specification.Template.Ordered.Where(static given =>
+                given.Setting != PodSetting.Label
+            )
+        )
         {
             PodTemplateEditor.OwnerOf(template, setting)[setting.Field] = setting.ToField(value);
         }
@@ -129,14 +139,17 @@ internal static class PodTemplate
                 ["capabilities"] = new JsonObject { ["drop"] = new JsonArray("ALL") },
             },
             ["volumeMounts"] = new JsonArray([
-                .. Mounts(specification.Security).Select(static mount => (JsonNode)new JsonObject { ["name"] = mount.Volume, ["mountPath"] = mount.Folder }),
+                .. Mounts(specification.Security)
+                    .Select(static mount =>
+                        (JsonNode)new JsonObject { ["name"] = mount.Volume, ["mountPath"] = mount.Folder }
+                    ),
             ]),
         };
 
     private static string[] Arguments(PetSetSpecification specification)
     {
-        // The headless Service resolves to all servers. The variable lets a copy of the set in another namespace join its own servers. Without a namespace, the
-        // node's search domains would apply while the Service has no Pods.
+        // The headless Service resolves to all servers. The variable lets a copy of the set in another namespace join
+        // its own servers. Without a namespace, the node's search domains would apply while the Service has no Pods.
         string[] join = NewServerConfiguration.HasJoinAddresses(specification.ServerConfigJson)
             ? []
             : [$"-retry-join={specification.Name}.$(POD_NAMESPACE).svc"];
@@ -158,7 +171,11 @@ internal static class PodTemplate
         {
             // For users who run the consul command in the Pod.
             yield return new JsonObject { ["name"] = "CONSUL_HTTP_ADDR", ["value"] = "https://localhost:8501" };
-            yield return new JsonObject { ["name"] = "CONSUL_CACERT", ["value"] = $"{PetSetVolumes.SecretsFolder}/{SecretNames.CACertificateEntry}" };
+            yield return new JsonObject
+            {
+                ["name"] = "CONSUL_CACERT",
+                ["value"] = $"{PetSetVolumes.SecretsFolder}/{SecretNames.CACertificateEntry}",
+            };
             yield return new JsonObject { ["name"] = "CONSUL_TLS_SERVER_NAME", ["value"] = ServerName(specification) };
         }
 
@@ -185,7 +202,12 @@ internal static class PodTemplate
 
     private static (string Volume, string Folder)[] Mounts(PetSetSecurity security)
     {
-        (string, string)[] required = [(PetSetVolumes.DataVolume, PetSetVolumes.DataFolder), (PetSetVolumes.ConfigVolume, ConfigFolder), ("tmp", "/tmp")];
+        (string, string)[] required =
+        [
+            (PetSetVolumes.DataVolume, PetSetVolumes.DataFolder),
+            (PetSetVolumes.ConfigVolume, ConfigFolder),
+            ("tmp", "/tmp"),
+        ];
         return security.IsAny ? [.. required, (PetSetVolumes.SecretsVolume, PetSetVolumes.SecretsFolder)] : required;
     }
 
@@ -205,7 +227,11 @@ internal static class PodTemplate
                 new JsonObject
                 {
                     ["name"] = PetSetVolumes.SecretsVolume,
-                    ["secret"] = new JsonObject { ["secretName"] = SecretNames.ServerSecrets(specification.Name), ["defaultMode"] = OwnerAndGroupRead },
+                    ["secret"] = new JsonObject
+                    {
+                        ["secretName"] = SecretNames.ServerSecrets(specification.Name),
+                        ["defaultMode"] = OwnerAndGroupRead,
+                    },
                 }
             );
         }
@@ -218,7 +244,8 @@ internal static class PodTemplate
         return volumes;
     }
 
-    // A preference, because a requirement would prevent servers from starting if the cluster has fewer nodes than servers.
+    // A preference, because a requirement would prevent servers from starting if the cluster has fewer nodes than
+    // servers.
     private static JsonObject Spread(string set, string[] topologyKeys)
     {
         IEnumerable<JsonNode> terms = topologyKeys.Select(key => new JsonObject
@@ -230,6 +257,12 @@ internal static class PodTemplate
                 ["labelSelector"] = new JsonObject { ["matchLabels"] = PetSetLabels.Json(PetSetLabels.Selector(set)) },
             },
         });
-        return new() { ["podAntiAffinity"] = new JsonObject { ["preferredDuringSchedulingIgnoredDuringExecution"] = new JsonArray([.. terms]) } };
+        return new()
+        {
+            ["podAntiAffinity"] = new JsonObject
+            {
+                ["preferredDuringSchedulingIgnoredDuringExecution"] = new JsonArray([.. terms]),
+            },
+        };
     }
 }

@@ -5,7 +5,10 @@ using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>Changes the Pod template of an existing set, of this module, Helm, or a hand-written manifest. Other fields stay as they are.</summary>
+/// <summary>
+/// Changes the Pod template of an existing set, of this module, Helm, or a hand-written manifest. Other fields stay as
+/// they are.
+/// </summary>
 internal static class PodTemplateEditor
 {
     /// <summary>Returns the ConfigMaps without which the Consul container does not start.</summary>
@@ -31,16 +34,26 @@ internal static class PodTemplateEditor
             ).ToImmutableDictionary(),
         };
 
-    /// <param name="configMap">The current and the new ConfigMap with the servers' configuration; null to keep it.</param>
-    public static JsonObject Apply(JsonObject template, TemplateChange change, (string Old, string New)? configMap = null)
+    /// <param name="configMap">
+    /// The current and the new ConfigMap with the servers' configuration; null to keep it.
+    /// </param>
+    public static JsonObject Apply(
+        JsonObject template,
+        TemplateChange change,
+        (string Old, string New)? configMap = null
+    )
     {
         var edited = (JsonObject)template.DeepClone();
         foreach ((PodSetting setting, JsonNode value) in change.Ordered)
         {
             JsonObject owner = OwnerOf(edited, setting);
             JsonNode? before = owner[setting.Field];
-            JsonNode after = setting.Form == PodValue.Entries ? TemplateChange.Merged(before, value) : setting.ToField(value);
-            bool isRespelled = setting == PodSetting.Image && !change.RespellsImage && ImageReference.AreSame((string?)before, (string?)after);
+            JsonNode after =
+                setting.Form == PodValue.Entries ? TemplateChange.Merged(before, value) : setting.ToField(value);
+            bool isRespelled =
+                setting == PodSetting.Image
+                && !change.RespellsImage
+                && ImageReference.AreSame((string?)before, (string?)after);
             if (isRespelled || JsonNode.DeepEquals(before, after) || (before is null && PodSetting.IsEmpty(after)))
             {
                 continue;
@@ -52,7 +65,8 @@ internal static class PodTemplateEditor
                 owner.Remove(setting.Field);
             }
 
-            // Admission sets this number for the class, and rejects a number of another class (kubernetes, plugin/pkg/admission/priority).
+            // Admission sets this number for the class, and rejects a number of another class (kubernetes,
+            // plugin/pkg/admission/priority).
             if (setting.Field == "priorityClassName")
             {
                 owner.Remove("priority");
@@ -61,7 +75,11 @@ internal static class PodTemplateEditor
 
         if (configMap is { } maps)
         {
-            foreach (JsonObject volume in edited.ObjectsAt("spec.volumes[].configMap").Where(volume => (string?)volume["name"] == maps.Old))
+            foreach (
+                JsonObject volume in edited
+                    .ObjectsAt("spec.volumes[].configMap")
+                    .Where(volume => (string?)volume["name"] == maps.Old)
+            )
             {
                 volume["name"] = maps.New;
             }
@@ -83,6 +101,9 @@ internal static class PodTemplateEditor
     /// <summary>Returns the object of a template that has the field of a setting.</summary>
     public static JsonObject OwnerOf(JsonObject template, PodSetting setting) =>
         setting.Owner == PodSetting.Container
-            ? template.ObjectsAt("spec.containers[]").ElementAtOrDefault(ConsulContainer.IndexOf(JsonSerializer.SerializeToElement(template["spec"]))) ?? []
+            ? template
+                .ObjectsAt("spec.containers[]")
+                .ElementAtOrDefault(ConsulContainer.IndexOf(JsonSerializer.SerializeToElement(template["spec"])))
+                ?? []
             : template[setting.Owner] as JsonObject ?? [];
 }

@@ -13,7 +13,10 @@ internal sealed record PreparedManifest(
     IReadOnlyList<ConsulPetManifestChange> Changes
 )
 {
-    /// <summary>The annotation of a workload in a manifest that lists the features for which Secrets are created. It does not reach the cluster.</summary>
+    /// <summary>
+    /// The annotation of a workload in a manifest that lists the features for which Secrets are created. It does not
+    /// reach the cluster.
+    /// </summary>
     public const string NewSecretsAnnotation = "consulpets.io/new-secrets";
 
     /// <summary>Returns the value of <see cref="NewSecretsAnnotation"/>.</summary>
@@ -29,11 +32,20 @@ internal sealed record PreparedManifest(
         );
 
     /// <param name="defaultNamespace">The namespace if neither the overrides nor the manifest specify one.</param>
-    /// <exception cref="ConsulPetsException">ManifestHasNoPetSet, ManifestHasMultiplePetSets, ManifestNamespaceMismatch.</exception>
-    public static PreparedManifest Prepare(IReadOnlyList<JsonObject> objects, ManifestOverrides overrides, string defaultNamespace)
+    /// <exception cref="ConsulPetsException">
+    /// ManifestHasNoPetSet, ManifestHasMultiplePetSets, ManifestNamespaceMismatch.
+    /// </exception>
+    public static PreparedManifest Prepare(
+        IReadOnlyList<JsonObject> objects,
+        ManifestOverrides overrides,
+        string defaultNamespace
+    )
     {
         var changes = new ManifestChanges();
-        JsonObject[] copies = HelmHooks.OfInstallation([.. objects.Select(static item => item.DeepClone().AsObject())], changes);
+        JsonObject[] copies = HelmHooks.OfInstallation(
+            [.. objects.Select(static item => item.DeepClone().AsObject())],
+            changes
+        );
         JsonObject workload = FindWorkload(copies);
         string oldName = NameOf(workload);
         string name = overrides.Name ?? oldName;
@@ -54,11 +66,17 @@ internal sealed record PreparedManifest(
         overrides.Apply(copies, workload, changes);
         ManifestCompleter.Complete(copies, workload, changes);
         PetSetSecurity security = TakeNewSecrets(workload);
-        string? settings = copies.Select(static item => (string?)item["data"]?[ServerConfigMaps.File]).FirstOrDefault(static text => text is not null);
+        string? settings = copies
+            .Select(static item => (string?)item["data"]?[ServerConfigMaps.File])
+            .FirstOrDefault(static text => text is not null);
         JsonElement json = Element(workload);
-        JsonElement container = ConsulContainer.Find(json.GetProperty("spec").GetProperty("template").GetProperty("spec"));
+        JsonElement container = ConsulContainer.Find(
+            json.GetProperty("spec").GetProperty("template").GetProperty("spec")
+        );
         bool isStatefulSet = KindOf(workload) == "StatefulSet";
-        int? replicas = isStatefulSet ? (int?)json.Number("spec", "replicas") : BootstrapSettings.ReadArgument(container);
+        int? replicas = isStatefulSet
+            ? (int?)json.Number("spec", "replicas")
+            : BootstrapSettings.ReadArgument(container);
         string[] claims = [.. json.Items("spec", "volumeClaimTemplates").Select(static claim => claim.Name())];
         return new PreparedManifest(
             new PetSetSpecification
@@ -79,11 +97,16 @@ internal sealed record PreparedManifest(
         );
     }
 
-    /// <summary>Returns a PodDisruptionBudget for the set; null if the manifest has one, or if the set needs none.</summary>
+    /// <summary>
+    /// Returns a PodDisruptionBudget for the set; null if the manifest has one, or if the set needs none.
+    /// </summary>
     public JsonObject? MissingBudget(string policyVersion)
     {
         var references = new TemplateReferences(Element(Objects[^1]));
-        if (Specification.Kind == PetSetKind.DaemonSet || Objects.Any(item => KindOf(item) == "PodDisruptionBudget" && references.Include(Element(item))))
+        if (
+            Specification.Kind == PetSetKind.DaemonSet
+            || Objects.Any(item => KindOf(item) == "PodDisruptionBudget" && references.Include(Element(item)))
+        )
         {
             return null;
         }
@@ -113,14 +136,17 @@ internal sealed record PreparedManifest(
 
     internal static JsonElement Element(JsonNode item) => JsonSerializer.SerializeToElement(item);
 
-    /// <summary>Throws an exception if an object specifies another namespace than its set's. kubectl does the same.</summary>
+    /// <summary>
+    /// Throws an exception if an object specifies another namespace than its set's. kubectl does the same.
+    /// </summary>
     internal static void CheckNamespace(JsonObject item, string namespaceName)
     {
         if ((string?)item["metadata"]!["namespace"] is { } specified && specified != namespaceName)
         {
             throw new ConsulPetsException(
                 ErrorId.ManifestNamespaceMismatch,
-                $"The manifest's {KindOf(item)} '{NameOf(item)}' belongs to the namespace '{specified}', but the set belongs to '{namespaceName}'.",
+                $"The manifest's {KindOf(item)} '{NameOf(item)}' belongs to the namespace '{specified}', "
+                    + $"but the set belongs to '{namespaceName}'.",
                 $"Add -Namespace {specified} to the command, or remove the namespace from the manifest.",
                 NameOf(item)
             );
@@ -151,19 +177,24 @@ internal sealed record PreparedManifest(
             [var only] => only,
             [] when workloads[ConsulRole.Agent].FirstOrDefault() is { } agent => throw new ConsulPetsException(
                 ErrorId.ManifestHasNoPetSet,
-                $"The {KindOf(agent)} '{NameOf(agent)}' runs Consul, but nothing in the manifest shows that it runs Consul servers.",
+                $"The {KindOf(agent)} '{NameOf(agent)}' runs Consul, but nothing in the manifest shows that it "
+                    + "runs Consul servers.",
                 $"If it runs servers, add this label to its metadata: '{PetSetLabels.Component}: server'",
                 NameOf(agent)
             ),
             [] => throw new ConsulPetsException(
                 ErrorId.ManifestHasNoPetSet,
                 "The manifest contains no StatefulSet or DaemonSet that runs Consul servers.",
-                Advice.Run("Specify a manifest with Consul servers. To create a set without a manifest", $"New-ConsulPetSet -Name consul"),
+                Advice.Run(
+                    "Specify a manifest with Consul servers. To create a set without a manifest",
+                    $"New-ConsulPetSet -Name consul"
+                ),
                 "Manifest"
             ),
             _ => throw new ConsulPetsException(
                 ErrorId.ManifestHasMultiplePetSets,
-                $"The manifest contains several sets of Consul servers, and New-ConsulPetSet creates one at a time: {string.Join(", ", sets.Select(NameOf))}.",
+                "The manifest contains several sets of Consul servers, and New-ConsulPetSet creates one at a "
+                    + $"time: {string.Join(", ", sets.Select(NameOf))}.",
                 "Specify a manifest with one set. To split a manifest into objects, use ConvertFrom-PetSetManifest.",
                 "Manifest"
             ),

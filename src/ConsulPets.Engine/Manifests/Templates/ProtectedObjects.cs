@@ -4,15 +4,27 @@ using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>Gives the Pod template and the Services of a running set those parts of a new secured set that a stage needs.</summary>
+/// <summary>
+/// Gives the Pod template and the Services of a running set those parts of a new secured set that a stage needs.
+/// </summary>
 internal static class ProtectedObjects
 {
     /// <param name="specification">The name and the datacenter of the set.</param>
-    public static void ChangeTemplate(JsonObject template, PetSetSpecification specification, ProtectionStages from, ProtectionStages to)
+    public static void ChangeTemplate(
+        JsonObject template,
+        PetSetSpecification specification,
+        ProtectionStages from,
+        ProtectionStages to
+    )
     {
         JsonNode spec = template["spec"]!;
         JsonNode container = spec["containers"]![ConsulContainer.IndexOf(JsonSerializer.SerializeToElement(spec))]!;
-        JsonNode securedSpec = PodTemplate.Build(specification with { Security = new PetSetSecurity(true, true, true) })["spec"]!;
+        JsonNode securedSpec = PodTemplate.Build(
+            specification with
+            {
+                Security = new PetSetSecurity(true, true, true),
+            }
+        )["spec"]!;
         JsonNode secured = securedSpec["containers"]![0]!;
         if (from == ProtectionStages.Of(default))
         {
@@ -47,20 +59,47 @@ internal static class ProtectedObjects
     public static IEnumerable<(string Service, JsonObject Patch)> ServicePatches(PetSetObjects set, ProtectionStage tls)
     {
         string[] names = [set.Workload.Name, PetSetManifest.ClientServiceName(set.Workload.Name)];
-        foreach (LiveObject service in names.Select(name => set.Find(KubernetesResource.Services.Kind, name)).OfType<LiveObject>())
+        foreach (
+            LiveObject service in names
+                .Select(name => set.Find(KubernetesResource.Services.Kind, name))
+                .OfType<LiveObject>()
+        )
         {
             JsonObject spec = service.Json.GetProperty("spec").Copy("ports");
-            if (spec["ports"] is JsonArray ports && ChangePorts(ports, PetSetManifest.ServicePort("https", 8501, "TCP", "https"), tls))
+            if (
+                spec["ports"] is JsonArray ports
+                && ChangePorts(ports, PetSetManifest.ServicePort("https", 8501, "TCP", "https"), tls)
+            )
             {
-                yield return (service.Name, new JsonObject { ["metadata"] = service.Json.GetProperty("metadata").Copy("resourceVersion"), ["spec"] = spec });
+                yield return (
+                    service.Name,
+                    new JsonObject
+                    {
+                        ["metadata"] = service.Json.GetProperty("metadata").Copy("resourceVersion"),
+                        ["spec"] = spec,
+                    }
+                );
             }
         }
     }
 
-    /// <summary>Returns the user's additions to the Consul container that can override settings, or stop a server without the plain port.</summary>
+    /// <summary>
+    /// Returns the user's additions to the Consul container that can override settings, or stop a server without the
+    /// plain port.
+    /// </summary>
     public static IEnumerable<string> Conflicts(JsonElement container, bool changesTls)
     {
-        string[] options = ["-encrypt", "-hcl", "-config-dir", "-config-file", "-domain", "-http-port", "-https-port", "CONSUL_LOCAL_CONFIG"];
+        string[] options =
+        [
+            "-encrypt",
+            "-hcl",
+            "-config-dir",
+            "-config-file",
+            "-domain",
+            "-http-port",
+            "-https-port",
+            "CONSUL_LOCAL_CONFIG",
+        ];
         string[] fields = changesTls ? ["command", "livenessProbe", "startupProbe"] : ["command"];
         return container
             .Texts("args")
@@ -93,5 +132,6 @@ internal static class ProtectedObjects
         }
     }
 
-    private static JsonNode? Named(JsonNode? list, string name) => list!.AsArray().FirstOrDefault(item => (string?)item!["name"] == name);
+    private static JsonNode? Named(JsonNode? list, string name) =>
+        list!.AsArray().FirstOrDefault(item => (string?)item!["name"] == name);
 }

@@ -4,14 +4,19 @@ using static ConsulPets.Observing.SecurityFeature;
 
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>Consul's settings for each stage of a security feature. A new set starts with those of the last stage.</summary>
+/// <summary>
+/// Consul's settings for each stage of a security feature. A new set starts with those of the last stage.
+/// </summary>
 internal static class ProtectionSettings
 {
-    // All versions support these settings. The newer "tls" block requires Consul 1.12. Only Raft and RPC need a client certificate, because clients of the HTTP
-    // API send a token. A setting without a value must keep Consul's default while the stages change.
+    // All versions support these settings. The newer "tls" block requires Consul 1.12. Only Raft and RPC need a client
+    // certificate, because clients of the HTTP API send a token. A setting without a value must keep Consul's default
+    // while the stages change.
     private static readonly Setting[] Settings =
     [
-        new(Gossip, "encrypt_verify_incoming", "true", static stage => stage is Prepared or Accepted or Sent ? false : null),
+        new(Gossip, "encrypt_verify_incoming", "true", static stage =>
+            stage is Prepared or Accepted or Sent ? false : null
+        ),
         new(Gossip, "encrypt_verify_outgoing", "true", static stage => stage is Prepared or Accepted ? false : null),
         new(Tls, "ports.http", "8500", From(Required, -1)),
         new(Tls, "ports.https", "-1", From(Accepted, 8501)),
@@ -37,22 +42,39 @@ internal static class ProtectionSettings
     /// <summary>Changes the settings of the features whose stage changes.</summary>
     public static void Apply(JsonObject configuration, ProtectionStages from, ProtectionStages to)
     {
-        foreach (Setting setting in Settings.Where(setting => setting.Value is not null && from[setting.Feature] != to[setting.Feature]))
+        foreach (
+            Setting setting in Settings.Where(setting =>
+                setting.Value is not null && from[setting.Feature] != to[setting.Feature]
+            )
+        )
         {
             ServerConfiguration.Set(configuration, setting.Path, setting.Value!(to[setting.Feature]));
         }
     }
 
     /// <summary>Returns the settings that do not have the value of their feature's stage.</summary>
-    public static IEnumerable<string> Conflicts(JsonObject configuration, ProtectionStages stages, IReadOnlyList<SecurityFeature> features) =>
+    public static IEnumerable<string> Conflicts(
+        JsonObject configuration,
+        ProtectionStages stages,
+        IReadOnlyList<SecurityFeature> features
+    ) =>
         from setting in Settings
-        where features.Contains(setting.Feature) && setting.Default is not null && (setting.Value is not null || stages[setting.Feature] != Required)
+        where
+            features.Contains(setting.Feature)
+            && setting.Default is not null
+            && (setting.Value is not null || stages[setting.Feature] != Required)
         let expected = setting.Value?.Invoke(stages[setting.Feature])?.ToString() ?? setting.Default
         where expected != (ServerConfiguration.Find(configuration, setting.Path)?.ToString() ?? setting.Default)
         select $"{setting.Path} is not '{expected}'";
 
-    private static Func<ProtectionStage, JsonNode?> From(ProtectionStage first, JsonNode value) => stage => stage >= first ? value : null;
+    private static Func<ProtectionStage, JsonNode?> From(ProtectionStage first, JsonNode value) =>
+        stage => stage >= first ? value : null;
 
     /// <param name="Default">Consul's default. Null if any value is safe.</param>
-    private sealed record Setting(SecurityFeature Feature, string Path, string? Default, Func<ProtectionStage, JsonNode?>? Value = null);
+    private sealed record Setting(
+        SecurityFeature Feature,
+        string Path,
+        string? Default,
+        Func<ProtectionStage, JsonNode?>? Value = null
+    );
 }

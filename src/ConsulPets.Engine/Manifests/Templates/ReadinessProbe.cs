@@ -19,16 +19,22 @@ internal static class ReadinessProbe
     {
         if (other.Texts("exec", "command").LastOrDefault()?.StartsWith(WithoutProxy, StringComparison.Ordinal) == false)
         {
-            probe["exec"]!["command"]![2] = ((string)probe["exec"]!["command"]![2]!).Replace(WithoutProxy, null, StringComparison.Ordinal);
+            probe["exec"]!["command"]![2] = ((string)probe["exec"]!["command"]![2]!).Replace(
+                WithoutProxy,
+                null,
+                StringComparison.Ordinal
+            );
         }
     }
 
     /// <summary>Returns the probe of a set from parameters.</summary>
     public static JsonObject For(PetSetSpecification specification)
     {
-        // The Alpine image has wget and curl, and the UBI image has curl. The wget of Alpine does not verify certificates.
+        // The Alpine image has wget and curl, and the UBI image has curl. The wget of Alpine does not verify
+        // certificates.
         string name = PodTemplate.ServerName(specification);
-        string tls = $"--cacert {PetSetVolumes.SecretsFolder}/{SecretNames.CACertificateEntry} --resolve {name}:8501:127.0.0.1 ";
+        string tls =
+            $"--cacert {PetSetVolumes.SecretsFolder}/{SecretNames.CACertificateEntry} --resolve {name}:8501:127.0.0.1 ";
         string address = specification.Security.Tls ? $"https://{name}:8501" : PlainAddress;
         if (specification.ReadyWhenVoting)
         {
@@ -39,7 +45,8 @@ internal static class ReadinessProbe
         string url = $"{address}/v1/status/leader";
         return Probe(
             "-ec",
-            (specification.Security.Tls ? $"curl -s {tls}{url}" : $"(wget -q -O - {url} 2>/dev/null || curl -s {url})") + " | grep -E '\".+\"'"
+            (specification.Security.Tls ? $"curl -s {tls}{url}" : $"(wget -q -O - {url} 2>/dev/null || curl -s {url})")
+                + " | grep -E '\".+\"'"
         );
     }
 
@@ -48,27 +55,36 @@ internal static class ReadinessProbe
 
     /// <summary>Returns whether the probe reads JSON files in a folder or below it.</summary>
     public static bool SearchesForToken(string folder) =>
-        folder.TrimEnd('/') is PetSetVolumes.SecretsFolder or "/consul/config" || folder.StartsWith("/consul/userconfig/", StringComparison.Ordinal);
+        folder.TrimEnd('/') is PetSetVolumes.SecretsFolder or "/consul/config"
+        || folder.StartsWith("/consul/userconfig/", StringComparison.Ordinal);
 
     /// <summary>Returns whether a patch of version 0.4 asks only a port that has been turned off since.</summary>
     public static bool IsCutOff(JsonElement container, ApiPorts ports) =>
         container.Texts("startupProbe", "exec", "command").LastOrDefault() is { } script
         && script.Contains(ConsulContainer.Vote, StringComparison.Ordinal)
         && !script.Contains(AddressOf(ports.Port), StringComparison.Ordinal)
-        && !(ports.Tls is { } tls && script.Contains(AddressOf(new(Uri.UriSchemeHttps, tls)), StringComparison.Ordinal));
+        && !(
+            ports.Tls is { } tls && script.Contains(AddressOf(new(Uri.UriSchemeHttps, tls)), StringComparison.Ordinal)
+        );
 
     /// <summary>
-    /// Returns a strategic merge patch for a set of another tool. Such a tool restores its readiness probe, but keeps a startup probe, which it does not set.
+    /// Returns a strategic merge patch for a set of another tool. Such a tool restores its readiness probe, but keeps a
+    /// startup probe, which it does not set.
     /// </summary>
     public static JsonObject Patch(ObservedWorkload workload, string container, ConsulPort port)
     {
-        // The patch outlives the tool's changes, which can turn TLS on or off. So the probe also tries the default port of the other protocol.
-        ConsulPort other = port.Scheme == Uri.UriSchemeHttps ? new(Uri.UriSchemeHttp, 8500) : new(Uri.UriSchemeHttps, 8501);
+        // The patch outlives the tool's changes, which can turn TLS on or off. So the probe also tries the default port
+        // of the other protocol.
+        ConsulPort other =
+            port.Scheme == Uri.UriSchemeHttps ? new(Uri.UriSchemeHttp, 8500) : new(Uri.UriSchemeHttps, 8501);
         JsonObject probe = Probe("-c", Voting($"{Request(port)} || {Request(other)}", TokenFiles));
 
         // A server can wait for a leader for any time, and a restart would not help it.
         probe["failureThreshold"] = int.MaxValue;
-        var pod = new JsonObject { ["containers"] = new JsonArray(new JsonObject { ["name"] = container, ["startupProbe"] = probe }) };
+        var pod = new JsonObject
+        {
+            ["containers"] = new JsonArray(new JsonObject { ["name"] = container, ["startupProbe"] = probe }),
+        };
         return PodTemplateEditor.Patch(workload, new JsonObject { ["spec"] = pod });
     }
 
@@ -80,7 +96,8 @@ internal static class ReadinessProbe
             .Replace("@VOTE@", ConsulContainer.Vote, StringComparison.Ordinal)
             .Replace("@REQUEST@", request, StringComparison.Ordinal);
 
-    private static string Request(ConsulPort port) => Request(AddressOf(port), port.Scheme == Uri.UriSchemeHttps ? "-k " : string.Empty);
+    private static string Request(ConsulPort port) =>
+        Request(AddressOf(port), port.Scheme == Uri.UriSchemeHttps ? "-k " : string.Empty);
 
     private static string Request(string address, string options)
     {
@@ -89,7 +106,8 @@ internal static class ReadinessProbe
         return $"echo \"X-Consul-Token: $RECOVERY\" | curl -s -H @- {options}{urls}{fallback}";
     }
 
-    private static string AddressOf(ConsulPort port) => FormattableString.Invariant($"{port.Scheme}://127.0.0.1:{port.Number}");
+    private static string AddressOf(ConsulPort port) =>
+        FormattableString.Invariant($"{port.Scheme}://127.0.0.1:{port.Number}");
 
     private static JsonObject Probe(string option, string script) =>
         new()

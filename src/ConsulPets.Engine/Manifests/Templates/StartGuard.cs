@@ -6,9 +6,9 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Engine.Manifests;
 
 /// <summary>
-/// Puts <c>start-guard.sh</c> in front of Consul. An annotation holds the script, and the downward API mounts it as <c>consul</c> in the first folder of the
-/// image's PATH. That changes no field that another tool owns, and keeps the image's entry point. The script has neither <c>${</c> nor <c>$$</c>, because
-/// Flux can substitute them.
+/// Puts <c>start-guard.sh</c> in front of Consul. An annotation holds the script, and the downward API mounts it as
+/// <c>consul</c> in the first folder of the image's PATH. That changes no field that another tool owns, and keeps the
+/// image's entry point. The script has neither <c>${</c> nor <c>$$</c>, because Flux can substitute them.
 /// </summary>
 internal static class StartGuard
 {
@@ -22,7 +22,10 @@ internal static class StartGuard
         "D89BB5CBBFBA1EB3EFA8C61FD86465BED98AAA710014E1B5E1A4B4C977B20385", // 0.7.0
     ];
 
-    /// <summary>Adds what a template lacks of the guard. A script that is there stays, so a new version of the module causes no drift.</summary>
+    /// <summary>
+    /// Adds what a template lacks of the guard. A script that is there stays, so a new version of the module causes no
+    /// drift.
+    /// </summary>
     public static void AddTo(JsonObject template)
     {
         JsonNode annotations = (template["metadata"] ??= new JsonObject())["annotations"] ??= new JsonObject();
@@ -31,8 +34,16 @@ internal static class StartGuard
             annotations[ServerStart.Annotation] = ShellScript.Read("start-guard.sh");
         }
 
-        var field = new JsonObject { ["apiVersion"] = "v1", ["fieldPath"] = $"metadata.annotations['{ServerStart.Annotation}']" };
-        var files = new JsonObject { ["defaultMode"] = ReadAndExecute, ["items"] = new JsonArray(new JsonObject { ["path"] = File, ["fieldRef"] = field }) };
+        var field = new JsonObject
+        {
+            ["apiVersion"] = "v1",
+            ["fieldPath"] = $"metadata.annotations['{ServerStart.Annotation}']",
+        };
+        var files = new JsonObject
+        {
+            ["defaultMode"] = ReadAndExecute,
+            ["items"] = new JsonArray(new JsonObject { ["path"] = File, ["fieldRef"] = field }),
+        };
         var mount = new JsonObject
         {
             ["name"] = Volume,
@@ -58,7 +69,9 @@ internal static class StartGuard
         AddTo(template);
     }
 
-    /// <summary>Adds the script if a template has only its mount. An empty file would take the place of Consul.</summary>
+    /// <summary>
+    /// Adds the script if a template has only its mount. An empty file would take the place of Consul.
+    /// </summary>
     public static void Complete(JsonObject template)
     {
         if (IsMounted(template))
@@ -69,11 +82,15 @@ internal static class StartGuard
 
     /// <summary>Returns why the Pods of a template cannot start if it has the mount without the script.</summary>
     public static PlanRefusal? Refusal(ObservedWorkload workload, JsonElement template) =>
-        IsMounted(JsonObject.Create(template)!) && string.IsNullOrWhiteSpace(template.Annotations().GetValueOrDefault(ServerStart.Annotation))
+        IsMounted(JsonObject.Create(template)!)
+        && string.IsNullOrWhiteSpace(template.Annotations().GetValueOrDefault(ServerStart.Annotation))
             ? new(
                 ErrorId.PodRejected,
-                $"The Pod template mounts the start guard, but lacks the annotation '{ServerStart.Annotation}'. New Pods run an empty file instead of Consul.",
-                Advice.Run("To restore the annotation", new Suggestion.Update(UnhealthyFirst: true).For(workload.Name)).In(workload.Scope)
+                $"The Pod template mounts the start guard, but lacks the annotation '{ServerStart.Annotation}'. "
+                    + "New Pods run an empty file instead of Consul.",
+                Advice
+                    .Run("To restore the annotation", new Suggestion.Update(UnhealthyFirst: true).For(workload.Name))
+                    .In(workload.Scope)
             )
             : null;
 
@@ -81,7 +98,11 @@ internal static class StartGuard
     public static string? RemoveFrom(JsonObject template)
     {
         JsonNode? script = null;
-        if (template["metadata"]?["annotations"] is JsonObject annotations && annotations.Remove(ServerStart.Annotation, out script) && annotations.Count == 0)
+        if (
+            template["metadata"]?["annotations"] is JsonObject annotations
+            && annotations.Remove(ServerStart.Annotation, out script)
+            && annotations.Count == 0
+        )
         {
             template["metadata"]!.AsObject().Remove("annotations");
         }
@@ -120,7 +141,10 @@ internal static class StartGuard
     /// <summary>Returns a strategic merge patch for a set that comes from Git.</summary>
     public static JsonObject Patch(ObservedWorkload workload, string container)
     {
-        var template = new JsonObject { ["spec"] = new JsonObject { ["containers"] = new JsonArray(new JsonObject { ["name"] = container }) } };
+        var template = new JsonObject
+        {
+            ["spec"] = new JsonObject { ["containers"] = new JsonArray(new JsonObject { ["name"] = container }) },
+        };
         AddTo(template);
         return PodTemplateEditor.Patch(workload, template);
     }
@@ -147,7 +171,11 @@ internal static class StartGuard
 
     private static void Remove(JsonObject owner, string field)
     {
-        if (owner[field] is JsonArray list && list.Remove(list.FirstOrDefault(static one => (string?)one!["name"] == Volume)) && list.Count == 0)
+        if (
+            owner[field] is JsonArray list
+            && list.Remove(list.FirstOrDefault(static one => (string?)one!["name"] == Volume))
+            && list.Count == 0
+        )
         {
             owner.Remove(field);
         }

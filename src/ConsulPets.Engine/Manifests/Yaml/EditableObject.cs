@@ -44,7 +44,9 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
         }
     }
 
-    /// <summary>Returns an entry of a mapping or of its merged mappings; null if it does not exist or its value is null.</summary>
+    /// <summary>
+    /// Returns an entry of a mapping or of its merged mappings; null if it does not exist or its value is null.
+    /// </summary>
     public static (ManifestMap Map, ManifestEntry Entry)? Find(ManifestMap map, string key)
     {
         if (map.Entry(key) is { } entry)
@@ -66,17 +68,26 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
         return map;
     }
 
-    public ManifestScalar? Scalar(ManifestMap map, string key) => Cast<ManifestScalar>(Find(map, key)?.Entry.Content, "a string or a number");
+    public ManifestScalar? Scalar(ManifestMap map, string key) =>
+        Cast<ManifestScalar>(Find(map, key)?.Entry.Content, "a string or a number");
 
     public string? Text(ManifestMap map, string key) => Scalar(map, key)?.Text;
 
-    public ManifestMap? Map(ManifestMap map, string key) => Cast<ManifestMap>(Find(map, key)?.Entry.Content, "a mapping");
+    public ManifestMap? Map(ManifestMap map, string key) =>
+        Cast<ManifestMap>(Find(map, key)?.Entry.Content, "a mapping");
 
-    public ManifestList? List(ManifestMap map, string key) => Cast<ManifestList>(Find(map, key)?.Entry.Content, "a list");
+    public ManifestList? List(ManifestMap map, string key) =>
+        Cast<ManifestList>(Find(map, key)?.Entry.Content, "a list");
 
     /// <summary>Returns the mappings in a list.</summary>
     public ManifestMap[] Maps(ManifestMap map, string key) =>
-        [.. List(map, key)?.Items.Select(item => Cast<ManifestMap>(item, "a mapping") ?? throw errors.Invalid(item, "expected a mapping")) ?? []];
+        [
+            .. List(map, key)
+                ?.Items.Select(item =>
+                    Cast<ManifestMap>(item, "a mapping") ?? throw errors.Invalid(item, "expected a mapping")
+                )
+                ?? [],
+        ];
 
     public void Change(ManifestScalar scalar, string path, string value, string reason)
     {
@@ -99,7 +110,14 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
     public void Remove(ManifestList list, int index, string path, string reason)
     {
         editor.Remove(list, index);
-        AddChange(ManifestAction.Removed, FormattableString.Invariant($"{path}[{index}]"), list.Items[index], Text(list.Items[index]), null, reason);
+        AddChange(
+            ManifestAction.Removed,
+            FormattableString.Invariant($"{path}[{index}]"),
+            list.Items[index],
+            Text(list.Items[index]),
+            null,
+            reason
+        );
     }
 
     /// <param name="next">The entry before which to add the new one, if it exists.</param>
@@ -112,7 +130,8 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
     }
 
     /// <summary>Records a warning about a value that stays as it is.</summary>
-    public void Warn(ManifestNode node, string path, string reason) => AddChange(ManifestAction.Noted, path, node, null, null, reason);
+    public void Warn(ManifestNode node, string path, string reason) =>
+        AddChange(ManifestAction.Noted, path, node, null, null, reason);
 
     private void AddChange(string action, string path, ManifestNode node, string? from, string? to, string reason) =>
         changes.Add(
@@ -130,7 +149,8 @@ internal sealed class EditableObject(ManifestMap root, ManifestEditor editor, Ma
         );
 
     private T? Cast<T>(ManifestNode? node, string expected)
-        where T : ManifestNode => node is null || node.IsNull ? null : node.Value as T ?? throw errors.Invalid(node, $"expected {expected}");
+        where T : ManifestNode =>
+        node is null || node.IsNull ? null : node.Value as T ?? throw errors.Invalid(node, $"expected {expected}");
 
     private string Text(ManifestNode node) =>
         node.Value switch

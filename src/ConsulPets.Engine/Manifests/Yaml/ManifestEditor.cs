@@ -5,7 +5,9 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>Edits parts of a manifest's text. Comments, order, quotation marks, and line endings stay as they are.</summary>
+/// <summary>
+/// Edits parts of a manifest's text. Comments, order, quotation marks, and line endings stay as they are.
+/// </summary>
 internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
 {
     private readonly string newLine = text.IndexOf('\n') is > 0 and int at && text[at - 1] == '\r' ? "\r\n" : "\n";
@@ -34,7 +36,8 @@ internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
     }
 
     /// <summary>Removes an entry, and the mapping if it becomes empty.</summary>
-    public void Remove(ManifestMap map, ManifestEntry entry) => Remove(map, map.Entries.IndexOf(entry), map.Entries.Count);
+    public void Remove(ManifestMap map, ManifestEntry entry) =>
+        Remove(map, map.Entries.IndexOf(entry), map.Entries.Count);
 
     /// <summary>Removes an item, and the list if it becomes empty.</summary>
     public void Remove(ManifestList list, int index) => Remove(list, index, list.Items.Count);
@@ -49,11 +52,20 @@ internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
         }
 
         int offset = NextLine(Trimmed(after.End));
-        string lines = string.Concat(Lines(key, value, map.Entries[0].Key.Column - 1).Select(line => Counted(line + newLine)));
-        edits.Add(offset > 0 && text[offset - 1] == '\n' ? (offset, offset, lines) : (offset, offset, newLine + lines[..^newLine.Length]));
+        string lines = string.Concat(
+            Lines(key, value, map.Entries[0].Key.Column - 1).Select(line => Counted(line + newLine))
+        );
+        edits.Add(
+            offset > 0 && text[offset - 1] == '\n'
+                ? (offset, offset, lines)
+                : (offset, offset, newLine + lines[..^newLine.Length])
+        );
     }
 
-    /// <summary>Returns the original text with copies for the aliases of edited values, so that each edit has one effect. Null without any.</summary>
+    /// <summary>
+    /// Returns the original text with copies for the aliases of edited values, so that each edit has one effect. Null
+    /// without any.
+    /// </summary>
     public string? ExpandEditedAliases(IEnumerable<ManifestNode> documents)
     {
         ManifestAlias[] aliases =
@@ -63,10 +75,13 @@ internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
                 .Where(alias => edited.Contains(alias.Target) || alias.Target.WithParents().Any(IsRemoved)),
         ];
         var copy = new ManifestEditor(text, errors);
-        copy.edits.AddRange(aliases.Select(alias => (alias.Start, alias.End, ManifestJson.Element(alias, errors).GetRawText())));
+        copy.edits.AddRange(
+            aliases.Select(alias => (alias.Start, alias.End, ManifestJson.Element(alias, errors).GetRawText()))
+        );
         return aliases.Length == 0 ? null : copy.Build();
 
-        bool IsRemoved(ManifestNode node) => node.Parent is { } parent && removed.GetValueOrDefault(parent)?.Contains(node.Index) == true;
+        bool IsRemoved(ManifestNode node) =>
+            node.Parent is { } parent && removed.GetValueOrDefault(parent)?.Contains(node.Index) == true;
     }
 
     /// <summary>Returns the edited text.</summary>
@@ -83,7 +98,11 @@ internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
 
         var result = new StringBuilder(text.Length + 256);
         int done = 0;
-        foreach ((int start, int end, string replacement) in edits.OrderBy(static edit => edit.Start).ThenBy(static edit => edit.End))
+        foreach (
+            (int start, int end, string replacement) in edits
+                .OrderBy(static edit => edit.Start)
+                .ThenBy(static edit => edit.End)
+        )
         {
             if (start < done)
             {
@@ -100,9 +119,12 @@ internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
 
     // Insertions can repeat a long value or a long indentation many times.
     private string Counted(string insertion) =>
-        (added += insertion.Length) <= UserFile.MaxLength ? insertion : throw errors.TooLarge($"The conversion adds more than {UserFile.MaxLength} characters");
+        (added += insertion.Length) <= UserFile.MaxLength
+            ? insertion
+            : throw errors.TooLarge($"The conversion adds more than {UserFile.MaxLength} characters");
 
-    private int ValueStart(ManifestScalar scalar) => scalar.Start + Properties().Match(text[scalar.Start..scalar.End]).Length;
+    private int ValueStart(ManifestScalar scalar) =>
+        scalar.Start + Properties().Match(text[scalar.Start..scalar.End]).Length;
 
     private void Remove(ManifestNode container, int index, int count)
     {
@@ -119,14 +141,20 @@ internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
         }
     }
 
-    private static int Count(ManifestNode container) => (container as ManifestMap)?.Entries.Count ?? ((ManifestList)container).Items.Count;
+    private static int Count(ManifestNode container) =>
+        (container as ManifestMap)?.Entries.Count ?? ((ManifestList)container).Items.Count;
 
     private void RemoveFrom(ManifestNode container, SortedSet<int> gone)
     {
         bool isFlow = container is ManifestMap { IsFlow: true } or ManifestList { IsFlow: true };
         (int Start, int End)[] children = container is ManifestMap map
             ? [.. map.Entries.Select(static entry => (entry.Key.Start, entry.End))]
-            : [.. ((ManifestList)container).Items.Select((item, index) => (isFlow ? item.Start : Dash((ManifestList)container, index), item.End))];
+            :
+            [
+                .. ((ManifestList)container).Items.Select(
+                    (item, index) => (isFlow ? item.Start : Dash((ManifestList)container, index), item.End)
+                ),
+            ];
         int lastKept = Enumerable.Range(0, children.Length).LastOrDefault(index => !gone.Contains(index), -1);
         int next = -1;
         foreach (int index in gone.Reverse().Where(index => !isFlow || index < lastKept))
@@ -195,7 +223,11 @@ internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
     // JSON is valid YAML. Strings that YAML cannot misread need no quotation marks.
     private static string Yaml(JsonNode? value)
     {
-        bool isPlain = value is JsonValue scalar && scalar.TryGetValue(out string? text) && Plain().IsMatch(text) && !Ambiguous().IsMatch(text);
+        bool isPlain =
+            value is JsonValue scalar
+            && scalar.TryGetValue(out string? text)
+            && Plain().IsMatch(text)
+            && !Ambiguous().IsMatch(text);
         return isPlain ? value!.ToString() : Json(value);
     }
 

@@ -25,13 +25,24 @@ internal sealed class ManifestErrors(string source, string text = "")
         );
 
     public ConsulPetsException NeedsKustomize(ManifestNode node, string problem) =>
-        Create(ErrorId.ManifestNotRendered, node.Line, node.Column, problem, "Render the folder first with 'kubectl kustomize', and specify the output.");
+        Create(
+            ErrorId.ManifestNotRendered,
+            node.Line,
+            node.Column,
+            problem,
+            "Render the folder first with 'kubectl kustomize', and specify the output."
+        );
 
     public ConsulPetsException NotConvertible(ManifestNode node, string problem, string action) =>
         Create(ErrorId.ManifestNotConvertible, node.Line, node.Column, problem, action);
 
     public ConsulPetsException TooLarge(string problem) =>
-        new(ErrorId.ManifestTooLarge, $"{problem}: {source}.", "Specify a manifest that contains only the objects of the pet set.", source);
+        new(
+            ErrorId.ManifestTooLarge,
+            $"{problem}: {source}.",
+            "Specify a manifest that contains only the objects of the pet set.",
+            source
+        );
 
     private ConsulPetsException Create(ErrorId id, long line, long column, string problem, string action) =>
         new(id, FormattableString.Invariant($"{source}, line {line}, column {column}: {problem}."), action, source);

@@ -7,7 +7,9 @@ internal static class ManifestFile
     // A character has at most four bytes.
     private const int MaxFileSize = 4 * UserFile.MaxLength;
 
-    /// <summary>Returns the text of a file, including its byte order mark. Without one, the encoding is UTF-8.</summary>
+    /// <summary>
+    /// Returns the text of a file, including its byte order mark. Without one, the encoding is UTF-8.
+    /// </summary>
     /// <exception cref="ConsulPetsException">ManifestUnreadable, ManifestTooLarge, ManifestInvalid.</exception>
     public static async Task<string> ReadAsync(string path, CancellationToken cancellationToken)
     {
@@ -15,20 +17,33 @@ internal static class ManifestFile
         {
             if (new FileInfo(path) is { Exists: true, Length: > MaxFileSize and long length })
             {
-                throw new ManifestErrors(path).TooLarge(FormattableString.Invariant($"The file has {length} bytes, and the limit is {MaxFileSize}"));
+                throw new ManifestErrors(path).TooLarge(
+                    FormattableString.Invariant($"The file has {length} bytes, and the limit is {MaxFileSize}")
+                );
             }
 
             return Decode(await Task.Run(() => UserFile.Read(path, MaxFileSize), cancellationToken), path);
         }
         catch (Exception exception) when (UserFile.IsProblem(exception))
         {
-            throw UserFile.Unreadable(ErrorId.ManifestUnreadable, path, "Specify an existing YAML or JSON file.", exception);
+            throw UserFile.Unreadable(
+                ErrorId.ManifestUnreadable,
+                path,
+                "Specify an existing YAML or JSON file.",
+                exception
+            );
         }
     }
 
     /// <summary>Writes a file. If writing fails, an existing file stays as it is.</summary>
     /// <param name="isSecret">Whether only the current user can read the file.</param>
-    public static Task WriteAsync(string path, string text, bool createsFolder, bool isSecret, CancellationToken cancellationToken)
+    public static Task WriteAsync(
+        string path,
+        string text,
+        bool createsFolder,
+        bool isSecret,
+        CancellationToken cancellationToken
+    )
     {
         return UserFile.WriteAsync(
             path,
@@ -67,7 +82,11 @@ internal static class ManifestFile
         {
             ReadOnlySpan<byte> valid = bytes.AsSpan(0, Math.Clamp(exception.Index, 0, bytes.Length));
             int column = Encoding.UTF8.GetCharCount(valid[(valid.LastIndexOf((byte)'\n') + 1)..]) + 1;
-            throw new ManifestErrors(path, Encoding.Latin1.GetString(bytes)).Invalid(valid.Count((byte)'\n') + 1, column, "the text is not valid UTF-8");
+            throw new ManifestErrors(path, Encoding.Latin1.GetString(bytes)).Invalid(
+                valid.Count((byte)'\n') + 1,
+                column,
+                "the text is not valid UTF-8"
+            );
         }
     }
 }

@@ -6,11 +6,13 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Engine.Manifests;
 
 /// <summary>
-/// Converts YAML to JSON by the rules of kubectl: the booleans and octal numbers of YAML 1.1, and merged mappings (sigs.k8s.io/yaml, go-yaml 2).
+/// Converts YAML to JSON by the rules of kubectl: the booleans and octal numbers of YAML 1.1, and merged mappings
+/// (sigs.k8s.io/yaml, go-yaml 2).
 /// </summary>
 internal sealed partial class ManifestJson(ManifestErrors errors)
 {
-    public static JsonElement Element(ManifestNode node, ManifestErrors errors) => JsonWriting.Element(writer => new ManifestJson(errors).Write(node, writer));
+    public static JsonElement Element(ManifestNode node, ManifestErrors errors) =>
+        JsonWriting.Element(writer => new ManifestJson(errors).Write(node, writer));
 
     private void Write(ManifestNode node, Utf8JsonWriter writer)
     {
@@ -18,7 +20,11 @@ internal sealed partial class ManifestJson(ManifestErrors errors)
         {
             case ManifestMap map:
                 writer.WriteStartObject();
-                foreach (ManifestEntry entry in map.Merged().Any() ? Entries(map).DistinctBy(static entry => entry.Key.Text) : Entries(map))
+                foreach (
+                    ManifestEntry entry in map.Merged().Any()
+                        ? Entries(map).DistinctBy(static entry => entry.Key.Text)
+                        : Entries(map)
+                )
                 {
                     writer.WritePropertyName(entry.Key.Text);
                     Write(entry.Content, writer);
@@ -76,7 +82,8 @@ internal sealed partial class ManifestJson(ManifestErrors errors)
         {
             "bool" => value is JsonValue flag && flag.TryGetValue<bool>(out _),
             "int" => value is JsonValue whole && whole.TryGetValue<long>(out _),
-            "float" => value is JsonValue number && (number.TryGetValue<double>(out _) || number.TryGetValue<long>(out _)),
+            "float" => value is JsonValue number
+                && (number.TryGetValue<double>(out _) || number.TryGetValue<long>(out _)),
             "null" => value is null,
             _ => true,
         };
@@ -105,7 +112,10 @@ internal sealed partial class ManifestJson(ManifestErrors errors)
         }
 
         bool isNumber = FloatingPoint().IsMatch(digits);
-        return isNumber && double.TryParse(digits, NumberStyles.Float, CultureInfo.InvariantCulture, out double number) && double.IsFinite(number)
+        return
+            isNumber
+            && double.TryParse(digits, NumberStyles.Float, CultureInfo.InvariantCulture, out double number)
+            && double.IsFinite(number)
             ? JsonValue.Create(number)
             : JsonValue.Create(text);
     }

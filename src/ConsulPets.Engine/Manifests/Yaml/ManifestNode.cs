@@ -104,7 +104,8 @@ internal sealed class ManifestMap : ManifestNode
     public void Close(int end) => flowEnd = end;
 
     /// <summary>Returns an entry, but not of merged mappings.</summary>
-    public ManifestEntry? Entry(string key) => byKey is null ? Entries.Find(entry => entry.Key.Text == key) : byKey.GetValueOrDefault(key);
+    public ManifestEntry? Entry(string key) =>
+        byKey is null ? Entries.Find(entry => entry.Key.Text == key) : byKey.GetValueOrDefault(key);
 
     /// <summary>Adds an entry. Returns false if its key is already used.</summary>
     public bool TryAdd(ManifestEntry entry)
@@ -118,6 +119,8 @@ internal sealed class ManifestMap : ManifestNode
     /// <summary>Returns the merged mappings by precedence.</summary>
     public IEnumerable<ManifestMap> Merged() =>
         Entry(MergeKey) is { Key.IsPlain: true, Content: var merged }
-            ? ((merged.Value as ManifestList)?.Items ?? [merged]).Select(static node => node.Value).OfType<ManifestMap>()
+            ? ((merged.Value as ManifestList)?.Items ?? [merged])
+                .Select(static node => node.Value)
+                .OfType<ManifestMap>()
             : [];
 }

@@ -3,7 +3,10 @@ using YamlDotNet.Core.Events;
 
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>Reads YAML or JSON into values with positions. Unlike the tree of YamlDotNet, it keeps aliases, and reports unrendered templates.</summary>
+/// <summary>
+/// Reads YAML or JSON into values with positions. Unlike the tree of YamlDotNet, it keeps aliases, and reports
+/// unrendered templates.
+/// </summary>
 internal sealed class ManifestReader
 {
     private readonly string text;
@@ -25,7 +28,11 @@ internal sealed class ManifestReader
     {
         if (text.Length > UserFile.MaxLength)
         {
-            throw errors.TooLarge(FormattableString.Invariant($"The manifest has {text.Length} characters, and the limit is {UserFile.MaxLength}"));
+            throw errors.TooLarge(
+                FormattableString.Invariant(
+                    $"The manifest has {text.Length} characters, and the limit is {UserFile.MaxLength}"
+                )
+            );
         }
 
         var reader = new ManifestReader(YamlPreprocessor.Prepare(text, errors), errors);
@@ -35,7 +42,11 @@ internal sealed class ManifestReader
 
     private void Run()
     {
-        var parser = new LimitedParser(text, (mark, problem) => errors.Invalid(mark.Line, mark.Column, problem), errors.TooLarge);
+        var parser = new LimitedParser(
+            text,
+            (mark, problem) => errors.Invalid(mark.Line, mark.Column, problem),
+            errors.TooLarge
+        );
         try
         {
             while (parser.MoveNext())
@@ -47,7 +58,14 @@ internal sealed class ManifestReader
         }
         catch (YamlException exception)
         {
-            throw SyntaxErrorTranslator.Translate(text, errors, exception.Start.Line, exception.Start.Column, exception.Message, line);
+            throw SyntaxErrorTranslator.Translate(
+                text,
+                errors,
+                exception.Start.Line,
+                exception.Start.Column,
+                exception.Message,
+                line
+            );
         }
         catch (InvalidOperationException)
         {
@@ -119,7 +137,11 @@ internal sealed class ManifestReader
 
         if (isPlain && scalar.Value.StartsWith('\u00A0'))
         {
-            throw errors.Invalid(line, column, "the text contains a no-break space, as web pages do, so replace it with a normal space");
+            throw errors.Invalid(
+                line,
+                column,
+                "the text contains a no-break space, as web pages do, so replace it with a normal space"
+            );
         }
 
         return new ManifestScalar((int)scalar.End.Index)
@@ -163,7 +185,12 @@ internal sealed class ManifestReader
             else
             {
                 open.Push(
-                    (map.TryAdd(new(frame.Key, node)) ? map : throw errors.Invalid(frame.Key, $"the key '{Shorten(frame.Key.Text)}' is used twice"), null)
+                    (
+                        map.TryAdd(new(frame.Key, node))
+                            ? map
+                            : throw errors.Invalid(frame.Key, $"the key '{Shorten(frame.Key.Text)}' is used twice"),
+                        null
+                    )
                 );
             }
         }
@@ -184,12 +211,18 @@ internal sealed class ManifestReader
     {
         if (Short(node.Tag) is { } tag && !known.Contains(tag))
         {
-            throw errors.Invalid(line, column, $"Kubernetes does not support the tag '{Shorten(node.Tag.Value)}' for this value");
+            throw errors.Invalid(
+                line,
+                column,
+                $"Kubernetes does not support the tag '{Shorten(node.Tag.Value)}' for this value"
+            );
         }
     }
 
     private static string? Short(TagName tag) =>
-        tag.IsEmpty || tag.IsNonSpecific ? null : tag.Value.Replace("tag:yaml.org,2002:", string.Empty, StringComparison.Ordinal);
+        tag.IsEmpty || tag.IsNonSpecific
+            ? null
+            : tag.Value.Replace("tag:yaml.org,2002:", string.Empty, StringComparison.Ordinal);
 
     private static string Shorten(string value) => value.Length <= 60 ? value : value[..57] + "…";
 }

@@ -6,14 +6,28 @@ using YamlDotNet.Core.Events;
 
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>Writes objects as readable YAML: in block style, and with quotation marks only where a parser could misread a string.</summary>
+/// <summary>
+/// Writes objects as readable YAML: in block style, and with quotation marks only where a parser could misread a
+/// string.
+/// </summary>
 internal static partial class ManifestWriter
 {
-    private static readonly EmitterSettings Settings = new EmitterSettings(bestIndent: 2, bestWidth: int.MaxValue, isCanonical: false, maxSimpleKeyLength: 1024)
+    private static readonly EmitterSettings Settings = new EmitterSettings(
+        bestIndent: 2,
+        bestWidth: int.MaxValue,
+        isCanonical: false,
+        maxSimpleKeyLength: 1024
+    )
         .WithIndentedSequences()
         .WithNewLine("\n");
 
-    private static readonly System.Buffers.SearchValues<char> NotInBlocks = System.Buffers.SearchValues.Create(['\r', '\t', '\u0085', '\u2028', '\u2029']);
+    private static readonly System.Buffers.SearchValues<char> NotInBlocks = System.Buffers.SearchValues.Create([
+        '\r',
+        '\t',
+        '\u0085',
+        '\u2028',
+        '\u2029',
+    ]);
 
     /// <summary>Returns an object as a YAML document without the separator <c>---</c>.</summary>
     public static string Write(JsonObject item)
@@ -33,7 +47,14 @@ internal static partial class ManifestWriter
         switch (node)
         {
             case JsonObject map:
-                emitter.Emit(new MappingStart(AnchorName.Empty, TagName.Empty, isImplicit: true, map.Count == 0 ? MappingStyle.Flow : MappingStyle.Block));
+                emitter.Emit(
+                    new MappingStart(
+                        AnchorName.Empty,
+                        TagName.Empty,
+                        isImplicit: true,
+                        map.Count == 0 ? MappingStyle.Flow : MappingStyle.Block
+                    )
+                );
                 foreach ((string key, JsonNode? value) in map)
                 {
                     Emit(emitter, key);
@@ -43,7 +64,14 @@ internal static partial class ManifestWriter
                 emitter.Emit(new MappingEnd());
                 break;
             case JsonArray list:
-                emitter.Emit(new SequenceStart(AnchorName.Empty, TagName.Empty, isImplicit: true, list.Count == 0 ? SequenceStyle.Flow : SequenceStyle.Block));
+                emitter.Emit(
+                    new SequenceStart(
+                        AnchorName.Empty,
+                        TagName.Empty,
+                        isImplicit: true,
+                        list.Count == 0 ? SequenceStyle.Flow : SequenceStyle.Block
+                    )
+                );
                 foreach (JsonNode? item in list)
                 {
                     Emit(emitter, item);
@@ -72,7 +100,16 @@ internal static partial class ManifestWriter
 
     private static void Emit(Emitter emitter, string text)
     {
-        emitter.Emit(new Scalar(AnchorName.Empty, TagName.Empty, text, Style(text), isPlainImplicit: true, isQuotedImplicit: true));
+        emitter.Emit(
+            new Scalar(
+                AnchorName.Empty,
+                TagName.Empty,
+                text,
+                Style(text),
+                isPlainImplicit: true,
+                isQuotedImplicit: true
+            )
+        );
     }
 
     // If the emitter cannot use the style, it uses quotation marks.
@@ -84,18 +121,25 @@ internal static partial class ManifestWriter
         }
 
         // A block loses special line endings and leading whitespace.
-        if (text.Contains('\n', StringComparison.Ordinal) && !char.IsWhiteSpace(text[0]) && !text.AsSpan().ContainsAny(NotInBlocks))
+        if (
+            text.Contains('\n', StringComparison.Ordinal)
+            && !char.IsWhiteSpace(text[0])
+            && !text.AsSpan().ContainsAny(NotInBlocks)
+        )
         {
             return ScalarStyle.Literal;
         }
 
         // Without quotation marks, "{{" looks like an unrendered template.
-        bool isQuoted = text.Contains('\n', StringComparison.Ordinal) || text.AsSpan().ContainsAny(NotInBlocks) || Ambiguous().IsMatch(text);
+        bool isQuoted =
+            text.Contains('\n', StringComparison.Ordinal)
+            || text.AsSpan().ContainsAny(NotInBlocks)
+            || Ambiguous().IsMatch(text);
         return isQuoted || text.Contains("{{", StringComparison.Ordinal) ? ScalarStyle.DoubleQuoted : ScalarStyle.Any;
     }
 
-    // Strings that parsers of YAML 1.1 or 1.2 can read as a Boolean, null, a number, a time, or a merge. YamlDotNet also misreads keys with a space before an
-    // asterisk or an ampersand.
+    // Strings that parsers of YAML 1.1 or 1.2 can read as a Boolean, null, a number, a time, or a merge. YamlDotNet
+    // also misreads keys with a space before an asterisk or an ampersand.
     [GeneratedRegex(
         @"^(|.* [*&].*|~|=|<<|null|y|n|yes|no|on|off|true|false|[-+]?\.(inf|nan)|[-+.]*[0-9][0-9a-fx_:.+\-tz ]*)$",
         RegexOptions.CultureInvariant | RegexOptions.IgnoreCase

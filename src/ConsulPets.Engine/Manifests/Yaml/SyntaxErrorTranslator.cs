@@ -8,11 +8,17 @@ internal static partial class SyntaxErrorTranslator
     // The first phrase that the library's message contains determines the problem (YamlDotNet, Scanner and Parser).
     private static readonly (string Phrase, string Problem)[] Problems =
     [
-        ("unknown escape character", "YAML does not support the escape sequence after '\\', so use single quotation marks or '\\\\'"),
+        (
+            "unknown escape character",
+            "YAML does not support the escape sequence after '\\', so use single quotation marks or '\\\\'"
+        ),
         ("hexadecimal", "'\\x', '\\u', and '\\U' require 2, 4, or 8 hexadecimal digits"),
         ("Unicode", "the escape sequence is not a valid character"),
         ("quoted scalar", UnclosedQuotation),
-        ("invalid mapping", "a ':' is not allowed here, so correct the indentation or put the value in quotation marks"),
+        (
+            "invalid mapping",
+            "a ':' is not allowed here, so correct the indentation or put the value in quotation marks"
+        ),
         ("cannot start any token", "this character cannot begin a value without quotation marks"),
         ("expected ':'", "expected 'key: value'"),
         ("'-' indicator", "expected a list item, '- ', or the end of the list"),
@@ -28,7 +34,14 @@ internal static partial class SyntaxErrorTranslator
 
     private const string UnclosedQuotation = "the quotation mark is not closed";
 
-    public static ConsulPetsException Translate(string text, ManifestErrors errors, long line, long column, string message, long lastLine)
+    public static ConsulPetsException Translate(
+        string text,
+        ManifestErrors errors,
+        long line,
+        long column,
+        string message,
+        long lastLine
+    )
     {
         string[] lines = Lines(text, lastLine, Math.Max(line, lastLine) + 1);
         for (int index = 0; index < lines.Length; index++)
@@ -42,7 +55,11 @@ internal static partial class SyntaxErrorTranslator
             int tab = lines[index][..^lines[index].TrimStart().Length].IndexOf('\t', StringComparison.Ordinal);
             if (tab >= 0 && message.Contains(" tab ", StringComparison.Ordinal))
             {
-                return errors.Invalid(lastLine + index, tab + 1, "YAML does not allow a tab for indentation, so use spaces");
+                return errors.Invalid(
+                    lastLine + index,
+                    tab + 1,
+                    "YAML does not allow a tab for indentation, so use spaces"
+                );
             }
         }
 
@@ -52,7 +69,9 @@ internal static partial class SyntaxErrorTranslator
             return errors.Invalid(open.Line, open.Column, UnclosedQuotation);
         }
 
-        string? problem = Problems.FirstOrDefault(known => message.Contains(known.Phrase, StringComparison.Ordinal)).Problem;
+        string? problem = Problems
+            .FirstOrDefault(known => message.Contains(known.Phrase, StringComparison.Ordinal))
+            .Problem;
         return errors.Invalid(Math.Max(line, 1), Math.Max(column, 1), problem ?? "the text is not valid YAML");
     }
 
@@ -87,6 +106,9 @@ internal static partial class SyntaxErrorTranslator
         return [.. lines];
     }
 
-    [GeneratedRegex("""^\s*(- +)*([A-Za-z0-9_./-]+: +)?(?<mark>["'])(?<closed>.*?\k<mark>)?""", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture)]
+    [GeneratedRegex(
+        """^\s*(- +)*([A-Za-z0-9_./-]+: +)?(?<mark>["'])(?<closed>.*?\k<mark>)?""",
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
+    )]
     private static partial Regex QuotedValue();
 }

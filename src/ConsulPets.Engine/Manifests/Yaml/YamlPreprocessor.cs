@@ -2,7 +2,9 @@ using System.Text;
 
 namespace ConsulPets.Engine.Manifests;
 
-/// <summary>Prepares a text so that YamlDotNet reads it as kubectl does. The positions of characters do not change.</summary>
+/// <summary>
+/// Prepares a text so that YamlDotNet reads it as kubectl does. The positions of characters do not change.
+/// </summary>
 internal static class YamlPreprocessor
 {
     /// <summary>Rejects control characters, and replaces tabs in JSON.</summary>
@@ -14,15 +16,24 @@ internal static class YamlPreprocessor
         {
             int line = text.AsSpan(0, index).Count('\n') + 1;
             int column = index - text.AsSpan(0, index).LastIndexOf('\n');
-            throw errors.Invalid(line, column, FormattableString.Invariant($"the control character U+{(int)text[index]:X4} is not allowed"));
+            throw errors.Invalid(
+                line,
+                column,
+                FormattableString.Invariant($"the control character U+{(int)text[index]:X4} is not allowed")
+            );
         }
 
         ReadOnlySpan<char> content = text.AsSpan().TrimStart();
-        return content.Length > 0 && content[0] is '{' or '[' && text.Contains('\t', StringComparison.Ordinal) ? ReplaceTabs(text) : text;
+        return content.Length > 0 && content[0] is '{' or '[' && text.Contains('\t', StringComparison.Ordinal)
+            ? ReplaceTabs(text)
+            : text;
     }
 
     private static readonly System.Buffers.SearchValues<char> Forbidden = System.Buffers.SearchValues.Create([
-        .. Enumerable.Range(0, 0x20).Select(static code => (char)code).Where(static character => character is not ('\t' or '\n' or '\r')),
+        .. Enumerable
+            .Range(0, 0x20)
+            .Select(static code => (char)code)
+            .Where(static character => character is not ('\t' or '\n' or '\r')),
         '\u007f',
     ]);
 

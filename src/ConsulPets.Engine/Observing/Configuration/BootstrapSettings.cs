@@ -5,8 +5,9 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>
-/// The settings that Consul reads only while a server has no data, and that depend on the number of servers: <c>bootstrap_expect</c> and autopilot's
-/// <c>min_quorum</c>. They are changed in place, in JSON and HCL, so that the rest of the file stays as it is.
+/// The settings that Consul reads only while a server has no data, and that depend on the number of servers:
+/// <c>bootstrap_expect</c> and autopilot's <c>min_quorum</c>. They are changed in place, in JSON and HCL, so that the
+/// rest of the file stays as it is.
 /// </summary>
 internal static partial class BootstrapSettings
 {
@@ -14,7 +15,8 @@ internal static partial class BootstrapSettings
     public static int? Read(string text) => Number(Expected(), text);
 
     /// <summary>Returns a configuration file for another number of servers. Missing settings are not added.</summary>
-    public static string Change(string text, int servers) => MinQuorum().Replace(Expected().Replace(text, Text(servers)), Text(RaftQuorum.Majority(servers)));
+    public static string Change(string text, int servers) =>
+        MinQuorum().Replace(Expected().Replace(text, Text(servers)), Text(RaftQuorum.Majority(servers)));
 
     /// <summary>Returns <c>-bootstrap-expect</c> from the command line of a container.</summary>
     public static int? ReadArgument(JsonElement container) => Number(Argument(), container.CommandLine());
@@ -29,7 +31,10 @@ internal static partial class BootstrapSettings
     private static string Text(int value) => value.ToString(CultureInfo.InvariantCulture);
 
     // Ignores lines that are comments in HCL.
-    [GeneratedRegex("""(?<=^(?![ \t]*(?:#|//)).*(?<!\w)bootstrap_expect"?\s*[=:]\s*)[0-9]+""", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
+    [GeneratedRegex(
+        """(?<=^(?![ \t]*(?:#|//)).*(?<!\w)bootstrap_expect"?\s*[=:]\s*)[0-9]+""",
+        RegexOptions.CultureInvariant | RegexOptions.Multiline
+    )]
     private static partial Regex Expected();
 
     [GeneratedRegex("""(?<=(?<!\w)min_quorum"?\s*[=:]\s*)[0-9]+""", RegexOptions.CultureInvariant)]

@@ -18,7 +18,8 @@ internal static partial class DataFolder
         JsonElement[] variables = [.. container.Items("env")];
 
         // In Consul, -hcl takes precedence over other options, and options take precedence over files.
-        string? option = (commandLine.Contains("-hcl", StringComparison.Ordinal) ? Last(Setting(), commandLine) : null) ?? Last(Option(), commandLine);
+        string? option = (commandLine.Contains("-hcl", StringComparison.Ordinal) ? Last(Setting(), commandLine) : null)
+            ?? Last(Option(), commandLine);
         if (option is not null)
         {
             return Known(option);
@@ -32,22 +33,36 @@ internal static partial class DataFolder
         string[] configured =
         [
             .. files
-                .Concat(variables.Where(static variable => variable.Text("name") == "CONSUL_LOCAL_CONFIG").Select(static variable => variable.Text("value")))
+                .Concat(
+                    variables
+                        .Where(static variable => variable.Text("name") == "CONSUL_LOCAL_CONFIG")
+                        .Select(static variable => variable.Text("value"))
+                )
                 .Append(commandLine)
                 .Select(static text => Last(Setting(), text))
                 .OfType<string>()
                 .Distinct(),
         ];
 
-        // The entry point of the official image adds -data-dir only to the command "agent". A custom image can have another entry point.
+        // The entry point of the official image adds -data-dir only to the command "agent". A custom image can have
+        // another entry point.
         bool hasEntryPoint = container.Texts("command").Any()
             ? EntryPoint().IsMatch(commandLine)
             : container.Texts("args").TakeWhile(static argument => argument != "agent").Count() is var before
                 && before < container.Texts("args").Count()
-                && !container.Texts("args").Take(before).Any(static argument => argument.EndsWith("consul", StringComparison.Ordinal));
-        if (hasEntryPoint && (configured.Length == 0 || container.Text("image").Contains("consul", StringComparison.Ordinal)))
+                && !container
+                    .Texts("args")
+                    .Take(before)
+                    .Any(static argument => argument.EndsWith("consul", StringComparison.Ordinal));
+        if (
+            hasEntryPoint
+            && (configured.Length == 0 || container.Text("image").Contains("consul", StringComparison.Ordinal))
+        )
         {
-            JsonElement? variable = variables.Where(static variable => variable.Text("name") == "CONSUL_DATA_DIR").Cast<JsonElement?>().FirstOrDefault();
+            JsonElement? variable = variables
+                .Where(static variable => variable.Text("name") == "CONSUL_DATA_DIR")
+                .Cast<JsonElement?>()
+                .FirstOrDefault();
             return variable is { } found ? Known(found.Text("value")) : PetSetVolumes.DataFolder;
         }
 
@@ -63,10 +78,12 @@ internal static partial class DataFolder
             .Cast<JsonElement?>()
             .FirstOrDefault();
 
-    public static bool IsIn(string folder, string parent) => parent.Length > 0 && $"{folder}/".StartsWith($"{parent.TrimEnd('/')}/", StringComparison.Ordinal);
+    public static bool IsIn(string folder, string parent) =>
+        parent.Length > 0 && $"{folder}/".StartsWith($"{parent.TrimEnd('/')}/", StringComparison.Ordinal);
 
     // A relative folder or a variable cannot be resolved.
-    private static string? Known(string folder) => folder.StartsWith('/') && !folder.Contains('$', StringComparison.Ordinal) ? folder : null;
+    private static string? Known(string folder) =>
+        folder.StartsWith('/') && !folder.Contains('$', StringComparison.Ordinal) ? folder : null;
 
     private static string? Last(Regex expression, string text) => expression.Matches(text).LastOrDefault()?.Value;
 
@@ -74,7 +91,10 @@ internal static partial class DataFolder
     private static partial Regex Option();
 
     // In JSON, in HCL, and escaped in a script. Lines that are comments in HCL do not count.
-    [GeneratedRegex("""(?<=^(?![ \t]*(?:#|//)).*(?<![\w-])data_dir\\?"?\s*[=:]\s*\\?")[^"\\]+""", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
+    [GeneratedRegex(
+        """(?<=^(?![ \t]*(?:#|//)).*(?<![\w-])data_dir\\?"?\s*[=:]\s*\\?")[^"\\]+""",
+        RegexOptions.CultureInvariant | RegexOptions.Multiline
+    )]
     private static partial Regex Setting();
 
     [GeneratedRegex("""docker-entrypoint\.sh["']?\s+["']?agent(?![\w.-])""", RegexOptions.CultureInvariant)]

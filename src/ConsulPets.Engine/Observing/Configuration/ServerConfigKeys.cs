@@ -3,23 +3,37 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>The keys of Consul's configuration file, and their types. A server does not start if the file contains others.</summary>
+/// <summary>
+/// The keys of Consul's configuration file, and their types. A server does not start if the file contains others.
+/// </summary>
 internal static class ServerConfigKeys
 {
     private static readonly Version Newest = new(2, 1, int.MaxValue);
     private static readonly Setting[] Known = Load();
 
-    /// <summary>Returns whether the settings of an image's version are known. A newer version can have keys that look like misspelled ones.</summary>
-    public static bool Cover(string? image) => ImageReference.Parse(image ?? string.Empty).Version is { } version && version <= Newest;
+    /// <summary>
+    /// Returns whether the settings of an image's version are known. A newer version can have keys that look like
+    /// misspelled ones.
+    /// </summary>
+    public static bool Cover(string? image) =>
+        ImageReference.Parse(image ?? string.Empty).Version is { } version && version <= Newest;
 
-    /// <summary>Returns the problems of a configuration, without its values. An unknown key that resembles no other has no correction.</summary>
+    /// <summary>
+    /// Returns the problems of a configuration, without its values. An unknown key that resembles no other has no
+    /// correction.
+    /// </summary>
     /// <param name="section">The path of the settings, with a final period.</param>
     public static IEnumerable<(string Problem, string? Correction)> Check(JsonObject settings, string section = "") =>
         settings.SelectMany(setting => Check(section, setting.Key, setting.Value));
 
     private static IEnumerable<(string Problem, string? Correction)> Check(string section, string key, JsonNode? value)
     {
-        if (Array.Find(Known, known => known.Section == section && known.Key.Equals(key, StringComparison.OrdinalIgnoreCase)) is not { } setting)
+        if (
+            Array.Find(Known, known =>
+                known.Section == section && known.Key.Equals(key, StringComparison.OrdinalIgnoreCase)
+            )
+            is not { } setting
+        )
         {
             return [($"the unknown setting '{section}{key}'", Correct(section, key.ToLowerInvariant()))];
         }
@@ -37,20 +51,27 @@ internal static class ServerConfigKeys
     private static string? Expected(string type, JsonNode value) =>
         (type, value.GetValueKind()) switch
         {
-            ("boolean", not (JsonValueKind.True or JsonValueKind.False)) => "a Boolean without quotation marks: $true in a hashtable, or true in JSON",
+            ("boolean", not (JsonValueKind.True or JsonValueKind.False)) =>
+                "a Boolean without quotation marks: $true in a hashtable, or true in JSON",
             ("number", not JsonValueKind.Number) => "a number without quotation marks",
             ("string", not JsonValueKind.String) => "a string in quotation marks",
-            ("duration", var kind) when kind != JsonValueKind.String || ConsulDuration.Parse(value.ToString()) is null =>
+            ("duration", var kind)
+                when kind != JsonValueKind.String || ConsulDuration.Parse(value.ToString()) is null =>
                 "a duration in quotation marks, such as '200ms', '30s', or '72h'",
-            ("level", _) when value.ToString().ToUpperInvariant() is not ("TRACE" or "DEBUG" or "INFO" or "WARN" or "ERR" or "ERROR") =>
+            ("level", _)
+                when value.ToString().ToUpperInvariant()
+                    is not ("TRACE" or "DEBUG" or "INFO" or "WARN" or "ERR" or "ERROR") =>
                 "TRACE, DEBUG, INFO, WARN, or ERROR",
             ("object", not JsonValueKind.Object) => "an object with settings: @{ } in a hashtable, or { } in JSON",
-            ("list", _) when value is not JsonArray list || !list.All(IsString) => "a list of strings: @('a') in a hashtable, or [\"a\"] in JSON",
-            ("strings", _) when value is not JsonObject map || !map.All(static entry => IsString(entry.Value)) => "an object whose values are strings",
+            ("list", _) when value is not JsonArray list || !list.All(IsString) =>
+                "a list of strings: @('a') in a hashtable, or [\"a\"] in JSON",
+            ("strings", _) when value is not JsonObject map || !map.All(static entry => IsString(entry.Value)) =>
+                "an object whose values are strings",
             _ => null,
         };
 
-    private static bool IsString(JsonNode? value) => (value is JsonArray and [var only] ? only : value)?.GetValueKind() is null or JsonValueKind.String;
+    private static bool IsString(JsonNode? value) =>
+        (value is JsonArray and [var only] ? only : value)?.GetValueKind() is null or JsonValueKind.String;
 
     private static string? Correct(string section, string key)
     {
@@ -67,12 +88,15 @@ internal static class ServerConfigKeys
             ?? Only(Known, known => known.Key == key);
         return meant is null ? null : $"Use '{meant.Path}' instead.";
 
-        static Setting? Only(Setting[] settings, Predicate<Setting> matches) => Array.FindAll(settings, matches) is [var only] ? only : null;
+        static Setting? Only(Setting[] settings, Predicate<Setting> matches) =>
+            Array.FindAll(settings, matches) is [var only] ? only : null;
     }
 
     private static Setting[] Load()
     {
-        using var reader = new StreamReader(typeof(ServerConfigKeys).Assembly.GetManifestResourceStream("server-config-keys.txt")!);
+        using var reader = new StreamReader(
+            typeof(ServerConfigKeys).Assembly.GetManifestResourceStream("server-config-keys.txt")!
+        );
         return
         [
             .. from line in reader.ReadToEnd().Split('\n', StringSplitOptions.TrimEntries)

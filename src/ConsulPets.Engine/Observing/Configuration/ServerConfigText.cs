@@ -7,14 +7,17 @@ namespace ConsulPets.Engine.Observing;
 /// <summary>Reads settings as people write them. Errors contain no values, because these can be secret.</summary>
 internal static partial class ServerConfigText
 {
-    private const string Example = "Specify a hashtable, a JSON object, or a JSON file, for example: -ServerConfig @{ log_level = 'DEBUG' }";
+    private const string Example =
+        "Specify a hashtable, a JSON object, or a JSON file, for example: -ServerConfig @{ log_level = 'DEBUG' }";
     private const string Reduce = "Specify only the settings of the servers.";
     private const int MaxLength = 1024 * 1024; // As in a ConfigMap.
     private const int MaxValues = 10_000;
 
-    public static JsonDocumentOptions Tolerant => new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
+    public static JsonDocumentOptions Tolerant =>
+        new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
 
-    public static string PositionOf(JsonException error) => FormattableString.Invariant($"line {error.LineNumber + 1}, column {error.BytePositionInLine + 1}");
+    public static string PositionOf(JsonException error) =>
+        FormattableString.Invariant($"line {error.LineNumber + 1}, column {error.BytePositionInLine + 1}");
 
     /// <exception cref="ConsulPetsException">ServerConfigInvalid.</exception>
     public static async Task<JsonObject> ReadAsync(string path, CancellationToken cancellationToken)
@@ -42,19 +45,23 @@ internal static partial class ServerConfigText
         {
             using var document = JsonDocument.Parse(text.TrimStart('\uFEFF'), Tolerant);
             JsonElement root = document.RootElement;
-            return root.ValueKind != JsonValueKind.Object ? throw Invalid($"It is {FileKind.Of(text)?.Name ?? "not a JSON object"}.", Example)
+            return root.ValueKind != JsonValueKind.Object
+                    ? throw Invalid($"It is {FileKind.Of(text)?.Name ?? "not a JSON object"}.", Example)
                 : Count(root) > MaxValues ? throw Invalid($"It has more than {MaxValues} values.", Reduce)
-                : RepeatedKeys(root).FirstOrDefault() is { } key ? throw Invalid($"The key '{key}' is used twice.", "Remove one of them.")
+                : RepeatedKeys(root).FirstOrDefault() is { } key
+                    ? throw Invalid($"The key '{key}' is used twice.", "Remove one of them.")
                 : JsonSerializer.SerializeToNode(root)!.AsObject();
         }
-        catch (Exception exception) when (exception is InvalidOperationException or JsonException { InnerException: InvalidOperationException })
+        catch (Exception exception)
+            when (exception is InvalidOperationException or JsonException { InnerException: InvalidOperationException })
         {
             throw Invalid("An escape sequence is not valid in UTF-8.", "Write the character itself.");
         }
         catch (JsonException exception)
         {
             throw Hcl().IsMatch(text) ? Invalid("It is HCL, and only JSON is supported.", Example)
-            : exception.Message.Contains("depth of 64", StringComparison.Ordinal) ? Invalid("It is nested more than 64 levels deep.", Reduce)
+            : exception.Message.Contains("depth of 64", StringComparison.Ordinal)
+                ? Invalid("It is nested more than 64 levels deep.", Reduce)
             : FileKind.Of(text) is { } kind && kind != FileKind.Settings ? Invalid($"It is {kind.Name}.", Example)
             : Invalid($"It is not valid JSON at {PositionOf(exception)}.", Example);
         }
@@ -68,7 +75,10 @@ internal static partial class ServerConfigText
             );
     }
 
-    /// <summary>Returns null for a damaged file, or one with a repeated key. Such a file must not prevent the rollout that replaces it.</summary>
+    /// <summary>
+    /// Returns null for a damaged file, or one with a repeated key. Such a file must not prevent the rollout that
+    /// replaces it.
+    /// </summary>
     public static JsonObject? ParseOrNull(string text)
     {
         try
@@ -82,7 +92,12 @@ internal static partial class ServerConfigText
     }
 
     private static int Count(JsonElement value) =>
-        1 + (value.ValueKind == JsonValueKind.Object ? value.EnumerateObject().Sum(static entry => Count(entry.Value)) : value.Items().Sum(Count));
+        1
+        + (
+            value.ValueKind == JsonValueKind.Object
+                ? value.EnumerateObject().Sum(static entry => Count(entry.Value))
+                : value.Items().Sum(Count)
+        );
 
     private static IEnumerable<string> RepeatedKeys(JsonElement value) =>
         value.ValueKind switch

@@ -25,7 +25,8 @@ internal static class ServerConfiguration
         {
             throw new ConsulPetsException(
                 ErrorId.ServerConfigInvalid,
-                "-ServerConfig cannot set 'datacenter', because the server certificate must contain the name of the datacenter.",
+                "-ServerConfig cannot set 'datacenter', because the server certificate must contain the "
+                    + "name of the datacenter.",
                 "Remove it from -ServerConfig. For a new set, use -Datacenter.",
                 "ServerConfig"
             );
@@ -35,7 +36,8 @@ internal static class ServerConfiguration
         {
             throw new ConsulPetsException(
                 ErrorId.ServerConfigInvalid,
-                "-ServerConfig cannot set 'bootstrap_expect': it always equals the number of servers, so that no part of the set can start a second cluster.",
+                "-ServerConfig cannot set 'bootstrap_expect': it always equals the number of servers, "
+                    + "so that no part of the set can start a second cluster.",
                 "Remove it from -ServerConfig. To change the number of servers, use Resize-ConsulPetSet.",
                 "ServerConfig"
             );
@@ -46,8 +48,10 @@ internal static class ServerConfiguration
         {
             throw new ConsulPetsException(
                 ErrorId.ServerConfigSecret,
-                $"-ServerConfig cannot set '{secret}': the value is secret, and many users can read the ConfigMap with the configuration.",
-                "Remove it from -ServerConfig. To store generated secrets in a Secret, use New-ConsulPetSet with -GossipEncryption or -Acl.",
+                $"-ServerConfig cannot set '{secret}': the value is secret, "
+                    + "and many users can read the ConfigMap with the configuration.",
+                "Remove it from -ServerConfig. To store generated secrets in a Secret, "
+                    + "use New-ConsulPetSet with -GossipEncryption or -Acl.",
                 "ServerConfig"
             );
         }
@@ -66,8 +70,8 @@ internal static class ServerConfiguration
             }
 
             warnings.Add(
-                $"-ServerConfig contains {problem}. The servers do not start unless their version of Consul accepts it. "
-                    + $"{correction ?? "Check the spelling."}"
+                $"-ServerConfig contains {problem}. The servers do not start unless their version of Consul "
+                    + $"accepts it. {correction ?? "Check the spelling."}"
             );
         }
 
@@ -112,10 +116,14 @@ internal static class ServerConfiguration
     {
         JsonObject changes = settings is null ? [] : ServerConfigText.Parse(settings);
         Merge(configuration, changes);
-        return changes["domain"] is { } domain && domain.ToString() != "consul" && (bool?)configuration["verify_server_hostname"] == true
+        return
+            changes["domain"] is { } domain
+            && domain.ToString() != "consul"
+            && (bool?)configuration["verify_server_hostname"] == true
             ? throw new ConsulPetsException(
                 ErrorId.ServerConfigInvalid,
-                "-ServerConfig cannot set 'domain' for servers with TLS, because their certificate is for the domain 'consul'.",
+                "-ServerConfig cannot set 'domain' for servers with TLS, "
+                    + "because their certificate is for the domain 'consul'.",
                 "Remove it from -ServerConfig. To use another domain for DNS, set 'alt_domain'.",
                 "ServerConfig"
             )
@@ -128,7 +136,11 @@ internal static class ServerConfiguration
         foreach ((string name, JsonNode? value) in source)
         {
             string key = KeyOf(target, name) ?? name;
-            if ((value is JsonObject || target[key] is JsonObject) && Block(value) is { } inner && Block(target[key]) is { } existing)
+            if (
+                (value is JsonObject || target[key] is JsonObject)
+                && Block(value) is { } inner
+                && Block(target[key]) is { } existing
+            )
             {
                 Merge(existing, inner);
             }
@@ -141,7 +153,10 @@ internal static class ServerConfiguration
 
     /// <summary>Returns a setting by its path, for example <c>acl.enabled</c>.</summary>
     public static JsonNode? Find(JsonObject configuration, string path) =>
-        path.Split('.').Aggregate((JsonNode?)configuration, static (parent, name) => Block(parent) is { } block ? block[KeyOf(block, name) ?? name] : null);
+        path.Split('.')
+            .Aggregate((JsonNode?)configuration, static (parent, name) =>
+                Block(parent) is { } block ? block[KeyOf(block, name) ?? name] : null
+            );
 
     /// <summary>Changes a setting by its path. Null removes it.</summary>
     public static void Set(JsonObject configuration, string path, JsonNode? value)
@@ -180,5 +195,6 @@ internal static class ServerConfiguration
         settings.FirstOrDefault(setting => setting.Key.Equals(name, StringComparison.OrdinalIgnoreCase)).Key;
 
     // Programs that convert HCL write a block as a list with one item.
-    private static JsonObject? Block(JsonNode? value) => (value is JsonArray and [var only] ? only : value) as JsonObject;
+    private static JsonObject? Block(JsonNode? value) =>
+        (value is JsonArray and [var only] ? only : value) as JsonObject;
 }

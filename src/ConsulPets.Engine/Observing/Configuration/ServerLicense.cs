@@ -11,7 +11,12 @@ internal static partial class ServerLicense
 
     /// <summary>Returns the entry with the license: the only one, or <c>key</c>.</summary>
     /// <exception cref="ConsulPetsException">SecretIncomplete, KubernetesForbidden.</exception>
-    public static async Task<CredentialReference> FindAsync(KubernetesApi api, string namespaceName, string name, CancellationToken cancellationToken)
+    public static async Task<CredentialReference> FindAsync(
+        KubernetesApi api,
+        string namespaceName,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
         var secret = new ServerSecret(api, namespaceName, name);
         JsonElement? found = await secret.FindAsync(cancellationToken);
@@ -20,10 +25,12 @@ internal static partial class ServerLicense
             ? new CredentialReference("Secret", name, entry)
             : throw new ConsulPetsException(
                 ErrorId.SecretIncomplete,
-                $"The Secret '{secret.Path}' {(found is null ? "does not exist" : $"has no license in the entry '{entry}'")}.",
+                $"The Secret '{secret.Path}' "
+                    + $"{(found is null ? "does not exist" : $"has no license in the entry '{entry}'")}.",
                 Advice.Run(
                     "Specify a Secret with the license in the entry 'key'. To create one",
-                    $"kubectl create secret generic {(found is null ? name : "NAME")} --namespace {namespaceName} --from-file=key=consul.hclic"
+                    $"kubectl create secret generic {(found is null ? name : "NAME")} --namespace "
+                        + $"{namespaceName} --from-file=key=consul.hclic"
                 ),
                 secret.Path
             );
@@ -31,11 +38,18 @@ internal static partial class ServerLicense
 
     /// <summary>Returns the entry that a Consul container gets as <see cref="Variable"/>.</summary>
     public static CredentialReference? Of(JsonElement server) =>
-        server.Items("env").FirstOrDefault(static variable => variable.Text("name") == Variable).Find("valueFrom", "secretKeyRef") is { } source
+        server
+            .Items("env")
+            .FirstOrDefault(static variable => variable.Text("name") == Variable)
+            .Find("valueFrom", "secretKeyRef")
+            is { } source
             ? new CredentialReference("Secret", source.Text("name"), source.Text("key"))
             : null;
 
-    /// <summary>Returns <c>license_path</c> from the ConfigMaps of a Pod template. Null if it is not set, or if the account cannot read them.</summary>
+    /// <summary>
+    /// Returns <c>license_path</c> from the ConfigMaps of a Pod template. Null if it is not set, or if the account
+    /// cannot read them.
+    /// </summary>
     public static Task<string?> ConfiguredPathAsync(
         ClusterConnection cluster,
         ObservedWorkload workload,
@@ -44,13 +58,18 @@ internal static partial class ServerLicense
     ) =>
         cluster.TryAsync(
             $"{workload.FullName}: cannot read license_path",
-            async () => PathIn(await new ServerConfigMaps(cluster.Api).FilesAsync(workload, template, cancellationToken)),
+            async () =>
+                PathIn(await new ServerConfigMaps(cluster.Api).FilesAsync(workload, template, cancellationToken)),
             ErrorId.KubernetesForbidden
         );
 
     /// <param name="texts">JSON, HCL, or command lines.</param>
-    public static string? PathIn(IEnumerable<string> texts) => texts.SelectMany(static text => Setting().Matches(text)).LastOrDefault()?.Groups[1].Value;
+    public static string? PathIn(IEnumerable<string> texts) =>
+        texts.SelectMany(static text => Setting().Matches(text)).LastOrDefault()?.Groups[1].Value;
 
-    [GeneratedRegex("""^(?![ \t]*(?:#|//)).*\blicense_path[\\"]*\s*[=:]\s*\\?"(/[^"\\]+)""", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
+    [GeneratedRegex(
+        """^(?![ \t]*(?:#|//)).*\blicense_path[\\"]*\s*[=:]\s*\\?"(/[^"\\]+)""",
+        RegexOptions.CultureInvariant | RegexOptions.Multiline
+    )]
     private static partial Regex Setting();
 }

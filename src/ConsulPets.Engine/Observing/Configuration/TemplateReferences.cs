@@ -15,12 +15,20 @@ internal sealed class TemplateReferences(JsonElement workload)
     public string? ServiceAccount => podSpec.TextOrNull("serviceAccountName");
 
     public IReadOnlyList<string> ConfigMaps =>
-        Names([.. Sources.Select(static source => source.TextOrNull("configMap", "name"))], "configMapKeyRef", "configMapRef");
+        Names(
+            [.. Sources.Select(static source => source.TextOrNull("configMap", "name"))],
+            "configMapKeyRef",
+            "configMapRef"
+        );
 
     /// <summary>The Secrets, except those for pulling images.</summary>
     public IReadOnlyList<string> Secrets =>
         Names(
-            [.. Sources.Select(static source => source.TextOrNull("secret", "secretName") ?? source.TextOrNull("secret", "name"))],
+            [
+                .. Sources.Select(static source =>
+                    source.TextOrNull("secret", "secretName") ?? source.TextOrNull("secret", "name")
+                ),
+            ],
             "secretKeyRef",
             "secretRef"
         );
@@ -28,11 +36,17 @@ internal sealed class TemplateReferences(JsonElement workload)
     /// <summary>The Secrets and ConfigMaps without which the Pods do not start.</summary>
     public IEnumerable<RequiredEntry> Required =>
         Sources
-            .Concat(Containers.SelectMany(static container => container.Items("env")).Select(static variable => variable.Find("valueFrom") ?? default))
+            .Concat(
+                Containers
+                    .SelectMany(static container => container.Items("env"))
+                    .Select(static variable => variable.Find("valueFrom") ?? default)
+            )
             .Concat(Containers.SelectMany(static container => container.Items("envFrom")))
             .SelectMany(static source =>
                 Entries(KubernetesResource.Secrets, source, "secret", "secretKeyRef", "secretRef")
-                    .Concat(Entries(KubernetesResource.ConfigMaps, source, "configMap", "configMapKeyRef", "configMapRef"))
+                    .Concat(
+                        Entries(KubernetesResource.ConfigMaps, source, "configMap", "configMapKeyRef", "configMapRef")
+                    )
             );
 
     /// <summary>Returns whether an object from a manifest belongs to the Pods.</summary>
@@ -52,26 +66,42 @@ internal sealed class TemplateReferences(JsonElement workload)
 
     public bool IsServedBy(JsonElement service) =>
         service.Name() == workload.TextOrNull("spec", "serviceName")
-        || (ServiceSelectors.Normal(service) is { Count: > 0 } selector && selector.All(label => labels.GetValueOrDefault(label.Key) == label.Value));
+        || (
+            ServiceSelectors.Normal(service) is { Count: > 0 } selector
+            && selector.All(label => labels.GetValueOrDefault(label.Key) == label.Value)
+        );
 
-    /// <summary>Returns whether a disruption budget selects the Pods and no others, as far as its selector shows.</summary>
+    /// <summary>
+    /// Returns whether a disruption budget selects the Pods and no others, as far as its selector shows.
+    /// </summary>
     public bool IsProtectedBy(JsonElement budget, string policyVersion) =>
-        PlacementReader.Budget(budget, policyVersion).Selector is { IsEmpty: false } && IsLimitedBy(budget, policyVersion);
+        PlacementReader.Budget(budget, policyVersion).Selector is { IsEmpty: false }
+        && IsLimitedBy(budget, policyVersion);
 
-    /// <summary>Returns whether a disruption budget selects the Pods. Kubernetes evicts no Pod that two budgets select.</summary>
+    /// <summary>
+    /// Returns whether a disruption budget selects the Pods. Kubernetes evicts no Pod that two budgets select.
+    /// </summary>
     public bool IsLimitedBy(JsonElement budget, string policyVersion) =>
         PlacementReader.Budget(budget, policyVersion).Selector is { } selector && selector.Fits(labels);
 
-    private IEnumerable<JsonElement> Sources => podSpec.Items("volumes").SelectMany(static volume => volume.Items("projected", "sources").Append(volume));
+    private IEnumerable<JsonElement> Sources =>
+        podSpec.Items("volumes").SelectMany(static volume => volume.Items("projected", "sources").Append(volume));
 
     private IEnumerable<JsonElement> Containers => podSpec.Items("initContainers").Concat(podSpec.Items("containers"));
 
-    private static IEnumerable<RequiredEntry> Entries(KubernetesResource resource, JsonElement source, params string[] fields) =>
+    private static IEnumerable<RequiredEntry> Entries(
+        KubernetesResource resource,
+        JsonElement source,
+        params string[] fields
+    ) =>
         from field in fields
         let reference = source.Find(field) ?? default
         let name = reference.TextOrNull("secretName") ?? reference.TextOrNull("name")
         where name is not null && !reference.Is("optional")
-        from entry in reference.Items("items").Select(static item => item.TextOrNull("key")).DefaultIfEmpty(reference.TextOrNull("key"))
+        from entry in reference
+            .Items("items")
+            .Select(static item => item.TextOrNull("key"))
+            .DefaultIfEmpty(reference.TextOrNull("key"))
         select new RequiredEntry(resource, name, entry);
 
     private IReadOnlyList<string> Names(IEnumerable<string?> mounted, string variableSource, string environmentSource)
@@ -85,7 +115,11 @@ internal sealed class TemplateReferences(JsonElement workload)
                         .SelectMany(static container => container.Items("env"))
                         .Select(variable => variable.TextOrNull("valueFrom", variableSource, "name"))
                 )
-                .Concat(containers.SelectMany(static container => container.Items("envFrom")).Select(source => source.TextOrNull(environmentSource, "name")))
+                .Concat(
+                    containers
+                        .SelectMany(static container => container.Items("envFrom"))
+                        .Select(source => source.TextOrNull(environmentSource, "name"))
+                )
                 .OfType<string>()
                 .Distinct(),
         ];

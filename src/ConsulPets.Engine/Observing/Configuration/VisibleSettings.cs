@@ -3,7 +3,9 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>The settings that a result shows. -ServerConfig accepts them, and keeps each setting that is left out here.</summary>
+/// <summary>
+/// The settings that a result shows. -ServerConfig accepts them, and keeps each setting that is left out here.
+/// </summary>
 internal static class VisibleSettings
 {
     private static readonly JsonSerializerOptions OneLine = new(JsonObjects.Readable) { WriteIndented = false };
@@ -34,7 +36,12 @@ internal static class VisibleSettings
         return cluster.ReadOptionalAsync(
             async deadline =>
             {
-                JsonElement? map = await cluster.Api.FindAsync(KubernetesResource.ConfigMaps, namespaceName, name, deadline);
+                JsonElement? map = await cluster.Api.FindAsync(
+                    KubernetesResource.ConfigMaps,
+                    namespaceName,
+                    name,
+                    deadline
+                );
                 return map?.TextOrNull("data", ServerConfigMaps.File) is { } text ? Show(text) : null;
             },
             CancellationToken.None
@@ -73,7 +80,10 @@ internal static class VisibleSettings
 
     private static bool HasSecret(string name, JsonNode? value)
     {
-        if (HoldsSecrets(name) || (value is JsonObject block && block.Any(static entry => HasSecret(entry.Key, entry.Value))))
+        if (
+            HoldsSecrets(name)
+            || (value is JsonObject block && block.Any(static entry => HasSecret(entry.Key, entry.Value)))
+        )
         {
             return true;
         }
@@ -84,7 +94,8 @@ internal static class VisibleSettings
         }
 
         string text = $"\"{name}\": {value?.ToJsonString(OneLine)}";
-        return value?.GetValueKind() is JsonValueKind.String or JsonValueKind.Array && SecretPatterns.Hide(text) != text;
+        return value?.GetValueKind() is JsonValueKind.String or JsonValueKind.Array
+            && SecretPatterns.Hide(text) != text;
     }
 
     // The names inside these blocks do not show that their values are secret.

@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>
-/// Finds out where a workload's credentials are stored, from its annotations, its Pod template, and the names that HashiCorp's Helm chart uses
-/// (hashicorp/consul-k8s, charts/consul/templates/server-statefulset.yaml).
+/// Finds out where a workload's credentials are stored, from its annotations, its Pod template, and the names that
+/// HashiCorp's Helm chart uses (hashicorp/consul-k8s, charts/consul/templates/server-statefulset.yaml).
 /// </summary>
 internal static class CredentialLocator
 {
@@ -14,11 +14,17 @@ internal static class CredentialLocator
     {
         string name = workload.Name();
         Dictionary<string, string> annotations = workload.Annotations();
-        CredentialReference? token = annotations.TryGetValue(SecretNames.TokenAnnotation, out string? secret) ? Secret(secret, SecretNames.TokenEntry) : null;
+        CredentialReference? token = annotations.TryGetValue(SecretNames.TokenAnnotation, out string? secret)
+            ? Secret(secret, SecretNames.TokenEntry)
+            : null;
         CredentialReference? ca = SecretNames.CAConfigMap(annotations) is { } configMap
             ? new CredentialReference("ConfigMap", configMap, SecretNames.CACertificateEntry)
             : null;
-        CredentialReference? configuration = Mounted(workload, PetSetVolumes.SecretsVolume, SecretNames.ConfigurationEntry);
+        CredentialReference? configuration = Mounted(
+            workload,
+            PetSetVolumes.SecretsVolume,
+            SecretNames.ConfigurationEntry
+        );
         if (configuration?.Name == SecretNames.ServerSecrets(name))
         {
             return new CredentialReferences
@@ -38,10 +44,14 @@ internal static class CredentialLocator
         CredentialReference? certificate = Mounted(workload, "consul-server-cert", SecretNames.CertificateEntry);
         return new CredentialReferences
         {
-            Token = token ?? (release is null ? null : Secret($"{release}-bootstrap-acl-token", SecretNames.TokenEntry)),
+            Token = token
+                ?? (release is null ? null : Secret($"{release}-bootstrap-acl-token", SecretNames.TokenEntry)),
             IsTokenGuessed = token is null && release is not null,
             CACertificate = ca,
-            CAKey = release is not null && ca?.Name == $"{release}-ca-cert" ? Secret($"{release}-ca-key", SecretNames.KeyEntry) : null,
+            CAKey =
+                release is not null && ca?.Name == $"{release}-ca-cert"
+                    ? Secret($"{release}-ca-key", SecretNames.KeyEntry)
+                    : null,
             IsIssuedByChart = release is not null && certificate?.Name == $"{release}-server-cert",
             ServerCertificate = certificate,
             GossipKey = OfVariable(workload, "GOSSIP_KEY"),
@@ -78,5 +88,9 @@ internal static class CredentialLocator
             .FirstOrDefault();
 
     private static string KeyOf(JsonElement source, string file) =>
-        source.Items("items").Where(item => item.Text("path") == file).Select(static item => item.Text("key")).FirstOrDefault(file);
+        source
+            .Items("items")
+            .Where(item => item.Text("path") == file)
+            .Select(static item => item.Text("key"))
+            .FirstOrDefault(file);
 }

@@ -2,7 +2,9 @@ using System.Text.Json;
 
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>The credentials that a set stores for its clients: the ACL token and the CA certificate. They are read once.</summary>
+/// <summary>
+/// The credentials that a set stores for its clients: the ACL token and the CA certificate. They are read once.
+/// </summary>
 internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload workload)
 {
     private string? token;
@@ -18,18 +20,27 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
     /// <summary>Whether only a name suggests that the token belongs to the set.</summary>
     public bool IsTokenGuessed => HasToken && !wasAccepted && workload.Credentials.IsTokenGuessed;
 
-    /// <summary>Whether the token is the management token that New-ConsulPetSet created. It has all permissions.</summary>
-    public bool HasManagementToken => HasToken && workload.IsOurs && workload.TokenSecret == SecretNames.Token(workload.Name);
+    /// <summary>
+    /// Whether the token is the management token that New-ConsulPetSet created. It has all permissions.
+    /// </summary>
+    public bool HasManagementToken =>
+        HasToken && workload.IsOurs && workload.TokenSecret == SecretNames.Token(workload.Name);
 
-    /// <summary>What is wrong with the Secret that should contain the token. Null if it has been of use, or was not needed.</summary>
+    /// <summary>
+    /// What is wrong with the Secret that should contain the token. Null if it has been of use, or was not needed.
+    /// </summary>
     public string? SecretProblem =>
         workload.Credentials.Token is not { } reference || TokenProblem is not null ? null
         : isRejected || (isUnknown && !wasAccepted)
-            ? $"Consul does not know the token in the Secret '{reference.Name}'. The token might be from an earlier installation."
+            ? $"Consul does not know the token in the Secret '{reference.Name}'. "
+                + "The token might be from an earlier installation."
         : isMissing ? $"The Secret '{reference.Name}' with the ACL token does not exist or is empty."
         : null;
 
-    /// <summary>Why the account cannot read the token. This matters only if Consul denies a request, because a set without ACLs has no token.</summary>
+    /// <summary>
+    /// Why the account cannot read the token. This matters only if Consul denies a request, because a set without ACLs
+    /// has no token.
+    /// </summary>
     public ConsulPetsException? TokenProblem { get; private set; }
 
     public async Task<string?> TokenAsync(CancellationToken cancellationToken)
@@ -53,7 +64,8 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
         {
             throw new ConsulPetsException(
                 ErrorId.TokenSecretNotFound,
-                $"Cannot read the ACL token of '{workload.Name}', because the Secret '{workload.Namespace}/{reference.Name}' is missing or empty.",
+                $"Cannot read the ACL token of '{workload.Name}', "
+                    + $"because the Secret '{workload.Namespace}/{reference.Name}' is missing or empty.",
                 $"Specify a token with -Token. {ConsulPreconditions.NewToken}",
                 $"{workload.Namespace}/{reference.Name}"
             );
@@ -64,8 +76,8 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
     }
 
     /// <summary>
-    /// Returns the only token that an agent accepts if it restarted without a leader. It allows requests about the agent itself. Null if the set has none, or
-    /// if the account cannot read it.
+    /// Returns the only token that an agent accepts if it restarted without a leader. It allows requests about the
+    /// agent itself. Null if the set has none, or if the account cannot read it.
     /// </summary>
     public async Task<string?> RecoveryTokenAsync(CancellationToken cancellationToken)
     {
@@ -76,7 +88,11 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
 
         try
         {
-            JsonElement? secret = await new ServerSecret(api, workload.Namespace, SecretNames.ServerSecrets(workload.Name)).FindAsync(cancellationToken);
+            JsonElement? secret = await new ServerSecret(
+                api,
+                workload.Namespace,
+                SecretNames.ServerSecrets(workload.Name)
+            ).FindAsync(cancellationToken);
             return (string?)SecretData.Configuration(secret ?? default)["acl"]?["tokens"]?[SecretNames.RecoveryToken];
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
@@ -85,7 +101,9 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
         }
     }
 
-    /// <summary>Reads the token again for the next request. Helm's job creates it after the first start of the servers.</summary>
+    /// <summary>
+    /// Reads the token again for the next request. Helm's job creates it after the first start of the servers.
+    /// </summary>
     public void Retry() => isWithoutToken = false;
 
     /// <summary>Remembers that Consul does not know the token, at least not yet.</summary>
@@ -112,13 +130,19 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
         return certificate;
     }
 
-    private async Task<string?> ReadAsync(CredentialReference reference, string what, string alternative, CancellationToken cancellationToken)
+    private async Task<string?> ReadAsync(
+        CredentialReference reference,
+        string what,
+        string alternative,
+        CancellationToken cancellationToken
+    )
     {
         bool isSecret = reference.Kind == KubernetesResource.Secrets.Kind;
         try
         {
             KubernetesResource resource = isSecret ? KubernetesResource.Secrets : KubernetesResource.ConfigMaps;
-            JsonElement found = await api.FindAsync(resource, workload.Namespace, reference.Name, cancellationToken) ?? default;
+            JsonElement found = await api.FindAsync(resource, workload.Namespace, reference.Name, cancellationToken)
+                ?? default;
             return isSecret ? SecretData.Entry(found, reference.Key) : found.TextOrNull("data", reference.Key);
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
@@ -126,7 +150,8 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
             string path = $"{workload.Namespace}/{reference.Name}";
             throw new ConsulPetsException(
                 exception.ErrorId,
-                $"Cannot read the {what} of '{workload.Name}' from the {reference.Kind} '{reference.Name}'. {exception.Message}",
+                $"Cannot read the {what} of '{workload.Name}' from the {reference.Kind} '{reference.Name}'. "
+                    + $"{exception.Message}",
                 $"{alternative}, or get permission for the verb 'get' on the {reference.Kind} '{path}'.",
                 path,
                 exception

@@ -4,13 +4,21 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>Finds what <see cref="SecretPatterns"/> recognizes outside Secrets: in ConfigMaps, commands, arguments, and environment variables.</summary>
+/// <summary>
+/// Finds what <see cref="SecretPatterns"/> recognizes outside Secrets: in ConfigMaps, commands, arguments, and
+/// environment variables.
+/// </summary>
 internal static partial class PlaintextSecrets
 {
     public static IEnumerable<FoundSecret> In(JsonObject item) =>
-        (string?)item["kind"] == "Secret" ? [] : Texts(item).Concat(ArgumentLists(item)).SelectMany(SecretPatterns.Find).Concat(Variables(item));
+        (string?)item["kind"] == "Secret"
+            ? []
+            : Texts(item).Concat(ArgumentLists(item)).SelectMany(SecretPatterns.Find).Concat(Variables(item));
 
-    /// <summary>Returns the name of the first secret that commands refuse: a gossip key, a token, or a password that has its own setting or variable.</summary>
+    /// <summary>
+    /// Returns the name of the first secret that commands refuse: a gossip key, a token, or a password that has its own
+    /// setting or variable.
+    /// </summary>
     public static string? Refused(IEnumerable<FoundSecret> secrets) =>
         secrets
             .FirstOrDefault(static secret =>
@@ -22,7 +30,10 @@ internal static partial class PlaintextSecrets
 
     /// <summary>Returns whether a value in a manifest is or contains a secret.</summary>
     public static bool IsSecret(string path, JsonNode value) =>
-        Texts(value).Prepend($"{path[(path.LastIndexOfAny(['.', '\'']) + 1)..]}={value.ToJsonString()}").SelectMany(SecretPatterns.Find).Any();
+        Texts(value)
+            .Prepend($"{path[(path.LastIndexOfAny(['.', '\'']) + 1)..]}={value.ToJsonString()}")
+            .SelectMany(SecretPatterns.Find)
+            .Any();
 
     private static IEnumerable<string> Texts(JsonNode? node) =>
         node switch
@@ -36,7 +47,9 @@ internal static partial class PlaintextSecrets
     private static IEnumerable<FoundSecret> Variables(JsonObject item) =>
         from variable in Containers(item).SelectMany(static container => container.ObjectsAt("env[]"))
         let secret = new FoundSecret($"{variable["name"]}", $"{variable["value"]}") { IsVariable = true }
-        where RefusedVariable().IsMatch(secret.Name!) || (SecretPatterns.IsSecretName(secret.Name!) && !SecretPatterns.IsAmbiguous(secret.Name))
+        where
+            RefusedVariable().IsMatch(secret.Name!)
+            || (SecretPatterns.IsSecretName(secret.Name!) && !SecretPatterns.IsAmbiguous(secret.Name))
         where secret.Value is [not ('$' or '/'), ..] && !SecretPatterns.IsHarmless(secret.Value)
         select secret;
 
@@ -59,6 +72,9 @@ internal static partial class PlaintextSecrets
     )]
     private static partial Regex RefusedName();
 
-    [GeneratedRegex("(TOKEN|PASSWORD|GOSSIP_KEY|ENCRYPTION_KEY|SECRET)$", RegexOptions.CultureInvariant | RegexOptions.IgnoreCase)]
+    [GeneratedRegex(
+        "(TOKEN|PASSWORD|GOSSIP_KEY|ENCRYPTION_KEY|SECRET)$",
+        RegexOptions.CultureInvariant | RegexOptions.IgnoreCase
+    )]
     private static partial Regex RefusedVariable();
 }

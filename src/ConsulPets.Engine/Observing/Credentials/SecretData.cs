@@ -9,7 +9,9 @@ internal static class SecretData
 {
     /// <summary>Returns the decoded value of an entry in a Secret; null if it is missing or empty.</summary>
     public static string? Entry(JsonElement secret, string entry) =>
-        secret.Map("data").GetValueOrDefault(entry) is { Length: > 0 } data ? Encoding.UTF8.GetString(Convert.FromBase64String(data)) : null;
+        secret.Map("data").GetValueOrDefault(entry) is { Length: > 0 } data
+            ? Encoding.UTF8.GetString(Convert.FromBase64String(data))
+            : null;
 
     /// <summary>Returns the secret part of the servers' configuration.</summary>
     public static JsonObject Configuration(JsonElement secret) =>
@@ -18,5 +20,6 @@ internal static class SecretData
     public static JsonObject Encode(IEnumerable<KeyValuePair<string, string?>> data) =>
         new(data.Select(static entry => KeyValuePair.Create(entry.Key, (JsonNode?)Encode(entry.Value))));
 
-    private static string? Encode(string? value) => value is null ? null : Convert.ToBase64String(Encoding.UTF8.GetBytes(value));
+    private static string? Encode(string? value) =>
+        value is null ? null : Convert.ToBase64String(Encoding.UTF8.GetBytes(value));
 }

@@ -28,7 +28,8 @@ internal static class SecretNames
 
     public const string TokenEntry = "token";
 
-    // The only token that the API of an agent accepts after a restart without a leader. Consul 1.11 renamed it to agent_recovery, but supports both names.
+    // The only token that the API of an agent accepts after a restart without a leader. Consul 1.11 renamed it to
+    // agent_recovery, but supports both names.
     public const string RecoveryToken = "agent_master";
 
     /// <summary>Returns the name of the Secret that the servers mount.</summary>
@@ -37,21 +38,32 @@ internal static class SecretNames
     /// <summary>Returns the name of the Secret with the management token.</summary>
     public static string Token(string set) => $"{set}-token";
 
-    /// <summary>Returns the name of the Secret with the CA's key, which no Pod mounts, and of the ConfigMap with its certificate.</summary>
+    /// <summary>
+    /// Returns the name of the Secret with the CA's key, which no Pod mounts, and of the ConfigMap with its
+    /// certificate.
+    /// </summary>
     public static string CA(string set) => $"{set}-ca";
 
     /// <summary>Returns the name that version 0.1 used instead of <see cref="CA"/>.</summary>
     public static string FirstCA(string set) => $"{set}-authority";
 
-    /// <summary>Returns the name of the ConfigMap with the CA certificate, from the annotations of a workload.</summary>
+    /// <summary>
+    /// Returns the name of the ConfigMap with the CA certificate, from the annotations of a workload.
+    /// </summary>
     public static string? CAConfigMap(IReadOnlyDictionary<string, string> annotations) =>
         annotations.GetValueOrDefault(CAAnnotation) ?? annotations.GetValueOrDefault(FirstCAAnnotation);
 
     public static IEnumerable<string> Needed(string set, PetSetSecurity security)
     {
-        (bool IsNeeded, string Name)[] all = [(security.Tls, CA(set)), (security.Acl, Token(set)), (security.IsAny, ServerSecrets(set))];
+        (bool IsNeeded, string Name)[] all =
+        [
+            (security.Tls, CA(set)),
+            (security.Acl, Token(set)),
+            (security.IsAny, ServerSecrets(set)),
+        ];
         return all.Where(static secret => secret.IsNeeded).Select(static secret => secret.Name);
     }
 
-    public static IReadOnlyList<string> Secrets(string set) => [.. Needed(set, new PetSetSecurity(GossipEncryption: true, Tls: true, Acl: true)), FirstCA(set)];
+    public static IReadOnlyList<string> Secrets(string set) =>
+        [.. Needed(set, new PetSetSecurity(GossipEncryption: true, Tls: true, Acl: true)), FirstCA(set)];
 }

@@ -1,6 +1,9 @@
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>Compares what the healthy servers of a set hold themselves, also while clients write. It compares again only after a server has started.</summary>
+/// <summary>
+/// Compares what the healthy servers of a set hold themselves, also while clients write. It compares again only after a
+/// server has started.
+/// </summary>
 internal sealed class DataComparer(ClusterConnection cluster)
 {
     private static readonly TimeSpan FirstCatchUp = TimeSpan.FromSeconds(2);
@@ -64,11 +67,21 @@ internal sealed class DataComparer(ClusterConnection cluster)
         try
         {
             await ReadStartsAsync(set, started, cancellationToken);
-            if (TrustsGuard && started.All(IsGuarded) && last.Gaps.Count == 0 && await IsSampleSameAsync(set, cancellationToken))
+            if (
+                TrustsGuard
+                && started.All(IsGuarded)
+                && last.Gaps.Count == 0
+                && await IsSampleSameAsync(set, cancellationToken)
+            )
             {
                 // A sample has no proxies, so it cannot rule out a mesh.
                 last = For(set);
-                last = last with { Compared = [.. last.Compared, .. started.Select(static pod => pod.Name)], HasMeshData = true, Waiting = null };
+                last = last with
+                {
+                    Compared = [.. last.Compared, .. started.Select(static pod => pod.Name)],
+                    HasMeshData = true,
+                    Waiting = null,
+                };
                 Cover(pods);
                 return true;
             }
@@ -78,7 +91,9 @@ internal sealed class DataComparer(ClusterConnection cluster)
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
             // A server that has just started can deny a token that it does not know yet.
-            bool isDenied = exception.ErrorId is ErrorId.ConsulPermissionDenied or ErrorId.ConsulResultsFiltered && last.Compared.Count == 0;
+            bool isDenied =
+                exception.ErrorId is ErrorId.ConsulPermissionDenied or ErrorId.ConsulResultsFiltered
+                && last.Compared.Count == 0;
             string problem = exception.Message.TrimEnd('.');
             result = isDenied ? new() { Obstacle = problem } : new() { Waiting = problem };
 
@@ -93,8 +108,8 @@ internal sealed class DataComparer(ClusterConnection cluster)
         result = result.Waiting is not null && givesUp ? new() { Obstacle = result.Waiting } : result;
         if (result.Waiting is null)
         {
-            // An obstacle does not undo what is known about the servers that have kept running, and only a comparison disproves a gap.
-            // Without memory, none can follow, and the update that raises the limit must go on.
+            // An obstacle does not undo what is known about the servers that have kept running, and only a comparison
+            // disproves a gap. Without memory, none can follow, and the update that raises the limit must go on.
             DataComparison known = For(set);
             last = result.Obstacle is null
                 ? result
@@ -102,7 +117,12 @@ internal sealed class DataComparer(ClusterConnection cluster)
                 {
                     Obstacle = result.Obstacle,
                     Waiting = null,
-                    Gaps = [.. result.Gaps.UnionBy(LacksMemory ? known.Gaps : last.Gaps, static gap => (gap.Server, gap.Item))],
+                    Gaps =
+                    [
+                        .. result.Gaps.UnionBy(LacksMemory ? known.Gaps : last.Gaps, static gap =>
+                            (gap.Server, gap.Item)
+                        ),
+                    ],
                 };
             Cover(pods);
         }
@@ -125,17 +145,27 @@ internal sealed class DataComparer(ClusterConnection cluster)
         failingSince = null;
     }
 
-    private async Task ReadStartsAsync(PetSetObservation set, ObservedPod[] started, CancellationToken cancellationToken)
+    private async Task ReadStartsAsync(
+        PetSetObservation set,
+        ObservedPod[] started,
+        CancellationToken cancellationToken
+    )
     {
         ObservedPod[] pods = [.. started.Where(pod => pod.HasGuard && !IsGuarded(pod))];
-        ServerStart[] starts = await Task.WhenAll(pods.Select(pod => cluster.Agent(set.Workload, pod).StartAsync(cancellationToken)));
-        guarded.UnionWith(pods.Where((_, place) => starts[place].IsGuarded).Select(static pod => (pod.Uid, pod.ContainerId)));
+        ServerStart[] starts = await Task.WhenAll(
+            pods.Select(pod => cluster.Agent(set.Workload, pod).StartAsync(cancellationToken))
+        );
+        guarded.UnionWith(
+            pods.Where((_, place) => starts[place].IsGuarded).Select(static pod => (pod.Uid, pod.ContainerId))
+        );
     }
 
     // Each attempt waits longer, because a server can be behind all the time.
-    private DataReading NewReading(PetSetObservation set) => new(cluster, set, new(cluster, set)) { LongestCatchUp = FirstCatchUp + Failing, Earlier = alone };
+    private DataReading NewReading(PetSetObservation set) =>
+        new(cluster, set, new(cluster, set)) { LongestCatchUp = FirstCatchUp + Failing, Earlier = alone };
 
-    // The servers must have applied the same writes. The config entries are the sample, if the token and the memory allow it.
+    // The servers must have applied the same writes. The config entries are the sample, if the token and the memory
+    // allow it.
     private async Task<bool> IsSampleSameAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         DataReading reading = NewReading(set);
@@ -144,7 +174,12 @@ internal sealed class DataComparer(ClusterConnection cluster)
         {
             await cluster.TryAsync(
                 "cannot compare the config entries",
-                () => reading.CompareAsync(DataKinds.DroppableEntries, reading.SizeOf(DataKinds.AllEntries), cancellationToken),
+                () =>
+                    reading.CompareAsync(
+                        DataKinds.DroppableEntries,
+                        reading.SizeOf(DataKinds.AllEntries),
+                        cancellationToken
+                    ),
                 ErrorId.ConsulPermissionDenied,
                 ErrorId.ConsulResultsFiltered,
                 ErrorId.ServerLacksMemory
@@ -164,7 +199,8 @@ internal sealed class DataComparer(ClusterConnection cluster)
             return new() { Obstacle = DataReading.Unverifiable };
         }
 
-        // This wait matters without a comparison too, because Consul hangs if it shuts down while it still applies its log.
+        // This wait matters without a comparison too, because Consul hangs if it shuts down while it still applies its
+        // log.
         await reading.StartAsync(cancellationToken);
         if (lackOfMemory is not null)
         {
@@ -173,7 +209,11 @@ internal sealed class DataComparer(ClusterConnection cluster)
 
         try
         {
-            await reading.CompareCatalogAsync(DataKinds.ServicesAndMeshChecks, DataKinds.DroppableEntries, cancellationToken);
+            await reading.CompareCatalogAsync(
+                DataKinds.ServicesAndMeshChecks,
+                DataKinds.DroppableEntries,
+                cancellationToken
+            );
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ServerLacksMemory)
         {
@@ -184,7 +224,9 @@ internal sealed class DataComparer(ClusterConnection cluster)
         hasCompared = true;
         if (WatchesMesh && covered.Count == 0 && reading is { Result.HasMeshData: true, Pods.Length: > 1 })
         {
-            MeshIsChanging = await cluster.TryAsync("cannot watch the service mesh", () => reading.SeesChangeAsync(cancellationToken));
+            MeshIsChanging = await cluster.TryAsync("cannot watch the service mesh", () =>
+                reading.SeesChangeAsync(cancellationToken)
+            );
         }
 
         alone ??= set.Workload.Replicas == 1 ? reading.Entries : null;

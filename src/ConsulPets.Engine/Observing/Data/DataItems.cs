@@ -2,25 +2,45 @@ using System.Text.Json;
 
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>Turns what Consul returns into names and fingerprints. It keeps no value and no secret, and leaves out what may differ between servers.</summary>
+/// <summary>
+/// Turns what Consul returns into names and fingerprints. It keeps no value and no secret, and leaves out what may
+/// differ between servers.
+/// </summary>
 internal static class DataItems
 {
-    private static readonly string[] SourceFields = ["Name", "Namespace", "Partition", "Peer", "SamenessGroup", "Action", "Permissions", "Description"];
+    private static readonly string[] SourceFields =
+    [
+        "Name",
+        "Namespace",
+        "Partition",
+        "Peer",
+        "SamenessGroup",
+        "Action",
+        "Permissions",
+        "Description",
+    ];
     private static readonly TimeSpan LargestClockDifference = TimeSpan.FromMinutes(10);
 
     public static (DataItem, DataVersion) Named(string kind, JsonElement item, params string[] nameFields) =>
         (new(kind, Path([.. nameFields.Select(field => item.Text(field))])), VersionOf(item));
 
-    public static IEnumerable<(DataItem, DataVersion)> ServicesAndChecks(JsonElement node) => Services(node).Concat(node.Items("Checks").Select(Check));
+    public static IEnumerable<(DataItem, DataVersion)> ServicesAndChecks(JsonElement node) =>
+        Services(node).Concat(node.Items("Checks").Select(Check));
 
-    /// <summary>consul-k8s changes a check by registering its proxy again. A starting server drops that whole write, and only the check shows it.</summary>
+    /// <summary>
+    /// consul-k8s changes a check by registering its proxy again. A starting server drops that whole write, and only
+    /// the check shows it.
+    /// </summary>
     public static IEnumerable<(DataItem, DataVersion)> ServicesAndMeshChecks(JsonElement node)
     {
         HashSet<string> inMesh =
         [
-            .. from service in node.Items("Services") where service.Text("Kind").Length > 0 || service.Is("Connect", "Native") select service.Text("ID"),
+            .. from service in node.Items("Services")
+            where service.Text("Kind").Length > 0 || service.Is("Connect", "Native")
+            select service.Text("ID"),
         ];
-        return Services(node).Concat(node.Items("Checks").Where(check => inMesh.Contains(check.Text("ServiceID"))).Select(Check));
+        return Services(node)
+            .Concat(node.Items("Checks").Where(check => inMesh.Contains(check.Text("ServiceID"))).Select(Check));
     }
 
     private static IEnumerable<(DataItem, DataVersion)> Services(JsonElement node)
@@ -40,24 +60,50 @@ internal static class DataItems
 
     public static IEnumerable<(DataItem, DataVersion)> Entries(JsonElement entry)
     {
-        int sources = entry.Items("Sources").Aggregate(0, static (sum, source) => unchecked(sum + Fingerprint(source, SourceFields.Contains)));
-        return [(new(entry.Text("Kind"), Path(entry.Text("Namespace"), entry.Text("Name"))), VersionOf(entry) with { Computed = sources })];
+        int sources = entry
+            .Items("Sources")
+            .Aggregate(0, static (sum, source) => unchecked(sum + Fingerprint(source, SourceFields.Contains)));
+        return
+        [
+            (
+                new(entry.Text("Kind"), Path(entry.Text("Namespace"), entry.Text("Name"))),
+                VersionOf(entry) with
+                {
+                    Computed = sources,
+                }
+            ),
+        ];
     }
 
     // A server copies the tags of the service into the check again when it loads a snapshot.
     private static (DataItem, DataVersion) Check(JsonElement check) =>
         (
-            new(DataItem.Check, Path(check.Text("PeerName"), check.Text("Node"), check.Text("Namespace"), check.Text("CheckID"))),
+            new(
+                DataItem.Check,
+                Path(check.Text("PeerName"), check.Text("Node"), check.Text("Namespace"), check.Text("CheckID"))
+            ),
             VersionOf(check, except: "ServiceTags")
         );
 
     /// <summary>Names an item by the index of its creation, because its ID lets anyone use it.</summary>
     public static IEnumerable<(DataItem, DataVersion)> WithSecretId(string kind, JsonElement item) =>
-        [(new(kind, FormattableString.Invariant($"{Path(item.Text("Node"), item.Text("Name"))} #{item.Number("CreateIndex")}").TrimStart()), VersionOf(item))];
+        [
+            (
+                new(
+                    kind,
+                    FormattableString
+                        .Invariant($"{Path(item.Text("Node"), item.Text("Name"))} #{item.Number("CreateIndex")}")
+                        .TrimStart()
+                ),
+                VersionOf(item)
+            ),
+        ];
 
     // Each server hides expired tokens by its own clock.
     public static IEnumerable<(DataItem, DataVersion)> Tokens(JsonElement token) =>
-        token.Time("ExpirationTime") < DateTimeOffset.UtcNow + LargestClockDifference ? [] : [Named("token with the accessor", token, "AccessorID")];
+        token.Time("ExpirationTime") < DateTimeOffset.UtcNow + LargestClockDifference
+            ? []
+            : [Named("token with the accessor", token, "AccessorID")];
 
     // The list has only a hash of the rules.
     public static IEnumerable<(DataItem, DataVersion)> Policies(JsonElement policy)
@@ -73,9 +119,13 @@ internal static class DataItems
         return [(item, version with { Content = HashCode.Combine(version.Index) })];
     }
 
-    public static IEnumerable<(DataItem, DataVersion)> Roots(JsonElement roots) => roots.Items("Roots").Select(static root => Named("CA root", root, "ID"));
+    public static IEnumerable<(DataItem, DataVersion)> Roots(JsonElement roots) =>
+        roots.Items("Roots").Select(static root => Named("CA root", root, "ID"));
 
-    /// <summary>Reads an item of the list of names. Its index is unknown, and counts as the newest, so that no check deletes data because of it.</summary>
+    /// <summary>
+    /// Reads an item of the list of names. Its index is unknown, and counts as the newest, so that no check deletes
+    /// data because of it.
+    /// </summary>
     public static (DataItem, DataVersion) KeyName(ReadOnlySpan<byte> json)
     {
         var reader = new Utf8JsonReader(json);
@@ -83,7 +133,10 @@ internal static class DataItems
         return (new(DataItem.Key, reader.GetString()!), new(long.MaxValue, 0));
     }
 
-    /// <summary>Reads a key without a copy of its value. All versions of Consul return these fields alike, so they must match also at the same index.</summary>
+    /// <summary>
+    /// Reads a key without a copy of its value. All versions of Consul return these fields alike, so they must match
+    /// also at the same index.
+    /// </summary>
     public static (DataItem, DataVersion) Key(ReadOnlySpan<byte> json)
     {
         var reader = new Utf8JsonReader(json);
@@ -106,7 +159,11 @@ internal static class DataItems
             {
                 index = reader.GetInt64();
             }
-            else if (field.ValueTextEquals("Value"u8) || field.ValueTextEquals("Flags"u8) || field.ValueTextEquals("Session"u8))
+            else if (
+                field.ValueTextEquals("Value"u8)
+                || field.ValueTextEquals("Flags"u8)
+                || field.ValueTextEquals("Session"u8)
+            )
             {
                 content.AddBytes(reader.TokenType == JsonTokenType.Null ? [] : reader.ValueSpan);
             }
@@ -119,7 +176,10 @@ internal static class DataItems
     }
 
     private static DataVersion VersionOf(JsonElement item, string? except = null) =>
-        new(item.Number("ModifyIndex") ?? 0, Fingerprint(item, field => field is not ("CreateIndex" or "ModifyIndex" or "Hash") && field != except));
+        new(
+            item.Number("ModifyIndex") ?? 0,
+            Fingerprint(item, field => field is not ("CreateIndex" or "ModifyIndex" or "Hash") && field != except)
+        );
 
     private static int Fingerprint(JsonElement item, Func<string, bool> includes)
     {
@@ -140,9 +200,13 @@ internal static class DataItems
         value.ValueKind switch
         {
             JsonValueKind.Object => Fingerprint(value, static _ => true),
-            JsonValueKind.Array => value.EnumerateArray().Aggregate(0, static (earlier, item) => HashCode.Combine(earlier, Fingerprint(item))),
+            JsonValueKind.Array => value
+                .EnumerateArray()
+                .Aggregate(0, static (earlier, item) => HashCode.Combine(earlier, Fingerprint(item))),
             JsonValueKind.Null or JsonValueKind.False => 0,
-            _ => value.ToString() is { Length: > 0 } text && (text != "0" || value.ValueKind == JsonValueKind.String) ? HashCode.Combine(text) : 0,
+            _ => value.ToString() is { Length: > 0 } text && (text != "0" || value.ValueKind == JsonValueKind.String)
+                ? HashCode.Combine(text)
+                : 0,
         };
 
     private static string Path(params string[] parts) => string.Join('/', parts.Where(static part => part.Length > 0));

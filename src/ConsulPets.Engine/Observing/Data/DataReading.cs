@@ -1,6 +1,9 @@
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>Reads the same pieces from the healthy servers, until it knows which differences no write can explain. It holds one piece at a time.</summary>
+/// <summary>
+/// Reads the same pieces from the healthy servers, until it knows which differences no write can explain. It holds one
+/// piece at a time.
+/// </summary>
 internal sealed class DataReading(ClusterConnection cluster, PetSetObservation set, LargeReader reader)
 {
     public const string Unverifiable = "Consul does not report whether ACLs hide data from this token";
@@ -26,12 +29,16 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
 
     public bool HasNamespaces => set.Consul!.Members.All(static member => !member.IsServer || member.IsEnterprise);
 
-    public Version? OldestVersion => set.Consul!.Members.Where(static member => member.IsServer).Min(static member => ConsulBuild.Parse(member.Build)?.Number);
+    public Version? OldestVersion =>
+        set.Consul!.Members.Where(static member => member.IsServer)
+            .Min(static member => ConsulBuild.Parse(member.Build)?.Number);
 
     /// <summary>How long a server can take to apply what the others have applied.</summary>
     public required TimeSpan LongestCatchUp { get; init; }
 
-    /// <summary>How many readings in a row must show a gap. More than two are for a result that can lead to a reset.</summary>
+    /// <summary>
+    /// How many readings in a row must show a gap. More than two are for a result that can lead to a reset.
+    /// </summary>
     public int FewestReadings { get; init; } = 1;
 
     /// <summary>The config entries that the only server of a set had before it restarted.</summary>
@@ -57,7 +64,8 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
 
     /// <summary>Returns whether ACLs can hide data from the token without a sign in the response.</summary>
     public async Task<bool> CanBeFilteredAsync(CancellationToken cancellationToken) =>
-        !await Agents.First().ReportsHidingAsync(set.Consul!.Members, cancellationToken) && await Agents.First().DeniesByDefaultAsync(cancellationToken);
+        !await Agents.First().ReportsHidingAsync(set.Consul!.Members, cancellationToken)
+        && await Agents.First().DeniesByDefaultAsync(cancellationToken);
 
     /// <summary>Waits until the servers have applied the same writes, and estimates their lists.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
@@ -67,7 +75,9 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
         Sizes = await sizes;
     }
 
-    /// <summary>Returns whether clients have changed a service, a check, or a config entry since the reading began.</summary>
+    /// <summary>
+    /// Returns whether clients have changed a service, a check, or a config entry since the reading began.
+    /// </summary>
     public async Task<bool> SeesChangeAsync(CancellationToken cancellationToken)
     {
         TimeSpan rest = ShortestWatch - cluster.Clock.GetElapsedTime(created);
@@ -81,7 +91,12 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
     public async Task<string[]> NamesAsync(DataList list, CancellationToken cancellationToken)
     {
         var names = new HashSet<string>(StringComparer.Ordinal);
-        await reader.ReadEachAsync(Pods, SizeOf(list), agent => agent.OwnListAsync(list, inAllNamespaces: false, Add, cancellationToken), cancellationToken);
+        await reader.ReadEachAsync(
+            Pods,
+            SizeOf(list),
+            agent => agent.OwnListAsync(list, inAllNamespaces: false, Add, cancellationToken),
+            cancellationToken
+        );
         return [.. names.Order(StringComparer.Ordinal)];
 
         void Add(ReadOnlyMemory<byte> json) => Array.ForEach(list.Items(json), one => names.Add(one.Item.Name));
@@ -91,22 +106,33 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
     /// <param name="catalog">A list of nodes with their instances.</param>
     public async Task CompareCatalogAsync(DataList catalog, DataList[] entries, CancellationToken cancellationToken)
     {
-        string[] nodes = Sizes?.Catalog <= NodePieces.FirstPiece ? [] : await NamesAsync(DataKinds.Nodes, cancellationToken);
+        string[] nodes =
+            Sizes?.Catalog <= NodePieces.FirstPiece ? [] : await NamesAsync(DataKinds.Nodes, cancellationToken);
         Random.Shared.Shuffle(nodes);
         var pieces = new NodePieces(nodes, Sizes?.Catalog ?? nodes.Length * BytesOfNode);
         bool isSmall = pieces.Expected <= NodePieces.FirstPiece;
-        bool hasPeers = Sizes?.Counts.Peerings is { } peerings ? peerings > 0 : !isSmall && OldestVersion >= new Version(1, 13);
+        bool hasPeers = Sizes?.Counts.Peerings is { } peerings
+            ? peerings > 0
+            : !isSmall && OldestVersion >= new Version(1, 13);
         string[] local = hasPeers ? ["PeerName == ``"] : [];
         if (isSmall)
         {
-            await CompareAsync([catalog.Where(local), .. entries], new(pieces.Expected + SizeOf(entries[0]).Bytes), cancellationToken);
+            await CompareAsync(
+                [catalog.Where(local), .. entries],
+                new(pieces.Expected + SizeOf(entries[0]).Bytes),
+                cancellationToken
+            );
         }
         else
         {
             while (pieces.Done < nodes.Length)
             {
                 IReadOnlyList<string> next = pieces.Next();
-                await CompareAsync([catalog.Where([NodePieces.Filter(next), .. local]).Cached()], pieces.SizeOf(next.Count), cancellationToken);
+                await CompareAsync(
+                    [catalog.Where([NodePieces.Filter(next), .. local]).Cached()],
+                    pieces.SizeOf(next.Count),
+                    cancellationToken
+                );
                 pieces = pieces.After(next.Count, reader.Received);
             }
 
@@ -116,26 +142,48 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
         // Consul neither counts nor lists the nodes that it has imported from peers.
         if (hasPeers)
         {
-            await CompareAsync([catalog.Where("PeerName != ``")], new(Sizes?.Uncounted ?? 0, pieces.Expected / 2), cancellationToken);
+            await CompareAsync(
+                [catalog.Where("PeerName != ``")],
+                new(Sizes?.Uncounted ?? 0, pieces.Expected / 2),
+                cancellationToken
+            );
         }
     }
 
     /// <summary>Compares one piece, and reads it again only if it differs.</summary>
     /// <returns>The lists that were not compared, because a server rejects the name of a key in their path.</returns>
-    /// <exception cref="ConsulPetsException">A server has no room, does not return a list, or does not catch up.</exception>
-    public async Task<IReadOnlyCollection<DataList>> CompareAsync(DataList[] lists, ReadSize size, CancellationToken cancellationToken)
+    /// <exception cref="ConsulPetsException">
+    /// A server has no room, does not return a list, or does not catch up.
+    /// </exception>
+    public async Task<IReadOnlyCollection<DataList>> CompareAsync(
+        DataList[] lists,
+        ReadSize size,
+        CancellationToken cancellationToken
+    )
     {
         var rejected = new HashSet<DataList>();
         IReadOnlyList<DataGap>? remaining = null;
         for (int reading = 1; ; reading++)
         {
             DataList[] accepted = [.. lists.Except(rejected)];
-            ServerData[] copies = await reader.ReadEachAsync(Pods, size, agent => CopyAsync(agent, accepted, rejected, cancellationToken), cancellationToken);
-            IReadOnlyList<DataGap> found = copies is [var only] && Earlier is not null ? DataGap.Since(Earlier, only) : DataGap.In(copies, Pods[^1].Name);
+            ServerData[] copies = await reader.ReadEachAsync(
+                Pods,
+                size,
+                agent => CopyAsync(agent, accepted, rejected, cancellationToken),
+                cancellationToken
+            );
+            IReadOnlyList<DataGap> found =
+                copies is [var only] && Earlier is not null
+                    ? DataGap.Since(Earlier, only)
+                    : DataGap.In(copies, Pods[^1].Name);
             (remaining, IReadOnlyList<DataGap> certain) = DataGap.Confirm(remaining, found);
 
             // An item that is still undecided after the last reading is being rewritten all the time.
-            if (remaining.Count == 0 || (certain.Count == remaining.Count && reading >= FewestReadings) || reading == MostReadings)
+            if (
+                remaining.Count == 0
+                || (certain.Count == remaining.Count && reading >= FewestReadings)
+                || reading == MostReadings
+            )
             {
                 Add(certain, copies);
                 return rejected;
@@ -166,18 +214,26 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
         return new ClusterWaiter(cluster.Clock, LongestCatchUp) { Pause = static () => Interval }.WaitAsync(
             async () =>
             {
-                (long Index, bool IsBusy)[] applied = await Task.WhenAll(lagging.Select(agent => agent.AppliedAsync(cancellationToken)));
+                (long Index, bool IsBusy)[] applied = await Task.WhenAll(
+                    lagging.Select(agent => agent.AppliedAsync(cancellationToken))
+                );
                 newest ??= applied.Max(static one => one.Index);
                 firstIndex ??= newest;
                 lagging = [.. lagging.Where((_, place) => applied[place].Index < newest || applied[place].IsBusy)];
                 return lagging.FirstOrDefault()?.Name;
             },
-            static server => new(ErrorId.ConsulBusy, $"{server} has not applied all writes yet.", "Retry in a minute.", server),
+            static server =>
+                new(ErrorId.ConsulBusy, $"{server} has not applied all writes yet.", "Retry in a minute.", server),
             cancellationToken
         );
     }
 
-    private async Task<ServerData> CopyAsync(ConsulClient agent, DataList[] lists, HashSet<DataList> rejected, CancellationToken cancellationToken)
+    private async Task<ServerData> CopyAsync(
+        ConsulClient agent,
+        DataList[] lists,
+        HashSet<DataList> rejected,
+        CancellationToken cancellationToken
+    )
     {
         var items = new Dictionary<DataItem, DataVersion>();
         long? configIndex = null;
@@ -185,7 +241,10 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
         {
             (long? Index, bool IsRejected)[] answers = await Task.WhenAll(group.Select(ListAsync));
             rejected.UnionWith(group.Where((_, place) => answers[place].IsRejected));
-            configIndex ??= answers.Where((_, place) => group[place].Path == DataKinds.Intentions).FirstOrDefault().Index;
+            configIndex ??= answers
+                .Where((_, place) => group[place].Path == DataKinds.Intentions)
+                .FirstOrDefault()
+                .Index;
         }
 
         return new(agent.Name, items) { ConfigIndex = configIndex };
@@ -197,9 +256,15 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
             {
                 try
                 {
-                    return await agent.OwnListAsync(list, HasNamespaces, json => Add(list.Items(json)), cancellationToken);
+                    return await agent.OwnListAsync(
+                        list,
+                        HasNamespaces,
+                        json => Add(list.Items(json)),
+                        cancellationToken
+                    );
                 }
-                catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ConsulBusy && list.NamesKey && attempt < MostAttempts)
+                catch (ConsulPetsException exception)
+                    when (exception.ErrorId == ErrorId.ConsulBusy && list.NamesKey && attempt < MostAttempts)
                 {
                     await Task.Delay(TimeSpan.FromSeconds(1), cluster.Clock, cancellationToken);
                 }

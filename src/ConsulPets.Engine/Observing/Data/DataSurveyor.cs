@@ -27,14 +27,19 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
 
         if (omittedKeys > 0)
         {
-            omitted.Add($"For {Phrases.Count(omittedKeys, "key")}, only the name was compared, because Consul does not accept it in a URL.");
+            omitted.Add(
+                $"For {Phrases.Count(omittedKeys, "key")}, only the name was compared, "
+                    + "because Consul does not accept it in a URL."
+            );
         }
 
         return new()
         {
             Comparison = reading.Result,
             Items = reading.Items,
-            SnapshotIndexes = reading.Pods.Zip(stores).ToDictionary(static one => one.First.Name, static one => one.Second.SnapshotIndex),
+            SnapshotIndexes = reading
+                .Pods.Zip(stores)
+                .ToDictionary(static one => one.First.Name, static one => one.Second.SnapshotIndex),
             Omitted = omitted,
             Failure = failure,
         };
@@ -63,14 +68,20 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
         }
 
         // Consul Enterprise lists the names of only one namespace at a time.
-        string?[] namespaces = reading.HasNamespaces ? [.. await reading.NamesAsync(DataKinds.NamespaceNames, cancellationToken)] : [null];
+        string?[] namespaces = reading.HasNamespaces
+            ? [.. await reading.NamesAsync(DataKinds.NamespaceNames, cancellationToken)]
+            : [null];
         foreach (string? space in namespaces)
         {
             await CompareKeysAsync(space, cancellationToken);
         }
 
         double seconds = cluster.Clock.GetElapsedTime(started).TotalSeconds;
-        cluster.OnDetail?.Invoke(FormattableString.Invariant($"compared {reading.Items} items of {reading.Pods.Length} servers in {seconds:0.00} seconds"));
+        cluster.OnDetail?.Invoke(
+            FormattableString.Invariant(
+                $"compared {reading.Items} items of {reading.Pods.Length} servers in {seconds:0.00} seconds"
+            )
+        );
     }
 
     private async Task CompareAsync(DataList list, CancellationToken cancellationToken)
@@ -79,7 +90,8 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
         {
             await reading.CompareAsync([list], reading.SizeOf(list), cancellationToken);
         }
-        catch (ConsulPetsException exception) when (list.IsOptional && exception.ErrorId == ErrorId.ConsulPermissionDenied)
+        catch (ConsulPetsException exception)
+            when (list.IsOptional && exception.ErrorId == ErrorId.ConsulPermissionDenied)
         {
             cluster.OnDetail?.Invoke(exception.Message);
             omitted.Add($"The {list.Content} were not compared, because that needs {list.Permission}.");
@@ -89,11 +101,16 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
     private async Task CompareKeysAsync(string? space, CancellationToken cancellationToken)
     {
         DataList names = DataKinds.KeyNames(space);
-        var pieces = new KeyPieces(await reading.NamesAsync(names, cancellationToken), stores.Max(static store => store.LargestValue));
+        var pieces = new KeyPieces(
+            await reading.NamesAsync(names, cancellationToken),
+            stores.Max(static store => store.LargestValue)
+        );
         var unread = new HashSet<string>();
         while (pieces.Done < pieces.Names.Length)
         {
-            cluster.OnWaiting?.Invoke(FormattableString.Invariant($"compared {100L * pieces.Done / pieces.Names.Length}% of the keys"));
+            cluster.OnWaiting?.Invoke(
+                FormattableString.Invariant($"compared {100L * pieces.Done / pieces.Names.Length}% of the keys")
+            );
 
             // With less room than this, the pieces would be so small that the comparison takes too long.
             await reading.Reader.RequireRoomAsync(
@@ -104,16 +121,22 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
             IReadOnlyList<KeyRange> ranges = pieces.Next(reading.Pods.Min(reading.Reader.SpareOf));
             int keys = Math.Max(1, ranges.Sum(static range => range.Count));
             DataList[] lists = [.. ranges.Select(range => DataKinds.Keys(range, space))];
-            IReadOnlyCollection<DataList> rejected = ranges.Count == 0 ? [] : await reading.CompareAsync(lists, SizeOf(keys), cancellationToken);
+            IReadOnlyCollection<DataList> rejected =
+                ranges.Count == 0 ? [] : await reading.CompareAsync(lists, SizeOf(keys), cancellationToken);
             KeyRange[] accepted = [.. ranges.Where((_, place) => !rejected.Contains(lists[place]))];
-            unread.UnionWith(pieces.Names.Skip(pieces.Done).Take(keys).Where(name => !accepted.Any(range => range.Contains(name))));
+            unread.UnionWith(
+                pieces.Names.Skip(pieces.Done).Take(keys).Where(name => !accepted.Any(range => range.Contains(name)))
+            );
             pieces = pieces.After(keys, reading.Reader.Received);
         }
 
         if (unread.Count > 0)
         {
             omittedKeys += unread.Count;
-            DataList unreadNames = names with { Items = json => [.. names.Items(json).Where(one => unread.Contains(one.Item.Name))] };
+            DataList unreadNames = names with
+            {
+                Items = json => [.. names.Items(json).Where(one => unread.Contains(one.Item.Name))],
+            };
             await CompareAsync(unreadNames, cancellationToken);
         }
 

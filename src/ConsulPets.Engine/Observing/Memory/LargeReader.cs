@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>
-/// Sends each read that grows with the data: to one server, only while that server has room, and to no other server after a read has killed one. A caller
-/// awaits each read before it starts the next one.
+/// Sends each read that grows with the data: to one server, only while that server has room, and to no other server
+/// after a read has killed one. A caller awaits each read before it starts the next one.
 /// </summary>
 internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation set)
 {
@@ -22,13 +22,17 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
     private readonly long created = cluster.Clock.GetTimestamp();
     private bool hasRefused;
 
-    /// <summary>Whether to wait for a garbage collection that can show more room. That suits a command whose result is the read.</summary>
+    /// <summary>
+    /// Whether to wait for a garbage collection that can show more room. That suits a command whose result is the read.
+    /// </summary>
     public bool Waits { get; init; }
 
     /// <summary>The size of the responses of the last read.</summary>
     public long Received { get; private set; }
 
-    /// <summary>Returns a list that only adds to a plan or a note, from a follower's own copy. Null if it cannot be read.</summary>
+    /// <summary>
+    /// Returns a list that only adds to a plan or a note, from a follower's own copy. Null if it cannot be read.
+    /// </summary>
     /// <param name="content">What the list contains, for messages.</param>
     public Task<T?> ReadOptionalAsync<T>(
         string content,
@@ -46,7 +50,9 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
                 }
                 catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ServerLacksMemory)
                 {
-                    cluster.OnRemark?.Invoke($"The {content} were not read, because {exception.Target} has too little free memory.");
+                    cluster.OnRemark?.Invoke(
+                        $"The {content} were not read, because {exception.Target} has too little free memory."
+                    );
                     return null;
                 }
             },
@@ -55,15 +61,27 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
 
     /// <summary>Reads a list whose size the metrics predict.</summary>
     /// <exception cref="ConsulPetsException">ServerLacksMemory, and the errors of the read.</exception>
-    public async Task<T> ReadAsync<T>(ObservedPod pod, Func<DataSizes, long> bytes, Func<ConsulClient, Task<T>> read, CancellationToken cancellationToken)
+    public async Task<T> ReadAsync<T>(
+        ObservedPod pod,
+        Func<DataSizes, long> bytes,
+        Func<ConsulClient, Task<T>> read,
+        CancellationToken cancellationToken
+    )
     {
         DataSizes? sizes = pod.MemoryLimit is null ? null : await SizesAsync([pod], cancellationToken);
         return (await ReadEachAsync([pod], new(sizes is null ? 0 : bytes(sizes)), read, cancellationToken))[0];
     }
 
-    /// <summary>Reads the same piece from one server after another. It asks none of them unless all have room.</summary>
+    /// <summary>
+    /// Reads the same piece from one server after another. It asks none of them unless all have room.
+    /// </summary>
     /// <exception cref="ConsulPetsException">ServerLacksMemory, and the errors of the read.</exception>
-    public async Task<T[]> ReadEachAsync<T>(ObservedPod[] pods, ReadSize size, Func<ConsulClient, Task<T>> read, CancellationToken cancellationToken)
+    public async Task<T[]> ReadEachAsync<T>(
+        ObservedPod[] pods,
+        ReadSize size,
+        Func<ConsulClient, Task<T>> read,
+        CancellationToken cancellationToken
+    )
     {
         await RequireRoomAsync(pods, size, cancellationToken);
         var results = new List<T>();
@@ -109,7 +127,9 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
             async () =>
             {
                 DateTimeOffset now = set.Taken + cluster.Clock.GetElapsedTime(created);
-                return await watch.MeasureAsync(cluster, set.Workload, pods, now, cancellationToken) || !hasLimit ? null : "the first metrics";
+                return await watch.MeasureAsync(cluster, set.Workload, pods, now, cancellationToken) || !hasLimit
+                    ? null
+                    : "the first metrics";
             },
             cancellationToken
         );
@@ -126,7 +146,10 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
         while (true)
         {
             await SizesAsync(limited, cancellationToken);
-            ObservedPod[] tight = [.. limited.Where(pod => watch.RoomOf(pod) is not null && SpareOf(pod) < size.Memory)];
+            ObservedPod[] tight =
+            [
+                .. limited.Where(pod => watch.RoomOf(pod) is not null && SpareOf(pod) < size.Memory),
+            ];
             if (tight.Length == 0)
             {
                 return;
@@ -136,20 +159,29 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
             foreach (ObservedPod pod in tight)
             {
                 ServerRoom room = watch.RoomOf(pod)!;
-                if (!Waits || hasRefused || !room.CanFitLater(pod.MemoryLimit!, size) || waited >= (room.HasCollected ? SeveralReports : LongestCollection))
+                if (
+                    !Waits
+                    || hasRefused
+                    || !room.CanFitLater(pod.MemoryLimit!, size)
+                    || waited >= (room.HasCollected ? SeveralReports : LongestCollection)
+                )
                 {
                     hasRefused = true;
                     throw room.Refusal(pod.Name, pod.MemoryLimit!, size).ToException(pod.Name);
                 }
             }
 
-            cluster.OnWaiting?.Invoke($"waiting up to two minutes until {tight[0].Name} collects its garbage, to see whether it has memory for a large read");
+            cluster.OnWaiting?.Invoke(
+                $"waiting up to two minutes until {tight[0].Name} collects its garbage, "
+                    + "to see whether it has memory for a large read"
+            );
             await Task.Delay(Interval, cluster.Clock, cancellationToken);
         }
     }
 
     /// <summary>Returns the memory that a server has for the next piece. Without metrics, that is a guess.</summary>
-    public long SpareOf(ObservedPod pod) => pod.MemoryLimit is { } limit ? watch.RoomOf(pod)?.Spare(limit) ?? limit.Bytes / 4 : long.MaxValue;
+    public long SpareOf(ObservedPod pod) =>
+        pod.MemoryLimit is { } limit ? watch.RoomOf(pod)?.Spare(limit) ?? limit.Bytes / 4 : long.MaxValue;
 
     // The servers hold the same data, so a read that has killed one of them would kill the next one too.
     private async Task CheckFailureAsync(CancellationToken cancellationToken)
@@ -159,14 +191,23 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
             return;
         }
 
-        JsonElement? json = await cluster.Api.FindInListAsync(KubernetesResource.Pods, set.Workload.Namespace, failed.Name, cancellationToken);
+        JsonElement? json = await cluster.Api.FindInListAsync(
+            KubernetesResource.Pods,
+            set.Workload.Namespace,
+            failed.Name,
+            cancellationToken
+        );
         ObservedPod? pod = json?.Uid() == failed.Uid ? WorkloadReader.Pod(json.Value) : null;
         if (pod is { Running: true } && pod.ContainerId == failed.ContainerId)
         {
             // The kubelet reports the end of a container late, so only an answer shows that the server has survived.
             await cluster.Agent(set.Workload, pod).LeaderAddressAsync(cancellationToken);
         }
-        else if (pod?.Containers.Any(container => container.Name == pod.Container && container.End is { IsOutOfMemory: true }) == true)
+        else if (
+            pod?.Containers.Any(container =>
+                container.Name == pod.Container && container.End is { IsOutOfMemory: true }
+            ) == true
+        )
         {
             throw new ConsulPetsException(
                 ErrorId.ServerLacksMemory,

@@ -5,7 +5,8 @@ internal sealed class MemoryWatch
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
-    // A server reports the last full ten seconds. Before that, the request can fail (hashicorp/consul#15061), or show a server that is still loading its data.
+    // A server reports the last full ten seconds. Before that, the request can fail (hashicorp/consul#15061), or show a
+    // server that is still loading its data.
     private static readonly TimeSpan Start = TimeSpan.FromSeconds(20);
 
     private readonly Dictionary<(string Uid, string Container), ServerRoom> rooms = [];
@@ -31,7 +32,9 @@ internal sealed class MemoryWatch
         }
     }
 
-    /// <summary>Reads the metrics of servers, unless they are fresh. A server without metrics counts like the largest other one.</summary>
+    /// <summary>
+    /// Reads the metrics of servers, unless they are fresh. A server without metrics counts like the largest other one.
+    /// </summary>
     /// <param name="now">The time in the cluster.</param>
     /// <returns>False if nothing is known only because the servers have just started.</returns>
     public async Task<bool> MeasureAsync(
@@ -62,7 +65,9 @@ internal sealed class MemoryWatch
         Array.ForEach(pods, pod => rooms.TryAdd(KeyOf(pod), largest.ForOther()));
         return true;
 
-        bool IsDue(ObservedPod pod) => !isDenied && (!asked.TryGetValue(KeyOf(pod), out long time) || cluster.Clock.GetElapsedTime(time) >= Interval);
+        bool IsDue(ObservedPod pod) =>
+            !isDenied
+            && (!asked.TryGetValue(KeyOf(pod), out long time) || cluster.Clock.GetElapsedTime(time) >= Interval);
 
         async Task<ObservedLoad?> LoadAsync(ObservedPod pod)
         {
@@ -70,7 +75,8 @@ internal sealed class MemoryWatch
             {
                 return await cluster.Agent(workload, pod).LoadAsync(pod, isLeader: false, cancellationToken);
             }
-            catch (ConsulPetsException exception) when (exception.ErrorId is ErrorId.ConsulPermissionDenied or ErrorId.ConsulRequestFailed)
+            catch (ConsulPetsException exception)
+                when (exception.ErrorId is ErrorId.ConsulPermissionDenied or ErrorId.ConsulRequestFailed)
             {
                 isDenied |= exception.ErrorId == ErrorId.ConsulPermissionDenied;
                 cluster.OnDetail?.Invoke($"cannot read the free memory of {pod.Name}: {exception.Message}");

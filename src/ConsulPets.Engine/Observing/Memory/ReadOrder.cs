@@ -1,9 +1,13 @@
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>Chooses the servers for a large read. The leader comes last, because its failure causes an election.</summary>
+/// <summary>
+/// Chooses the servers for a large read. The leader comes last, because its failure causes an election.
+/// </summary>
 internal static class ReadOrder
 {
-    /// <summary>Returns the servers whose own copy of the data is current. That includes a server that only waits for its vote.</summary>
+    /// <summary>
+    /// Returns the servers whose own copy of the data is current. That includes a server that only waits for its vote.
+    /// </summary>
     public static ObservedPod[] Healthy(PetSetObservation set)
     {
         if (set.Consul is not { Leader: { } leader } consul)
@@ -16,7 +20,11 @@ internal static class ReadOrder
         [
             .. from pod in set.Pods
             let id = matcher.IdOf(pod)
-            where pod is { Running: true, Deleting: false } && id is not null && matcher.Peer(id) is not null && consul.IsHealthy(id)
+            where
+                pod is { Running: true, Deleting: false }
+                && id is not null
+                && matcher.Peer(id) is not null
+                && consul.IsHealthy(id)
             orderby id == leader.Id
             select pod,
         ];
@@ -25,10 +33,14 @@ internal static class ReadOrder
     /// <summary>Returns the server for a read from its own copy.</summary>
     public static ObservedPod First(PetSetObservation set) => Healthy(set).FirstOrDefault() ?? Responding(set);
 
-    /// <summary>Returns the server for a read that only the leader answers. Another server would hold a second copy of the response.</summary>
+    /// <summary>
+    /// Returns the server for a read that only the leader answers. Another server would hold a second copy of the
+    /// response.
+    /// </summary>
     public static ObservedPod Leader(PetSetObservation set) => Healthy(set).LastOrDefault() ?? Responding(set);
 
     /// <summary>Returns the server that responded for an observation.</summary>
     public static ObservedPod Responding(PetSetObservation set) =>
-        set.Pods.FirstOrDefault(pod => pod.Name == set.Consul?.AnsweredBy) ?? throw ConsulPreconditions.Refusal(set)!.ToException(set.Workload.Name);
+        set.Pods.FirstOrDefault(pod => pod.Name == set.Consul?.AnsweredBy)
+        ?? throw ConsulPreconditions.Refusal(set)!.ToException(set.Workload.Name);
 }

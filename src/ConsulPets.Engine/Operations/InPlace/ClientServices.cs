@@ -6,8 +6,9 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>
-/// Carries out <see cref="ServiceExit"/>. The selector of the set's own Service changes only while a server is outside. A permanent label would empty that
-/// Service after a rollback to a revision without it. Any other Service must have the label in its selector already.
+/// Carries out <see cref="ServiceExit"/>. The selector of the set's own Service changes only while a server is outside.
+/// A permanent label would empty that Service after a rollback to a revision without it. Any other Service must have
+/// the label in its selector already.
 /// </summary>
 internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload workload)
 {
@@ -20,7 +21,10 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
     {
         bool hasLabel = ServiceLabel.IsOnAll(set.Workload, set.Pods);
         ILookup<bool, string> names = (await ServicesAsync(cancellationToken)).ToLookup(
-            service => hasLabel ? UsesLabel(service) || CanChange(service) : CanChange(service) && workload.Kind == PetSetKind.StatefulSet,
+            service =>
+                hasLabel
+                    ? UsesLabel(service) || CanChange(service)
+                    : CanChange(service) && workload.Kind == PetSetKind.StatefulSet,
             static service => service.Name()
         );
         return new([.. names[true]], [.. names[false]]);
@@ -39,11 +43,21 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
     }
 
     public Task<bool> RestoreAsync(TemporarySelector selector, CancellationToken cancellationToken) =>
-        cluster.Api.TryMergeAsync(KubernetesResource.Services, workload.Namespace, selector.Service, selector.Removal(), cancellationToken);
+        cluster.Api.TryMergeAsync(
+            KubernetesResource.Services,
+            workload.Namespace,
+            selector.Service,
+            selector.Removal(),
+            cancellationToken
+        );
 
     /// <summary>Takes a server out, and waits until Kubernetes has noticed that.</summary>
     /// <returns>False if the Pod no longer exists.</returns>
-    public async Task<bool> LeaveAsync(OperationStep step, IReadOnlyList<string> names, CancellationToken cancellationToken)
+    public async Task<bool> LeaveAsync(
+        OperationStep step,
+        IReadOnlyList<string> names,
+        CancellationToken cancellationToken
+    )
     {
         // The Pod comes first and returns last, so a temporary selector without a marked Pod is never in use.
         if (!await MarkAsync(step, isOutside: true, label: step.OnlyServer is null ? "false" : null, cancellationToken))
@@ -53,7 +67,10 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
 
         await SelectAsync(step.OnlyServer is null ? ServiceLabel.Inside : null, step.OnlyServer, cancellationToken);
         string selector = $"kubernetes.io/service-name in ({string.Join(',', names)})";
-        await new ClusterWaiter(cluster.Clock, LongestRemoval) { Pause = static () => TimeSpan.FromMilliseconds(50) }.TryWaitAsync(
+        await new ClusterWaiter(cluster.Clock, LongestRemoval)
+        {
+            Pause = static () => TimeSpan.FromMilliseconds(50),
+        }.TryWaitAsync(
             async () =>
                 (await ListAsync(KubernetesResource.EndpointSlices, selector, cancellationToken))
                     .SelectMany(static slice => slice.Items("endpoints"))
@@ -74,10 +91,16 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
             ErrorId.KubernetesForbidden,
             ErrorId.KubernetesInvalid
         );
-        return await MarkAsync(step, isOutside: false, label: pod.IsLabeledInside == false ? ServiceLabel.Inside : null, cancellationToken);
+        return await MarkAsync(
+            step,
+            isOutside: false,
+            label: pod.IsLabeledInside == false ? ServiceLabel.Inside : null,
+            cancellationToken
+        );
     }
 
-    private static bool UsesLabel(JsonElement service) => service.Map("spec", "selector").ContainsKey(ServiceLabel.Name);
+    private static bool UsesLabel(JsonElement service) =>
+        service.Map("spec", "selector").ContainsKey(ServiceLabel.Name);
 
     // Git owns what it writes.
     private bool CanChange(JsonElement service) =>
@@ -100,14 +123,30 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
     {
         var patch = new JsonObject
         {
-            ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [TemporarySelector.Annotation] = (label ?? server) is null ? null : "true" } },
+            ["metadata"] = new JsonObject
+            {
+                ["annotations"] = new JsonObject
+                {
+                    [TemporarySelector.Annotation] = (label ?? server) is null ? null : "true",
+                },
+            },
             ["spec"] = new JsonObject
             {
-                ["selector"] = new JsonObject { [ServiceLabel.Name] = label, [TemporarySelector.PodNameLabel] = server },
+                ["selector"] = new JsonObject
+                {
+                    [ServiceLabel.Name] = label,
+                    [TemporarySelector.PodNameLabel] = server,
+                },
             },
         };
         return (await ServicesAsync(cancellationToken)).Any(CanChange)
-            && await cluster.Api.TryMergeAsync(KubernetesResource.Services, workload.Namespace, own, patch, cancellationToken);
+            && await cluster.Api.TryMergeAsync(
+                KubernetesResource.Services,
+                workload.Namespace,
+                own,
+                patch,
+                cancellationToken
+            );
     }
 
     /// <param name="label">Null to leave the label as it is.</param>
@@ -119,10 +158,17 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
             ["annotations"] = new JsonObject { [ServiceLabel.OutsideAnnotation] = isOutside ? "true" : null },
             ["labels"] = label is null ? [] : new JsonObject { [ServiceLabel.Name] = label },
         };
-        return new ServerPodWriter(cluster.Api, workload, step.Target).PatchAsync(new JsonObject { ["metadata"] = metadata }, cancellationToken);
+        return new ServerPodWriter(cluster.Api, workload, step.Target).PatchAsync(
+            new JsonObject { ["metadata"] = metadata },
+            cancellationToken
+        );
     }
 
-    private async Task<IReadOnlyList<JsonElement>> ListAsync(KubernetesResource resource, string? selector, CancellationToken cancellationToken) =>
+    private async Task<IReadOnlyList<JsonElement>> ListAsync(
+        KubernetesResource resource,
+        string? selector,
+        CancellationToken cancellationToken
+    ) =>
         await cluster.TryAsync(
             $"cannot list {resource.Plural}",
             () => cluster.Api.ListAsync(resource, workload.Namespace, selector, null, cancellationToken),

@@ -20,7 +20,10 @@ internal sealed record PodChange(ServerUpdate Update)
 
     public JsonObject Resources { get; init; } = [];
 
-    /// <summary>The resources with which the container runs. Null if a running Pod cannot return to them, because it would lose a request or a limit.</summary>
+    /// <summary>
+    /// The resources with which the container runs. Null if a running Pod cannot return to them, because it would lose
+    /// a request or a limit.
+    /// </summary>
     public JsonObject? RunningResources { get; init; }
 
     /// <summary>The folders of the Consul container that must have new files, with the digest of these.</summary>
@@ -34,7 +37,10 @@ internal sealed record PodChange(ServerUpdate Update)
     public PodChange With(IEnumerable<SetupDifference> differences, Version? version) =>
         this with
         {
-            Update = Update with { Needs = [.. Update.Needs, .. differences.Select(difference => CheapestWay.For(difference, version))] },
+            Update = Update with
+            {
+                Needs = [.. Update.Needs, .. differences.Select(difference => CheapestWay.For(difference, version))],
+            },
         };
 
     public PodChange WithFolder(string folder, string digest) =>
@@ -44,5 +50,9 @@ internal sealed record PodChange(ServerUpdate Update)
             Update = Update with { NeedsFiles = true },
         };
 
-    public PodChange WithAnnotation(string name, string? value) => this with { Annotations = new Dictionary<string, string?>(Annotations) { [name] = value } };
+    public PodChange WithAnnotation(string name, string? value) =>
+        this with
+        {
+            Annotations = new Dictionary<string, string?>(Annotations) { [name] = value },
+        };
 }

@@ -5,7 +5,10 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Compares a running Pod with the one that Kubernetes would create. <see cref="MountedFiles"/> compares what its ConfigMaps contain.</summary>
+/// <summary>
+/// Compares a running Pod with the one that Kubernetes would create. <see cref="MountedFiles"/> compares what its
+/// ConfigMaps contain.
+/// </summary>
 /// <param name="own">The template of the Pod's revision.</param>
 /// <param name="next">The template that the Pod gets.</param>
 /// <param name="admitted">The result of a dry run with that template. Null if there is none.</param>
@@ -13,7 +16,9 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
 {
     private readonly ObservedPod observed = WorkloadReader.Pod(pod);
 
-    /// <summary>The names of the ConfigMaps of both templates, if the Pod can get the settings of the next one.</summary>
+    /// <summary>
+    /// The names of the ConfigMaps of both templates, if the Pod can get the settings of the next one.
+    /// </summary>
     public (string Old, string New)? SwitchedConfigMap { get; init; }
 
     /// <summary>Returns why Consul cannot restart inside a Pod. Null if it can.</summary>
@@ -26,14 +31,24 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
             return "its Pod sets 'hostPID' or 'shareProcessNamespace'";
         }
 
-        return pod.DataClaim is not null || DataFolder.Mount(ConsulContainer.Find(spec), pod.DataFolder) is not null ? null : "its data is not on a volume";
+        return pod.DataClaim is not null || DataFolder.Mount(ConsulContainer.Find(spec), pod.DataFolder) is not null
+            ? null
+            : "its data is not on a volume";
     }
 
-    /// <summary>Returns whether the templates differ in their resources, and the Pod already has those of the next one.</summary>
+    /// <summary>
+    /// Returns whether the templates differ in their resources, and the Pod already has those of the next one.
+    /// </summary>
     public bool HasNewResources()
     {
-        SetupKey[] changed = [.. SetupDifference.Between(Amounts(own), Amounts(next)).Select(static difference => difference.Key)];
-        return changed.Length > 0 && !SetupDifference.Between(Amounts(pod), Amounts(next)).Any(difference => changed.Contains(difference.Key));
+        SetupKey[] changed =
+        [
+            .. SetupDifference.Between(Amounts(own), Amounts(next)).Select(static difference => difference.Key),
+        ];
+        return changed.Length > 0
+            && !SetupDifference
+                .Between(Amounts(pod), Amounts(next))
+                .Any(difference => changed.Contains(difference.Key));
     }
 
     public PodChange Compare() => Admission(Annotations(Resources(Images(OtherFields()))));
@@ -46,7 +61,10 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
     private PodChange OtherFields()
     {
         bool hasLabel = next.Labels().ContainsKey(ServiceLabel.Name);
-        var change = new PodChange(new ServerUpdate([])) { HasServiceLabel = hasLabel == (observed.IsLabeledInside is not null) ? null : hasLabel };
+        var change = new PodChange(new ServerUpdate([]))
+        {
+            HasServiceLabel = hasLabel == (observed.IsLabeledInside is not null) ? null : hasLabel,
+        };
         (JsonObject before, JsonObject after) = (FixedPart(own), FixedPart(next));
         if (JsonNode.DeepEquals(before, after))
         {
@@ -55,7 +73,10 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
 
         if (SettingsOverlay.IsIn(next.GetProperty("spec")) && !SettingsOverlay.IsIn(own.GetProperty("spec")))
         {
-            return change.With(ChangeWay.NewPod, "only Pods of ConsulPets 0.5 or later can get new settings while they run");
+            return change.With(
+                ChangeWay.NewPod,
+                "only Pods of ConsulPets 0.5 or later can get new settings while they run"
+            );
         }
 
         // The names of single values do not show everything, for example not the order of a list.
@@ -77,13 +98,21 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
         metadata.Remove("creationTimestamp");
         JsonObject annotations = (metadata["annotations"] ??= new JsonObject()).AsObject();
         Array.ForEach([.. OwnAnnotations(source)], name => annotations.Remove(name));
-        foreach (JsonObject server in template.ObjectsAt("spec.containers[]").Where(container => (string?)container["name"] == observed.Container))
+        foreach (
+            JsonObject server in template
+                .ObjectsAt("spec.containers[]")
+                .Where(container => (string?)container["name"] == observed.Container)
+        )
         {
             server.Remove("image");
             server.Remove("resources");
         }
 
-        foreach (JsonObject initial in template.ObjectsAt("spec.initContainers[]").Where(static container => container["restartPolicy"] is null))
+        foreach (
+            JsonObject initial in template
+                .ObjectsAt("spec.initContainers[]")
+                .Where(static container => container["restartPolicy"] is null)
+        )
         {
             initial.Remove("image");
         }
@@ -96,7 +125,9 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
         string? image = NewImage("containers", observed.Container, SetupKey.Image);
         var initial = new Dictionary<string, string>();
         foreach (
-            string name in next.Items("spec", "initContainers").Where(static one => one.Find("restartPolicy") is null).Select(static one => one.Text("name"))
+            string name in next.Items("spec", "initContainers")
+                .Where(static one => one.Find("restartPolicy") is null)
+                .Select(static one => one.Text("name"))
         )
         {
             if (NewImage("initContainers", name, new SetupKey(SetupKey.InitImage, name)) is { } changed)
@@ -111,7 +142,8 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
             InitImages = initial,
         };
 
-        // A webhook can change the registry of a new Pod. The dry run of each patch shows what it does to a running one.
+        // A webhook can change the registry of a new Pod. The dry run of each patch shows what it does to a running
+        // one.
         string? NewImage(string list, string name, SetupKey key)
         {
             string? Of(JsonElement? owner) => Container(owner, list, name).TextOrNull("image");
@@ -122,15 +154,19 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
             }
 
             bool isExplained = Of(own) != Of(next) && (admitted is not null || Of(own) == Of(pod));
-            change = isExplained ? change.With([new(key, Of(pod), wanted)], null) : change.With(ChangeWay.NewPod, "its image differs from its template");
+            change = isExplained
+                ? change.With([new(key, Of(pod), wanted)], null)
+                : change.With(ChangeWay.NewPod, "its image differs from its template");
             return wanted;
         }
     }
 
-    // Admission adds defaults, and an autoscaler can have changed the Pod. So the templates decide whether resources change.
+    // Admission adds defaults, and an autoscaler can have changed the Pod. So the templates decide whether resources
+    // change.
     private PodChange Resources(PodChange change)
     {
-        bool wasInterrupted = observed.Changed is { IsComplete: false } interrupted && interrupted.Ways.Contains(ChangeWay.Resources);
+        bool wasInterrupted =
+            observed.Changed is { IsComplete: false } interrupted && interrupted.Ways.Contains(ChangeWay.Resources);
         if (!wasInterrupted && !SetupDifference.Between(Amounts(own), Amounts(next)).Any())
         {
             return change;
@@ -141,7 +177,8 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
         change = change.With(differences, null);
 
         // After a resize that the kubelet has refused, the container has other resources than its specification.
-        JsonElement status = pod.Items("status", "containerStatuses").FirstOrDefault(one => one.Text("name") == observed.Container);
+        JsonElement status = pod.Items("status", "containerStatuses")
+            .FirstOrDefault(one => one.Text("name") == observed.Container);
         JsonElement running = wasInterrupted && status.Find("resources") is not null ? status : Server(pod);
         (decimal? before, decimal? after) = (MemoryLimit(running), MemoryLimit(Server(wanted)));
         bool canReturn = ((string[])["requests", "limits"]).All(part =>
@@ -153,12 +190,15 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
             RunningResources = canReturn ? running.Copy("resources") : null,
             Update = change.Update with { LimitsMemory = after is not null && !(after >= before) },
         };
-        return Server(pod).Items("resizePolicy").Any(static policy => policy.Text("restartPolicy") == "RestartContainer")
+        return Server(pod)
+            .Items("resizePolicy")
+            .Any(static policy => policy.Text("restartPolicy") == "RestartContainer")
             ? change.With(ChangeWay.NewPod, "its resizePolicy would restart the container")
             : change;
     }
 
-    private static decimal? MemoryLimit(JsonElement container) => Quantity.Parse(container.TextOrNull("resources", "limits", "memory"));
+    private static decimal? MemoryLimit(JsonElement container) =>
+        Quantity.Parse(container.TextOrNull("resources", "limits", "memory"));
 
     private ServerSetup Amounts(JsonElement owner)
     {
@@ -166,7 +206,9 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
         var values = new Dictionary<SetupKey, string>();
         foreach ((string field, string text) in resources.Map())
         {
-            Dictionary<string, string> amounts = field is "requests" or "limits" ? resources.Map(field) : new() { [string.Empty] = text };
+            Dictionary<string, string> amounts = field is "requests" or "limits"
+                ? resources.Map(field)
+                : new() { [string.Empty] = text };
             foreach ((string name, string amount) in amounts)
             {
                 values[new SetupKey(SetupKey.Resources, $"{field}.{name}".TrimEnd('.'))] = amount;
@@ -183,10 +225,15 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
     {
         foreach (string name in OwnAnnotations(own).Union(OwnAnnotations(next)))
         {
-            (string? before, string? after) = (pod.Annotations().GetValueOrDefault(name), next.Annotations().GetValueOrDefault(name));
+            (string? before, string? after) = (
+                pod.Annotations().GetValueOrDefault(name),
+                next.Annotations().GetValueOrDefault(name)
+            );
             if (before != after)
             {
-                change = change.WithAnnotation(name, after).With([new(SetupKey.Checksum with { Name = name }, before, after)], null);
+                change = change
+                    .WithAnnotation(name, after)
+                    .With([new(SetupKey.Checksum with { Name = name }, before, after)], null);
             }
         }
 
@@ -207,12 +254,17 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
             return change.With(ChangeWay.NewPod, $"a new Pod would get the {added}");
         }
 
-        return present.Except(wanted).FirstOrDefault() is { } removed ? change.With(ChangeWay.NewPod, $"a new Pod would not have the {removed}") : change;
+        return present.Except(wanted).FirstOrDefault() is { } removed
+            ? change.With(ChangeWay.NewPod, $"a new Pod would not have the {removed}")
+            : change;
     }
 
     private string[] Parts(JsonElement owner) =>
         [
-            .. owner.Items("spec", "containers").Concat(owner.Items("spec", "initContainers")).Select(static one => $"container {one.Text("name")}"),
+            .. owner
+                .Items("spec", "containers")
+                .Concat(owner.Items("spec", "initContainers"))
+                .Select(static one => $"container {one.Text("name")}"),
             .. Server(owner).Items("env").Select(static one => $"variable {one.Text("name")}"),
             .. Server(owner).Items("volumeMounts").Select(static one => $"volume at {one.Text("mountPath")}"),
         ];

@@ -4,8 +4,9 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>
-/// Finds a Pod that a killed command has given new resources without recording it. Only the current template shows that, so the record must come before another
-/// template replaces it. Otherwise, an undo would regard the Pod as unchanged.
+/// Finds a Pod that a killed command has given new resources without recording it. Only the current template shows
+/// that, so the record must come before another template replaces it. Otherwise, an undo would regard the Pod as
+/// unchanged.
 /// </summary>
 internal sealed class UnrecordedResources(ClusterConnection cluster, PetSetObservation set)
 {
@@ -15,7 +16,11 @@ internal sealed class UnrecordedResources(ClusterConnection cluster, PetSetObser
         ObservedWorkload workload = set.Workload;
         ObservedPod[] candidates =
         [
-            .. set.Pods.Where(pod => pod.ResourcesChanged is not null && pod.Revision != InPlaceChange.Revision && pod.Revision != workload.UpdateRevision),
+            .. set.Pods.Where(pod =>
+                pod.ResourcesChanged is not null
+                && pod.Revision != InPlaceChange.Revision
+                && pod.Revision != workload.UpdateRevision
+            ),
         ];
         if (workload.Kind != PetSetKind.StatefulSet || candidates.Length == 0)
         {
@@ -23,8 +28,17 @@ internal sealed class UnrecordedResources(ClusterConnection cluster, PetSetObser
         }
 
         JsonElement current = (await cluster.GetAsync(workload, cancellationToken)).Template();
-        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(workload, cancellationToken);
-        IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(KubernetesResource.Pods, workload.Namespace, workload.Selector, null, cancellationToken);
+        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(
+            workload,
+            cancellationToken
+        );
+        IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(
+            KubernetesResource.Pods,
+            workload.Namespace,
+            workload.Selector,
+            null,
+            cancellationToken
+        );
         ObservedPod[] changed =
         [
             .. from pod in candidates
@@ -44,7 +58,10 @@ internal sealed class UnrecordedResources(ClusterConnection cluster, PetSetObser
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.AdmissionWouldRestart)
             {
-                cluster.OnWarning?.Invoke($"{pod.Name} keeps the resources of an interrupted update until it gets a new Pod. {exception.Message}");
+                cluster.OnWarning?.Invoke(
+                    $"{pod.Name} keeps the resources of an interrupted update until it gets a new Pod. "
+                        + $"{exception.Message}"
+                );
             }
         }
 

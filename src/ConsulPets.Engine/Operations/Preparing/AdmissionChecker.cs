@@ -4,7 +4,9 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Finds what admission webhooks add to an operation, so that the plan names it and a Pod tries its images.</summary>
+/// <summary>
+/// Finds what admission webhooks add to an operation, so that the plan names it and a Pod tries its images.
+/// </summary>
 internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject subject)
 {
     private readonly OperationView view = subject.View;
@@ -37,8 +39,15 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
 
     public async Task<RolloutFinding> CheckNewPodsAsync(CancellationToken cancellationToken)
     {
-        ConsulPetPlan plan = OperationPreview.Of(view.Operation, view.Observation, updatedRevision: subject.Template?.PodRevision);
-        string[] replaced = [.. view.Pets.Where(pod => pod.Running && plan.NewPods.Contains(pod.Name)).Select(static pod => pod.Uid)];
+        ConsulPetPlan plan = OperationPreview.Of(
+            view.Operation,
+            view.Observation,
+            updatedRevision: subject.Template?.PodRevision
+        );
+        string[] replaced =
+        [
+            .. view.Pets.Where(pod => pod.Running && plan.NewPods.Contains(pod.Name)).Select(static pod => pod.Uid),
+        ];
         if (!subject.ChangesServers || replaced.Length == 0)
         {
             return RolloutFinding.None;
@@ -79,10 +88,18 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
         IReadOnlyList<JsonElement>? pods = null;
         foreach ((string container, string image) in Mutations.Images(newPod).Except(Mutations.Images(template)))
         {
-            pods ??= await cluster.Api.ListAsync(KubernetesResource.Pods, workload.Namespace, workload.Selector, null, cancellationToken);
+            pods ??= await cluster.Api.ListAsync(
+                KubernetesResource.Pods,
+                workload.Namespace,
+                workload.Selector,
+                null,
+                cancellationToken
+            );
             string[] nodes =
             [
-                .. from pod in pods where replacedUids.Contains(pod.Uid()) && !Mutations.Images(pod).ContainsValue(image) select pod.Text("spec", "nodeName"),
+                .. from pod in pods
+                where replacedUids.Contains(pod.Uid()) && !Mutations.Images(pod).ContainsValue(image)
+                select pod.Text("spec", "nodeName"),
             ];
             if (nodes.Length > 0)
             {
@@ -110,20 +127,35 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
         ImageCheck check = await checker.RunAsync(pod, cancellationToken);
         if (!check.IsConclusive)
         {
-            cluster.OnRemark?.Invoke($"Cannot check the image '{image.Image}' on {node}: {Phrases.Sentence(check.Problem)}");
+            cluster.OnRemark?.Invoke(
+                $"Cannot check the image '{image.Image}' on {node}: {Phrases.Sentence(check.Problem)}"
+            );
         }
 
         return check is { Version: null, IsConclusive: true } ? check.Problem : null;
     }
 
     // The webhook can ignore this Pod, or rewrite its image a second time. Returns null if no name leads to the image.
-    private async Task<JsonObject?> CreateTrialPodAsync(AdmittedImage image, string node, CancellationToken cancellationToken)
+    private async Task<JsonObject?> CreateTrialPodAsync(
+        AdmittedImage image,
+        string node,
+        CancellationToken cancellationToken
+    )
     {
-        JsonElement container = Mutations.Containers(newPod).First(container => container.Text("name") == image.Container);
+        JsonElement container = Mutations
+            .Containers(newPod)
+            .First(container => container.Text("name") == image.Container);
         string original = Mutations.Images(template).GetValueOrDefault(image.Container, image.Image);
         foreach (string name in (string[])[image.Image, original])
         {
-            JsonObject pod = ImageCheckPod.Build(workload, $"{workload.Name}-image-check", template, name, node, subject.Template?.ConfigMap);
+            JsonObject pod = ImageCheckPod.Build(
+                workload,
+                $"{workload.Name}-image-check",
+                template,
+                name,
+                node,
+                subject.Template?.ConfigMap
+            );
             pod["spec"]!["imagePullSecrets"] = JsonSerializer.SerializeToNode(newPod.Items("spec", "imagePullSecrets"));
             pod["spec"]!["containers"]![0]!["imagePullPolicy"] = container.TextOrNull("imagePullPolicy");
             JsonElement? admitted = await TryCreateAsync(pod, cancellationToken);

@@ -2,15 +2,25 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Reads which applications use the servers that an operation stops. What the token cannot read is left out.</summary>
+/// <summary>
+/// Reads which applications use the servers that an operation stops. What the token cannot read is left out.
+/// </summary>
 internal sealed class ApplicationReader(ClusterConnection cluster)
 {
-    public async Task<AffectedApplications> ReadAsync(PetSetObservation set, IReadOnlyDictionary<string, ServerStop> stops, CancellationToken cancellationToken)
+    public async Task<AffectedApplications> ReadAsync(
+        PetSetObservation set,
+        IReadOnlyDictionary<string, ServerStop> stops,
+        CancellationToken cancellationToken
+    )
     {
         IReadOnlyList<ObservedSession> sessions = await cluster.SessionsAsync(set, cancellationToken) ?? [];
         var reader = new LargeReader(cluster, set);
         var services = new Dictionary<string, IReadOnlyList<string>>();
-        foreach (string server in stops.Keys.Where(server => stops[server] == ServerStop.ForGood).Order(PetNameOrder.Instance))
+        foreach (
+            string server in stops
+                .Keys.Where(server => stops[server] == ServerStop.ForGood)
+                .Order(PetNameOrder.Instance)
+        )
         {
             services[server] = await reader.ReadOptionalAsync(
                 $"services of {server}",
@@ -32,7 +42,10 @@ internal sealed class ApplicationReader(ClusterConnection cluster)
         }
 
         PetSetObservation? set = affected.Sessions.Any()
-            ? await cluster.ReadOptionalAsync(deadline => cluster.Observer.ObserveAgainAsync(rollout.Workload, default, deadline), cancellationToken)
+            ? await cluster.ReadOptionalAsync(
+                deadline => cluster.Observer.ObserveAgainAsync(rollout.Workload, default, deadline),
+                cancellationToken
+            )
             : null;
         return $" {affected.Result(set is null ? null : await cluster.SessionsAsync(set, cancellationToken))}".TrimEnd();
     }

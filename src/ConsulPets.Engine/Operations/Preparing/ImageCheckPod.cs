@@ -3,7 +3,10 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>The Pod that runs <c>consul version</c> and <c>consul validate</c> with the servers' configuration files, but without their data.</summary>
+/// <summary>
+/// The Pod that runs <c>consul version</c> and <c>consul validate</c> with the servers' configuration files, but
+/// without their data.
+/// </summary>
 internal static class ImageCheckPod
 {
     /// <summary>Precedes the complaint of <c>consul validate</c> in the result.</summary>
@@ -16,7 +19,14 @@ internal static class ImageCheckPod
 
     /// <param name="node">Null for any node.</param>
     /// <param name="configMap">A ConfigMap of the template that does not exist yet.</param>
-    public static JsonObject Build(ObservedWorkload workload, string name, JsonElement template, string image, string? node, JsonObject? configMap)
+    public static JsonObject Build(
+        ObservedWorkload workload,
+        string name,
+        JsonElement template,
+        string image,
+        string? node,
+        JsonObject? configMap
+    )
     {
         JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
         JsonObject pod = HelperPod.ForCommand(
@@ -25,7 +35,14 @@ internal static class ImageCheckPod
             HelperPod.Owner(workload),
             template,
             server,
-            ["sh", "-c", ShellScript.Command("image-check.sh"), "sh", ConsulSigns.ProgramOf(server), .. ConsulContainer.ConfigurationPaths(server)],
+            [
+                "sh",
+                "-c",
+                ShellScript.Command("image-check.sh"),
+                "sh",
+                ConsulSigns.ProgramOf(server),
+                .. ConsulContainer.ConfigurationPaths(server),
+            ],
             (HelperPod.EmptyVolume("image-check"), HelperPod.Mount("image-check", Folder))
         );
         JsonNode container = pod["spec"]!["containers"]![0]!;
@@ -33,7 +50,9 @@ internal static class ImageCheckPod
         container["resources"] = HelperResources.OfProgram(server);
 
         // Everyone who can list Pods reads their variables.
-        string settings = SecretPatterns.Substitute((string?)configMap?["data"]![ServerConfigMaps.File] ?? string.Empty);
+        string settings = SecretPatterns.Substitute(
+            (string?)configMap?["data"]![ServerConfigMaps.File] ?? string.Empty
+        );
         container["env"] = new JsonArray([
             HelperPod.Variable("NEW_CONFIG", settings),
             .. server

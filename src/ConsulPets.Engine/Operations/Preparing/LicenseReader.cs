@@ -12,14 +12,20 @@ internal sealed class LicenseReader(ClusterConnection cluster, RolloutSubject su
 
     private readonly PetSetObservation set = subject.View.Set;
 
-    /// <returns>Null if there is none, if it cannot be read, or if the servers would start with another one than they have.</returns>
+    /// <returns>
+    /// Null if there is none, if it cannot be read, or if the servers would start with another one than they have.
+    /// </returns>
     public async Task<ObservedLicense?> ReadAsync(CancellationToken cancellationToken)
     {
         if (
             set.Consul?.Members.Any(static member =>
-                member is { IsServer: true, IsEnterprise: true } && ConsulBuild.Parse(member.Build)?.Number >= FirstVersion
+                member is { IsServer: true, IsEnterprise: true }
+                && ConsulBuild.Parse(member.Build)?.Number >= FirstVersion
             ) != true
-            || await cluster.TryAsync("cannot read the license", () => cluster.Agent(set).LicenseAsync(cancellationToken)) is not { } dates
+            || await cluster.TryAsync("cannot read the license", () =>
+                cluster.Agent(set).LicenseAsync(cancellationToken)
+            )
+                is not { } dates
         )
         {
             return null;
@@ -31,18 +37,26 @@ internal sealed class LicenseReader(ClusterConnection cluster, RolloutSubject su
             return license;
         }
 
-        DateTimeOffset? changed = secret.Items("metadata", "managedFields").Max(static entry => entry.Time("time")) ?? secret.Created();
-        bool isRenewed = set.Pods.Any(pod => pod.RunningSince < changed) || subject.Change.Differences.Any(one => one.After == secret.Name());
+        DateTimeOffset? changed = secret.Items("metadata", "managedFields").Max(static entry => entry.Time("time"))
+            ?? secret.Created();
+        bool isRenewed =
+            set.Pods.Any(pod => pod.RunningSince < changed)
+            || subject.Change.Differences.Any(one => one.After == secret.Name());
         return isRenewed ? null : license with { Secret = secret.Name() };
     }
 
     private async Task<JsonElement?> SecretAsync(CancellationToken cancellationToken)
     {
-        JsonElement template = subject.Template?.Template ?? (await cluster.GetAsync(set.Workload, cancellationToken)).Template();
+        JsonElement template = subject.Template?.Template
+            ?? (await cluster.GetAsync(set.Workload, cancellationToken)).Template();
         JsonObject spec = JsonNode.Parse("""{"containers":[{"env":[],"volumeMounts":[]}],"volumes":[]}""")!.AsObject();
         string? path = await ServerLicense.ConfiguredPathAsync(cluster, set.Workload, template, cancellationToken);
         HelperPod.AddLicense(spec, template, ConsulContainer.Find(template.GetProperty("spec")), path);
-        return new TemplateReferences(JsonSerializer.SerializeToElement(new { spec = new { template = new { spec } } })).Secrets is [var name]
+        return
+            new TemplateReferences(
+                JsonSerializer.SerializeToElement(new { spec = new { template = new { spec } } })
+            ).Secrets
+                is [var name]
             ? await cluster.TryAsync("cannot read the Secret of the license", () =>
                 cluster.Api.FindAsync(KubernetesResource.Secrets, set.Workload.Namespace, name, cancellationToken)
             )

@@ -4,8 +4,9 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>
-/// An operation that has passed <see cref="RolloutChecks"/>, and waits for the user's confirmation. <see cref="OperationRunner"/> runs nothing else, and the
-/// constructor is private. So no command can stop a server without these checks.
+/// An operation that has passed <see cref="RolloutChecks"/>, and waits for the user's confirmation.
+/// <see cref="OperationRunner"/> runs nothing else, and the constructor is private. So no command can stop a server
+/// without these checks.
 /// </summary>
 internal sealed record PreparedRollout
 {
@@ -15,7 +16,13 @@ internal sealed record PreparedRollout
     private readonly RolloutPreparer preparer;
     private readonly long prepared;
 
-    private PreparedRollout(RolloutPreparer preparer, RolloutChecks checks, RolloutSubject subject, RolloutFinding findings, InPlaceReader inPlace)
+    private PreparedRollout(
+        RolloutPreparer preparer,
+        RolloutChecks checks,
+        RolloutSubject subject,
+        RolloutFinding findings,
+        InPlaceReader inPlace
+    )
     {
         (this.preparer, Checks, Subject, Findings, InPlace) = (preparer, checks, subject, findings, inPlace);
         Operation = subject.View.Operation;
@@ -83,10 +90,21 @@ internal sealed record PreparedRollout
             WatchesMesh = confirmed is null && request.InPlace && template is not null,
             MeshIsChanging = confirmed?.Comparer.MeshIsChanging == true,
         };
-        RolloutSubject subject = await RolloutSubject.ReadAsync(preparer.Cluster, workload, request, template, inPlace, comparer, cancellationToken);
+        RolloutSubject subject = await RolloutSubject.ReadAsync(
+            preparer.Cluster,
+            workload,
+            request,
+            template,
+            inPlace,
+            comparer,
+            cancellationToken
+        );
         if (confirmed is not null)
         {
-            PlanRefusal? changed = ConfirmedPlan.Refusal((confirmed.View, confirmed.Effect), (subject.View, subject.Change.For(subject.View)));
+            PlanRefusal? changed = ConfirmedPlan.Refusal(
+                (confirmed.View, confirmed.Effect),
+                (subject.View, subject.Change.For(subject.View))
+            );
             preparer.Report(RolloutFinding.Refuse(changed), workload);
         }
 
@@ -94,24 +112,35 @@ internal sealed record PreparedRollout
         RolloutFinding findings = await checks.BeforePromptAsync(cancellationToken);
         if (confirmed is not null)
         {
-            ConfirmedPlan.ImageRefusal(subject.View, confirmed.Checks.AdmittedImages, checks.AdmittedImages)?.Throw(workload.FullName);
+            ConfirmedPlan
+                .ImageRefusal(subject.View, confirmed.Checks.AdmittedImages, checks.AdmittedImages)
+                ?.Throw(workload.FullName);
         }
 
         return new PreparedRollout(preparer, checks, subject, findings, inPlace) { Comparer = comparer };
     }
 
-    /// <summary>Returns the operation for the set as it is now. If the set can have changed since the plan, all checks run again.</summary>
-    /// <exception cref="ConsulPetsException">PetSetChanged, and the refusals of <see cref="RolloutChecks"/>.</exception>
+    /// <summary>
+    /// Returns the operation for the set as it is now. If the set can have changed since the plan, all checks run
+    /// again.
+    /// </summary>
+    /// <exception cref="ConsulPetsException">
+    /// PetSetChanged, and the refusals of <see cref="RolloutChecks"/>.
+    /// </exception>
     public async Task<PreparedRollout> ConfirmAsync(CancellationToken cancellationToken)
     {
         ClusterConnection cluster = preparer.Cluster;
         bool isFresh = cluster.Clock.GetElapsedTime(prepared) < Fresh;
         JsonElement live = await cluster.GetAsync(Workload, cancellationToken);
         ObservedWorkload now = WorkloadReader.Workload(live, Workload.Kind) with { Scope = Workload.Scope };
-        bool isSame = now.Replicas == Workload.Replicas && OperationAnnotation.HashOf(live.Template()) == Observation.TemplateHash;
+        bool isSame =
+            now.Replicas == Workload.Replicas
+            && OperationAnnotation.HashOf(live.Template()) == Observation.TemplateHash;
 
         // The first observation of the run refuses a set that was replaced.
-        return (isFresh && isSame) || now.Uid != Workload.Uid ? this : await CreateAsync(preparer, now, Operation, Template, cancellationToken, this);
+        return (isFresh && isSame) || now.Uid != Workload.Uid
+            ? this
+            : await CreateAsync(preparer, now, Operation, Template, cancellationToken, this);
     }
 
     /// <summary>Returns the rollback of this operation. The caller holds the Lease.</summary>
@@ -119,9 +148,19 @@ internal sealed record PreparedRollout
     {
         // A script that stops at warnings must not stop in the middle of the rollback.
         ClusterConnection cluster = preparer.Cluster with { OnWarning = preparer.Cluster.OnDetail };
-        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(Workload, cancellationToken);
-        long? number = revisions.Select(TemplatePreparer.Revision).FirstOrDefault(one => one.PodRevision == back.Revision)?.Number;
-        PreparedTemplate template = await new TemplatePreparer(cluster).ForUndoAsync(Workload, number, cancellationToken);
+        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(
+            Workload,
+            cancellationToken
+        );
+        long? number = revisions
+            .Select(TemplatePreparer.Revision)
+            .FirstOrDefault(one => one.PodRevision == back.Revision)
+            ?.Number;
+        PreparedTemplate template = await new TemplatePreparer(cluster).ForUndoAsync(
+            Workload,
+            number,
+            cancellationToken
+        );
         return await CreateAsync(new(cluster, force: false), Workload, back.Request(), template, cancellationToken);
     }
 
@@ -129,7 +168,14 @@ internal sealed record PreparedRollout
     public ConsulPetPlan Plan(OperationObservation observation)
     {
         string? backups = (string?)Template?.Backups?.Json["metadata"]!["name"];
-        ConsulPetPlan plan = OperationPreview.Of(Operation, observation, Change.Summary, Template?.PodRevision, Template?.AddsRecoveryToken == true, backups);
+        ConsulPetPlan plan = OperationPreview.Of(
+            Operation,
+            observation,
+            Change.Summary,
+            Template?.PodRevision,
+            Template?.AddsRecoveryToken == true,
+            backups
+        );
         return plan with { Steps = [.. FirstSteps, .. plan.Steps] };
     }
 }

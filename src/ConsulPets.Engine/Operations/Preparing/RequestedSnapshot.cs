@@ -2,14 +2,18 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>The snapshot for -SnapshotPath before a change that needs none by itself, because the version stays.</summary>
+/// <summary>
+/// The snapshot for -SnapshotPath before a change that needs none by itself, because the version stays.
+/// </summary>
 internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver saver, RolloutSubject subject)
 {
     private readonly PetSetObservation set = subject.View.Set;
 
     private VersionChange? Change => VersionChange.Of(set, subject.Template?.Image ?? set.Workload.Image);
 
-    /// <summary>Returns the step, or why there is none. The change continues without a snapshot, because it can be a rescue.</summary>
+    /// <summary>
+    /// Returns the step, or why there is none. The change continues without a snapshot, because it can be a rescue.
+    /// </summary>
     public async Task<RolloutFinding> CheckAsync(CancellationToken cancellationToken)
     {
         if (!subject.ChangesServers || subject.First.Refusal is not null)
@@ -18,9 +22,15 @@ internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver 
         }
 
         // A second file would look like the one from before the change.
-        if (OperationPlanner.Continues(subject.View.Operation, subject.View.Observation) && saver.HasFileOf(set.Workload))
+        if (
+            OperationPlanner.Continues(subject.View.Operation, subject.View.Observation)
+            && saver.HasFileOf(set.Workload)
+        )
         {
-            return new() { Notes = [$"The update has already begun, so the snapshot in {saver.Place} stays as it is."] };
+            return new()
+            {
+                Notes = [$"The update has already begun, so the snapshot in {saver.Place} stays as it is."],
+            };
         }
 
         if (Change is not { } change)
@@ -28,7 +38,9 @@ internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver 
             return Omit("none of the servers is working");
         }
 
-        return await cluster.Agent(set.Workload, change.Servers[^1].Pod).MaySaveSnapshotAsync(stale: !change.HasLeader, cancellationToken)
+        return await cluster
+            .Agent(set.Workload, change.Servers[^1].Pod)
+            .MaySaveSnapshotAsync(stale: !change.HasLeader, cancellationToken)
             ? new() { Steps = [saver.Step(set.Workload)] }
             : Omit("the token lacks the permission acl:write");
     }
@@ -44,7 +56,8 @@ internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver 
         {
             await saver.SaveAsync(change, cancellationToken, isUpgrade: false);
         }
-        catch (ConsulPetsException exception) when (exception is { ErrorId: ErrorId.SnapshotUnwritable, InnerException: { } cause })
+        catch (ConsulPetsException exception)
+            when (exception is { ErrorId: ErrorId.SnapshotUnwritable, InnerException: { } cause })
         {
             saver.Omission = $"No snapshot was saved. {cause.Message}";
             await saver.OnUnwritable(cause.Message);

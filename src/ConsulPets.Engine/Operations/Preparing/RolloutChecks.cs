@@ -4,7 +4,10 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>The rules that hold for every operation before it stops or starts a server. The gates of the planner follow before each server.</summary>
+/// <summary>
+/// The rules that hold for every operation before it stops or starts a server. The gates of the planner follow before
+/// each server.
+/// </summary>
 internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject subject, InPlaceReader inPlace)
 {
     private readonly ClusterConnection cluster = preparer.Cluster;
@@ -14,7 +17,9 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     private bool plansSnapshot;
     private ObservedLicense? license;
 
-    /// <summary>The versions according to the tag of the image. Null if the image stays, or if no server works.</summary>
+    /// <summary>
+    /// The versions according to the tag of the image. Null if the image stays, or if no server works.
+    /// </summary>
     public VersionChange? Version { get; private set; }
 
     /// <summary>The GitOps controller that applies what the operation writes. Null if none is known.</summary>
@@ -32,7 +37,12 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
 
     // The new images of init containers, which no running Pod tries.
     private string[] InitImages =>
-        [.. view.Pets.Where(pod => view.UpdateOf(pod) is { Way: < ChangeWay.NewPod }).SelectMany(pod => inPlace.ChangeOf(pod).InitImages.Values).Distinct()];
+        [
+            .. view
+                .Pets.Where(pod => view.UpdateOf(pod) is { Way: < ChangeWay.NewPod })
+                .SelectMany(pod => inPlace.ChangeOf(pod).InitImages.Values)
+                .Distinct(),
+        ];
 
     // The first refusal ends the command, and the steps run in this order.
     private IEnumerable<Func<CancellationToken, Task<RolloutFinding>>> All =>
@@ -78,7 +88,10 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         return all;
     }
 
-    /// <summary>Runs the steps of the findings and the checks that need a Pod. The caller holds the Lease, and has not written anything yet.</summary>
+    /// <summary>
+    /// Runs the steps of the findings and the checks that need a Pod. The caller holds the Lease, and has not written
+    /// anything yet.
+    /// </summary>
     public async Task UnderLeaseAsync(RolloutFinding findings, CancellationToken cancellationToken)
     {
         bool validatesFiles = false;
@@ -105,13 +118,22 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         }
 
         var trial = new ImageChecker(cluster);
-        bool canChangeImage = view.Operation.Kind is not (OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume);
+        bool canChangeImage =
+            view.Operation.Kind is not (OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume);
         ImageCheck? check = null;
         if (canChangeImage && !subject.Waivers.Trial)
         {
             await admission.TryImagesAsync(cancellationToken);
-            Task<ImageCheck?> server = trial.CheckAsync(view.Workload, subject.Template?.Template, cancellationToken, subject.Template?.ConfigMap);
-            await Task.WhenAll(server, trial.CheckInitImagesAsync(view.Workload, subject.Template?.Template, InitImages, cancellationToken));
+            Task<ImageCheck?> server = trial.CheckAsync(
+                view.Workload,
+                subject.Template?.Template,
+                cancellationToken,
+                subject.Template?.ConfigMap
+            );
+            await Task.WhenAll(
+                server,
+                trial.CheckInitImagesAsync(view.Workload, subject.Template?.Template, InitImages, cancellationToken)
+            );
             check = await server;
         }
 
@@ -142,7 +164,10 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     private Task<RolloutFinding> WaitingSettingsAsync(CancellationToken cancellationToken) =>
         Task.FromResult(
             subject.WaitingConfigMap is { } map
-                ? RolloutFinding.Warn($"A change of the ConfigMap '{map}' is not rolled out yet. Each server that starts gets this change.")
+                ? RolloutFinding.Warn(
+                    $"A change of the ConfigMap '{map}' is not rolled out yet. "
+                        + "Each server that starts gets this change."
+                )
                 : RolloutFinding.None
         );
 
@@ -156,9 +181,16 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     private async Task<RolloutFinding> FutileRestartAsync(CancellationToken cancellationToken)
     {
         bool restarts =
-            view.Operation is { Kind: OperationKind.Restart or OperationKind.Reset, Purpose: not RunPurpose.Protection } && subject.First.Refusal is null;
+            view.Operation is { Kind: OperationKind.Restart or OperationKind.Reset, Purpose: not RunPurpose.Protection }
+            && subject.First.Refusal is null;
         return restarts && view.Set.Pods.Any(static pod => !pod.Ready)
-            ? RolloutFinding.Warn(ServerRestart.Warning(view.Operation, view.Workload, await cluster.FindCause(view.Set, cancellationToken)))
+            ? RolloutFinding.Warn(
+                ServerRestart.Warning(
+                    view.Operation,
+                    view.Workload,
+                    await cluster.FindCause(view.Set, cancellationToken)
+                )
+            )
             : RolloutFinding.None;
     }
 
@@ -169,8 +201,13 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             return RolloutFinding.None;
         }
 
-        IReadOnlyList<ConsulRevision> revisions = await new RevisionReader(cluster, view.Workload).ListAsync(view.Set.Pods, cancellationToken);
-        Cause? cause = view.Set.Pods.Any(static pod => !pod.Ready) ? await cluster.FindCause(view.Set, cancellationToken) : null;
+        IReadOnlyList<ConsulRevision> revisions = await new RevisionReader(cluster, view.Workload).ListAsync(
+            view.Set.Pods,
+            cancellationToken
+        );
+        Cause? cause = view.Set.Pods.Any(static pod => !pod.Ready)
+            ? await cluster.FindCause(view.Set, cancellationToken)
+            : null;
         return RolloutRules.Rollback(number, revisions, cause);
     }
 
@@ -194,25 +231,35 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             return RolloutFinding.None;
         }
 
-        JsonElement template = subject.Template?.Template ?? (await cluster.GetAsync(view.Workload, cancellationToken)).Template();
+        JsonElement template = subject.Template?.Template
+            ?? (await cluster.GetAsync(view.Workload, cancellationToken)).Template();
         DateTimeOffset? changed = await cluster.TryAsync(
             "cannot read the settings",
             () => new ServerConfigMaps(cluster.Api).LastForeignChangeAsync(view.Workload, template, cancellationToken),
             ErrorId.KubernetesForbidden
         );
-        var step = new ConsulPetStep("validate the settings of", view.Workload.Name, "no server has started with them yet");
-        bool isNeeded = RolloutRules.HasUntriedFiles(view, subject.Change, changed) || RolloutRules.SendsNewSettings(view);
+        var step = new ConsulPetStep(
+            "validate the settings of",
+            view.Workload.Name,
+            "no server has started with them yet"
+        );
+        bool isNeeded =
+            RolloutRules.HasUntriedFiles(view, subject.Change, changed) || RolloutRules.SendsNewSettings(view);
         return isNeeded ? new() { Steps = [new(FirstStepKind.ValidateFiles, step)] } : RolloutFinding.None;
     }
 
     private Task<RolloutFinding> IneffectiveSettingsAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(new RolloutFinding { Notes = [.. CheapestWay.Limits(view.Workload, subject.Change.For(view).Differences)] });
+        Task.FromResult(
+            new RolloutFinding { Notes = [.. CheapestWay.Limits(view.Workload, subject.Change.For(view).Differences)] }
+        );
 
     private Task<RolloutFinding> HarmfulValuesAsync(CancellationToken cancellationToken) =>
         Task.FromResult(
             subject.Waivers.Harm || subject.Template is null
                 ? RolloutFinding.None
-                : RolloutFinding.Refuse(subject.Memory?.Refusal(view.Workload) ?? RolloutRules.SlowHarm(view.Workload, subject.Change))
+                : RolloutFinding.Refuse(
+                    subject.Memory?.Refusal(view.Workload) ?? RolloutRules.SlowHarm(view.Workload, subject.Change)
+                )
         );
 
     private async Task<RolloutFinding> LicenseAsync(CancellationToken cancellationToken)
@@ -225,7 +272,11 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     // A later check refuses a waiting change, which says more than its version.
     private async Task<RolloutFinding> VersionAsync(CancellationToken cancellationToken)
     {
-        if (subject.Template is null || view.Operation.Purpose == RunPurpose.Protection || subject.Change.Refusal(view) is not null)
+        if (
+            subject.Template is null
+            || view.Operation.Purpose == RunPurpose.Protection
+            || subject.Change.Refusal(view) is not null
+        )
         {
             return RolloutFinding.None;
         }
@@ -240,7 +291,8 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         return finding;
     }
 
-    private static bool SavesSnapshot(RolloutFinding finding) => finding.Steps.Any(static step => step.Kind == FirstStepKind.SaveSnapshot);
+    private static bool SavesSnapshot(RolloutFinding finding) =>
+        finding.Steps.Any(static step => step.Kind == FirstStepKind.SaveSnapshot);
 
     private async Task<RolloutFinding> StoppedDataAsync(CancellationToken cancellationToken)
     {
@@ -249,7 +301,11 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             return RolloutFinding.None;
         }
 
-        string? last = await new VolumeImages(cluster, view.Workload.Namespace, view.Workload.Name).BeforeSuspensionAsync(view.Workload, cancellationToken);
+        string? last = await new VolumeImages(
+            cluster,
+            view.Workload.Namespace,
+            view.Workload.Name
+        ).BeforeSuspensionAsync(view.Workload, cancellationToken);
         return RolloutFinding.Refuse(StoppedData.ResumeRefusal(view.Workload, last));
     }
 
@@ -263,16 +319,23 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             ? new() { Risks = await cluster.FindRisks(view.Set, view.Operation.Kind, cancellationToken) }
             : RolloutFinding.None;
 
-    // Commands for named servers ask about each of them, and Protect-ConsulPetSet asks once for all its stages. So they judge their own plans.
-    // A command that takes its change back does so as far as it can.
+    // Commands for named servers ask about each of them, and Protect-ConsulPetSet asks once for all its stages. So they
+    // judge their own plans. A command that takes its change back does so as far as it can.
     private async Task<RolloutFinding> PlanAsync(CancellationToken cancellationToken)
     {
-        if (view.Operation is { Pets: not null } or { Purpose: not RunPurpose.Command } || subject.First.Kind == OperationDecisionKind.Done)
+        if (
+            view.Operation is { Pets: not null } or { Purpose: not RunPurpose.Command }
+            || subject.First.Kind == OperationDecisionKind.Done
+        )
         {
             return RolloutFinding.None;
         }
 
-        ConsulPetPlan plan = OperationPreview.Of(view.Operation, view.Observation, updatedRevision: subject.Template?.PodRevision);
+        ConsulPetPlan plan = OperationPreview.Of(
+            view.Operation,
+            view.Observation,
+            updatedRevision: subject.Template?.PodRevision
+        );
         PlanRefusal? refusal = subject.First.Refusal ?? subject.Change.For(view).Refusal(view) ?? plan.Refusal;
         if (refusal is not null || plan.Writes.Count == 0)
         {
@@ -289,7 +352,9 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         bool isRescue = view.Operation.Replicas is { } size && ResizePlanner.SizeWithVoters(view, size) is not null;
         return subject.Waivers.Controller || isRescue
             ? RolloutFinding.None
-            : RolloutFinding.Refuse(GitOpsRules.Refusal(view.Workload.Name, view.Workload.Scope, Controller, plan.Writes));
+            : RolloutFinding.Refuse(
+                GitOpsRules.Refusal(view.Workload.Name, view.Workload.Scope, Controller, plan.Writes)
+            );
     }
 
     private Func<CancellationToken, Task<RolloutFinding>> IfServersChange(Func<RolloutFinding> check) =>
@@ -297,7 +362,11 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
 
     private async Task<RolloutFinding> ApplicationsAsync(CancellationToken cancellationToken)
     {
-        ConsulPetPlan plan = OperationPreview.Of(view.Operation, view.Observation, updatedRevision: subject.Template?.PodRevision);
+        ConsulPetPlan plan = OperationPreview.Of(
+            view.Operation,
+            view.Observation,
+            updatedRevision: subject.Template?.PodRevision
+        );
         IReadOnlyDictionary<string, ServerStop> stops = AffectedApplications.StopsOf(view, plan);
         if (!subject.ChangesServers || stops.Count == 0)
         {
@@ -305,8 +374,12 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         }
 
         Applications = await new ApplicationReader(cluster).ReadAsync(view.Set, stops, cancellationToken);
-        ObservedServices? services = plan.RestartsInPlace.Count > 0 && !view.IsOnlyServer ? view.Observation.Services : null;
-        return new() { Notes = [.. services is null ? [] : ServiceExit.Notes(view.Set, services), .. Applications.Notes()] };
+        ObservedServices? services =
+            plan.RestartsInPlace.Count > 0 && !view.IsOnlyServer ? view.Observation.Services : null;
+        return new()
+        {
+            Notes = [.. services is null ? [] : ServiceExit.Notes(view.Set, services), .. Applications.Notes()],
+        };
     }
 
     private async Task LoadCertificateAsync(CancellationToken cancellationToken)

@@ -22,35 +22,67 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         CancellationToken cancellationToken
     )
     {
-        // The same image with its registry is worth a rollout if the user wants new Pods, or if a node rejects the short name.
+        // The same image with its registry is worth a rollout if the user wants new Pods, or if a node rejects the
+        // short name.
         if (change.Image != workload.Image && ImageReference.AreSame(change.Image, workload.Image))
         {
             IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
-            change = change with { RespellsImage = !request.InPlace || pods.Any(static pod => pod.Waiting.Any(static waiting => waiting.IsImageProblem)) };
+            change = change with
+            {
+                RespellsImage =
+                    !request.InPlace
+                    || pods.Any(static pod => pod.Waiting.Any(static waiting => waiting.IsImageProblem)),
+            };
         }
 
         request = request with { Waivers = Waivers.Of(request, force) };
         PreparedRollout rollout = await PlanAsync(change, null);
-        if (change.HasGuard is not null || !ExpectedObjects.IsFromParameters(workload) || !GuardRules.IsFreeToAdd(rollout.View))
+        if (
+            change.HasGuard is not null
+            || !ExpectedObjects.IsFromParameters(workload)
+            || !GuardRules.IsFreeToAdd(rollout.View)
+        )
         {
             return rollout;
         }
 
         // A policy can reject the guard, and the user has not asked for it.
-        return await cluster.TryAsync("cannot add the start guard", () => PlanAsync(change with { HasGuard = true }, rollout.Comparer)) ?? rollout;
+        return await cluster.TryAsync("cannot add the start guard", () =>
+            PlanAsync(change with { HasGuard = true }, rollout.Comparer)
+        ) ?? rollout;
 
         async Task<PreparedRollout> PlanAsync(TemplateChange planned, DataComparer? comparer)
         {
-            PreparedTemplate template = await new TemplatePreparer(cluster).ForUpdateAsync(workload, planned, cancellationToken);
+            PreparedTemplate template = await new TemplatePreparer(cluster).ForUpdateAsync(
+                workload,
+                planned,
+                cancellationToken
+            );
             template = template with { Named = [.. TemplateSetup.Named(change)] };
-            return await PreparedRollout.CreateAsync(this, workload, request, template, cancellationToken, comparer: comparer);
+            return await PreparedRollout.CreateAsync(
+                this,
+                workload,
+                request,
+                template,
+                cancellationToken,
+                comparer: comparer
+            );
         }
     }
 
     /// <param name="revision">Null for the previous one.</param>
-    public async Task<PreparedRollout> UndoAsync(ObservedWorkload workload, OperationRequest request, long? revision, CancellationToken cancellationToken)
+    public async Task<PreparedRollout> UndoAsync(
+        ObservedWorkload workload,
+        OperationRequest request,
+        long? revision,
+        CancellationToken cancellationToken
+    )
     {
-        PreparedTemplate template = await new TemplatePreparer(cluster).ForUndoAsync(workload, revision, cancellationToken);
+        PreparedTemplate template = await new TemplatePreparer(cluster).ForUndoAsync(
+            workload,
+            revision,
+            cancellationToken
+        );
         return await PrepareAsync(workload, request, template, cancellationToken);
     }
 
@@ -61,9 +93,22 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         OperationRequest request,
         PreparedTemplate? template,
         CancellationToken cancellationToken
-    ) => PreparedRollout.CreateAsync(this, workload, request with { Waivers = Waivers.Of(request, force) }, template, cancellationToken);
+    ) =>
+        PreparedRollout.CreateAsync(
+            this,
+            workload,
+            request with
+            {
+                Waivers = Waivers.Of(request, force),
+            },
+            template,
+            cancellationToken
+        );
 
-    /// <summary>Writes the warnings of a finding, and throws its refusal. A command that prepares several rollouts shows each warning once.</summary>
+    /// <summary>
+    /// Writes the warnings of a finding, and throws its refusal. A command that prepares several rollouts shows each
+    /// warning once.
+    /// </summary>
     public void Report(RolloutFinding finding, ObservedWorkload workload)
     {
         foreach (string warning in finding.Warnings.Where(warnings.Add))

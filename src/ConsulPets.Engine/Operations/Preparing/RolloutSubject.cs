@@ -3,17 +3,26 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>What <see cref="RolloutChecks"/> judge: an operation, the set before it, and the change for its servers.</summary>
+/// <summary>
+/// What <see cref="RolloutChecks"/> judge: an operation, the set before it, and the change for its servers.
+/// </summary>
 /// <param name="First">The planner's first decision.</param>
 /// <param name="Template">Null if the operation keeps the template.</param>
-internal sealed record RolloutSubject(OperationView View, OperationDecision First, PreparedTemplate? Template, RolloutChange Change)
+internal sealed record RolloutSubject(
+    OperationView View,
+    OperationDecision First,
+    PreparedTemplate? Template,
+    RolloutChange Change
+)
 {
     /// <inheritdoc cref="OperationObserver.History"/>
     public required ReadHistory History { get; init; }
 
     public Waivers Waivers => View.Operation.Waivers;
 
-    /// <summary>A ConfigMap that a controller has changed, if this operation is not the rollout of that change.</summary>
+    /// <summary>
+    /// A ConfigMap that a controller has changed, if this operation is not the rollout of that change.
+    /// </summary>
     public string? WaitingConfigMap { get; private init; }
 
     /// <summary>Whether the operation rolls out what another tool has written.</summary>
@@ -22,12 +31,19 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
     /// <summary>Null if no server gets a lower memory limit.</summary>
     public LowerMemoryLimit? Memory { get; private init; }
 
-    /// <summary>Whether any server stops or starts. A reset without servers stands for a change of the volumes that only expands them.</summary>
-    public bool ChangesServers => AfterSelector.Kind != OperationDecisionKind.Done && View.Operation is not { Kind: OperationKind.Reset, Pets.Count: 0 };
+    /// <summary>
+    /// Whether any server stops or starts. A reset without servers stands for a change of the volumes that only expands
+    /// them.
+    /// </summary>
+    public bool ChangesServers =>
+        AfterSelector.Kind != OperationDecisionKind.Done
+        && View.Operation is not { Kind: OperationKind.Reset, Pets.Count: 0 };
 
     // Restoring the selector of the Service changes no server.
     private OperationDecision AfterSelector =>
-        View.Observation.Selector is null ? First : OperationPlanner.Decide(View.Operation, View.Observation with { Selector = null });
+        View.Observation.Selector is null
+            ? First
+            : OperationPlanner.Decide(View.Operation, View.Observation with { Selector = null });
 
     public static async Task<RolloutSubject> ReadAsync(
         ClusterConnection cluster,
@@ -40,7 +56,9 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
     )
     {
         // Git has written the template, and may have changed the settings too.
-        bool isWritten = request is { Kind: OperationKind.Update, Purpose: not RunPurpose.Protection } && template is { Patch.Count: 0 };
+        bool isWritten =
+            request is { Kind: OperationKind.Update, Purpose: not RunPurpose.Protection }
+            && template is { Patch.Count: 0 };
         (string? changedMap, ObservedPod[] outdated) = await WaitingSettingsAsync(cluster, workload, cancellationToken);
         OperationRequest operation = request with
         {
@@ -60,24 +78,38 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
                 (OperationObservation observation, _) = await observer.ObserveAsync(workload, cancellationToken);
                 return (observation, first: OperationPlanner.Decide(operation, observation));
             },
-            static found => WaitRules.CanPassSoon(found.first.Refusal, found.observation.Set) || found.observation.Data?.Waiting is not null,
+            static found =>
+                WaitRules.CanPassSoon(found.first.Refusal, found.observation.Set)
+                || found.observation.Data?.Waiting is not null,
             cancellationToken
         );
 
         // Any way can fall back to a restart.
-        Task<ObservedServices>? services = operation.InPlace ? new ClientServices(cluster, workload).ReadAsync(observation.Set, cancellationToken) : null;
-        RolloutChange change = await new RevisionReader(cluster, workload).ChangeAsync(observation.Set, template, cancellationToken);
+        Task<ObservedServices>? services = operation.InPlace
+            ? new ClientServices(cluster, workload).ReadAsync(observation.Set, cancellationToken)
+            : null;
+        RolloutChange change = await new RevisionReader(cluster, workload).ChangeAsync(
+            observation.Set,
+            template,
+            cancellationToken
+        );
         observation = observation with { Services = services is null ? null : await services };
         if (isWritten && changedMap is not null)
         {
             change = change.With(changedMap, outdated);
         }
-        else if (template is not null && workload.Release is not null && change.Differences.Any(static one => one.Key == SetupKey.Checksum))
+        else if (
+            template is not null
+            && workload.Release is not null
+            && change.Differences.Any(static one => one.Key == SetupKey.Checksum)
+        )
         {
             change = await WithHelmSettingsAsync(cluster, workload, template, change, cancellationToken);
         }
 
-        LowerMemoryLimit? memory = template is null ? null : await MemoryReader.ReadAsync(cluster, observation.Set, change, cancellationToken);
+        LowerMemoryLimit? memory = template is null
+            ? null
+            : await MemoryReader.ReadAsync(cluster, observation.Set, change, cancellationToken);
         var view = new OperationView(
             operation with
             {
@@ -106,9 +138,27 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
         CancellationToken cancellationToken
     )
     {
-        string[] servers = [.. change.Differences.Where(static one => one.Key == SetupKey.Checksum).SelectMany(static one => one.Servers)];
-        IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(KubernetesResource.Pods, workload.Namespace, workload.Selector, null, cancellationToken);
-        MountedFiles files = await MountedFiles.ReadAsync(cluster, workload, template.Template, pods, null, cancellationToken);
+        string[] servers =
+        [
+            .. change
+                .Differences.Where(static one => one.Key == SetupKey.Checksum)
+                .SelectMany(static one => one.Servers),
+        ];
+        IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(
+            KubernetesResource.Pods,
+            workload.Namespace,
+            workload.Selector,
+            null,
+            cancellationToken
+        );
+        MountedFiles files = await MountedFiles.ReadAsync(
+            cluster,
+            workload,
+            template.Template,
+            pods,
+            null,
+            cancellationToken
+        );
         Dictionary<string, ServerSetup> loaded = (
             from pod in pods
             let settings = files.Loaded(pod)
@@ -128,11 +178,17 @@ internal sealed record RolloutSubject(OperationView View, OperationDecision Firs
         ConfigMapChange? settings = workload.IsOnDelete
             ? await cluster.TryAsync(
                 "cannot read the settings",
-                async () => await new GitOpsReader(cluster.Api).SettingsAsync(await cluster.GetAsync(workload, cancellationToken), cancellationToken),
+                async () =>
+                    await new GitOpsReader(cluster.Api).SettingsAsync(
+                        await cluster.GetAsync(workload, cancellationToken),
+                        cancellationToken
+                    ),
                 ErrorId.KubernetesForbidden
             )
             : null;
-        ObservedPod[] pods = settings is null ? [] : [.. settings.Outdated(await cluster.Observer.PodsAsync(workload, cancellationToken))];
+        ObservedPod[] pods = settings is null
+            ? []
+            : [.. settings.Outdated(await cluster.Observer.PodsAsync(workload, cancellationToken))];
         return (pods.Length == 0 ? null : settings!.ConfigMap, pods);
     }
 }

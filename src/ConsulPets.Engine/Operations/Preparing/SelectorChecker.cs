@@ -3,7 +3,9 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Finds a Service that <see cref="LostLabels"/> would empty. An operation that keeps all labels needs no request.</summary>
+/// <summary>
+/// Finds a Service that <see cref="LostLabels"/> would empty. An operation that keeps all labels needs no request.
+/// </summary>
 internal sealed class SelectorChecker(ClusterConnection cluster, RolloutSubject subject)
 {
     private readonly ObservedWorkload workload = subject.View.Workload;
@@ -11,7 +13,11 @@ internal sealed class SelectorChecker(ClusterConnection cluster, RolloutSubject 
     public async Task<RolloutFinding> CheckAsync(CancellationToken cancellationToken)
     {
         OperationView view = subject.View;
-        ConsulPetPlan plan = OperationPreview.Of(view.Operation, view.Observation, updatedRevision: subject.Template?.PodRevision);
+        ConsulPetPlan plan = OperationPreview.Of(
+            view.Operation,
+            view.Observation,
+            updatedRevision: subject.Template?.PodRevision
+        );
         IReadOnlyDictionary<string, string> next = subject.Template?.Template.Labels() ?? workload.TemplateLabels;
         if (!subject.ChangesServers || LostLabels.Of(view, subject.Change.For(view), plan, next) is not { } labels)
         {
@@ -24,14 +30,24 @@ internal sealed class SelectorChecker(ClusterConnection cluster, RolloutSubject 
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
-            cluster.OnRemark?.Invoke($"Cannot check whether a Service selects a label that changes: {exception.Message}");
+            cluster.OnRemark?.Invoke(
+                $"Cannot check whether a Service selects a label that changes: {exception.Message}"
+            );
             return RolloutFinding.None;
         }
     }
 
     private async Task<PlanRefusal?> RefusalAsync(LostLabels labels, CancellationToken cancellationToken)
     {
-        foreach (JsonElement service in await cluster.Api.ListAsync(KubernetesResource.Services, workload.Namespace, null, null, cancellationToken))
+        foreach (
+            JsonElement service in await cluster.Api.ListAsync(
+                KubernetesResource.Services,
+                workload.Namespace,
+                null,
+                null,
+                cancellationToken
+            )
+        )
         {
             Dictionary<string, string> selector = ServiceSelectors.Normal(service);
             string[] lost = labels.In(selector);
@@ -41,7 +57,13 @@ internal sealed class SelectorChecker(ClusterConnection cluster, RolloutSubject 
             }
 
             string query = string.Join(',', selector.Select(static label => $"{label.Key}={label.Value}"));
-            IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(KubernetesResource.Pods, workload.Namespace, query, null, cancellationToken);
+            IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(
+                KubernetesResource.Pods,
+                workload.Namespace,
+                query,
+                null,
+                cancellationToken
+            );
             if (labels.Refusal(workload, service.Name(), lost, [.. pods.Select(WorkloadReader.Pod)]) is { } refusal)
             {
                 return refusal;

@@ -4,25 +4,39 @@ using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Reads what the servers have stored, as far as it decides whether the version of a new template can start on it.</summary>
+/// <summary>
+/// Reads what the servers have stored, as far as it decides whether the version of a new template can start on it.
+/// </summary>
 internal sealed class StoredDataReader(ClusterConnection cluster, PreparedTemplate template, bool inPlace)
 {
     // If both exist, every version uses raft.db (hashicorp/consul, agent/consul/server.go, setupRaft).
     private const string FindWal = "cd \"$0/raft\" && if [ -d wal ] && [ ! -e raft.db ]; then echo yes; fi";
 
-    public async Task<StoredData> ReadAsync(VersionChange change, PetSetObservation set, CancellationToken cancellationToken)
+    public async Task<StoredData> ReadAsync(
+        VersionChange change,
+        PetSetObservation set,
+        CancellationToken cancellationToken
+    )
     {
         string? problem = null;
         ClusterConnection reading = cluster with { OnDetail = text => problem ??= text };
         SnapshotContent? content = RollbackRules.NeedsRecords(change, set.LeaderName())
             ? await reading.TryAsync("Cannot read a snapshot", () =>
-                SnapshotTester.ReadAsync(cluster.Agent(set.Workload, change.Servers[^1].Pod), cancellationToken, stale: !change.HasLeader)
+                SnapshotTester.ReadAsync(
+                    cluster.Agent(set.Workload, change.Servers[^1].Pod),
+                    cancellationToken,
+                    stale: !change.HasLeader
+                )
             )
             : null;
         var ignored = new List<ObservedPod>();
         foreach (ObservedPod pod in RollbackRules.NeedLogStore(change, inPlace))
         {
-            if (await reading.TryAsync($"Cannot read the volume of {pod.Name}", () => IgnoresLogAsync(change, pod, cancellationToken)))
+            if (
+                await reading.TryAsync($"Cannot read the volume of {pod.Name}", () =>
+                    IgnoresLogAsync(change, pod, cancellationToken)
+                )
+            )
             {
                 ignored.Add(pod);
             }
@@ -54,5 +68,7 @@ internal sealed class StoredDataReader(ClusterConnection cluster, PreparedTempla
         ConsulContainer
             .Find(template.Template.GetProperty("spec"))
             .Items("env")
-            .Any(static variable => (variable.Text("name"), variable.Text("value")) is ("CONSUL_ENTERPRISE_DOWNGRADE_TO_CE", "true"));
+            .Any(static variable =>
+                (variable.Text("name"), variable.Text("value")) is ("CONSUL_ENTERPRISE_DOWNGRADE_TO_CE", "true")
+            );
 }

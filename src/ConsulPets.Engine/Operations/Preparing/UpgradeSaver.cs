@@ -18,15 +18,22 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
     /// <summary>Receives the new path of the file from an earlier attempt.</summary>
     public Action<string>? OnMoved { get; init; }
 
-    /// <summary>Receives the reason why the file cannot be written. The change waits for the task, so that an exception prevents it.</summary>
+    /// <summary>
+    /// Receives the reason why the file cannot be written. The change waits for the task, so that an exception prevents
+    /// it.
+    /// </summary>
     public Func<string, Task> OnUnwritable { get; init; } = static _ => Task.CompletedTask;
 
-    /// <summary>Whether the user has asked for a snapshot by naming its place. It is then saved before any change.</summary>
+    /// <summary>
+    /// Whether the user has asked for a snapshot by naming its place. It is then saved before any change.
+    /// </summary>
     public bool IsRequested => place is not null;
 
     public bool HasSaved { get; private set; }
 
-    /// <summary>The place of the snapshot to return to, which the operation stores with its writes. Null if it stays.</summary>
+    /// <summary>
+    /// The place of the snapshot to return to, which the operation stores with its writes. Null if it stays.
+    /// </summary>
     public UpgradeSnapshot? Record { get; private set; }
 
     /// <summary>Why the requested snapshot is not saved, for the result. Null if nothing prevents it.</summary>
@@ -43,7 +50,10 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
         place
         ?? Path.GetFullPath(
             Path.Combine(
-                Environment.GetFolderPath(Environment.SpecialFolder.LocalApplicationData, Environment.SpecialFolderOption.DoNotVerify),
+                Environment.GetFolderPath(
+                    Environment.SpecialFolder.LocalApplicationData,
+                    Environment.SpecialFolderOption.DoNotVerify
+                ),
                 "ConsulPets",
                 "snapshots"
             )
@@ -58,12 +68,15 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
             throw new ConsulPetsException(
                 ErrorId.SnapshotExists,
                 $"Cannot save a snapshot before the update, because the file '{Place}' already exists.",
-                "Specify a new file or a folder with -SnapshotPath. If you have another recent snapshot, use -SkipSnapshot.",
+                "Specify a new file or a folder with -SnapshotPath. "
+                    + "If you have another recent snapshot, use -SkipSnapshot.",
                 change.Workload.FullName
             );
         }
 
-        IsAllowed ??= await cluster.Agent(change.Workload, change.Servers[^1].Pod).MaySaveSnapshotAsync(stale: !change.HasLeader, cancellationToken);
+        IsAllowed ??= await cluster
+            .Agent(change.Workload, change.Servers[^1].Pod)
+            .MaySaveSnapshotAsync(stale: !change.HasLeader, cancellationToken);
         if (IsAllowed == true && Remark is not null)
         {
             cluster.OnRemark?.Invoke(Remark);
@@ -74,14 +87,21 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
             : throw UpgradeRules.NoSnapshotRefusal(change).ToException(change.Workload.FullName);
     }
 
-    public FirstStep Step(ObservedWorkload set) => new(FirstStepKind.SaveSnapshot, new("save a snapshot of", set.Name, $"to {Place}"));
+    public FirstStep Step(ObservedWorkload set) =>
+        new(FirstStepKind.SaveSnapshot, new("save a snapshot of", set.Name, $"to {Place}"));
 
     /// <summary>Returns whether the place has a snapshot of a set already.</summary>
     public bool HasFileOf(ObservedWorkload set) =>
-        File.Exists(Place) || (Directory.Exists(Place) && Directory.EnumerateFiles(Place, $"{set.Namespace}-{set.Name}-*.snap").Any());
+        File.Exists(Place)
+        || (Directory.Exists(Place) && Directory.EnumerateFiles(Place, $"{set.Namespace}-{set.Name}-*.snap").Any());
 
-    /// <summary>Saves it before anything is written, so that a failure changes nothing. No existing file is lost.</summary>
-    /// <param name="isUpgrade">False for a snapshot that is only requested. The one from before the last upgrade then stays the one to return to.</param>
+    /// <summary>
+    /// Saves it before anything is written, so that a failure changes nothing. No existing file is lost.
+    /// </summary>
+    /// <param name="isUpgrade">
+    /// False for a snapshot that is only requested. The one from before the last upgrade then stays the one to return
+    /// to.
+    /// </param>
     public async Task SaveAsync(VersionChange change, CancellationToken cancellationToken, bool isUpgrade = true)
     {
         ObservedWorkload workload = change.Workload;
@@ -101,7 +121,8 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
                     : WriteAsync(change, file, cancellationToken)
             );
         }
-        catch (Exception exception) when (exception is ConsulPetsException { EndsCommand: false } || UserFile.IsProblem(exception))
+        catch (Exception exception)
+            when (exception is ConsulPetsException { EndsCommand: false } || UserFile.IsProblem(exception))
         {
             var cause = exception as ConsulPetsException;
             string action = cause is null or { ErrorId: ErrorId.SnapshotExists }
@@ -120,7 +141,8 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
         HasSaved = true;
         OnSaved?.Invoke(path);
 
-        // During a rollout, the data can already contain records of the newer version. The earlier snapshot stays the one to return to.
+        // During a rollout, the data can already contain records of the newer version. The earlier snapshot stays the
+        // one to return to.
         if (isUpgrade && change.From == change.Servers[^1].Build && !(change.To?.Series < change.From.Series))
         {
             Record = RecordOf(change, path);
@@ -134,13 +156,19 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
         if (
             saved is not var (change, path, time)
             || step.Kind
-                is not (OperationStepKind.PauseCleanup or OperationStepKind.RestartInPlace or OperationStepKind.DeletePod or OperationStepKind.SetPartition)
+                is not (
+                    OperationStepKind.PauseCleanup
+                    or OperationStepKind.RestartInPlace
+                    or OperationStepKind.DeletePod
+                    or OperationStepKind.SetPartition
+                )
         )
         {
             return false;
         }
 
-        bool isOutdated = cluster.Clock.GetElapsedTime(time) >= Fresh && !set.Pods.Any(pod => pod.Image == change.Image);
+        bool isOutdated =
+            cluster.Clock.GetElapsedTime(time) >= Fresh && !set.Pods.Any(pod => pod.Image == change.Image);
         if (isOutdated)
         {
             await WriteAsync(change, path, cancellationToken);
@@ -152,7 +180,11 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
 
     private async Task WriteAsync(VersionChange change, string path, CancellationToken cancellationToken)
     {
-        await new SnapshotSaver(cluster, change.Workload, stale: !change.HasLeader).SaveAsync(path, overwrites: saved is not null, cancellationToken);
+        await new SnapshotSaver(cluster, change.Workload, stale: !change.HasLeader).SaveAsync(
+            path,
+            overwrites: saved is not null,
+            cancellationToken
+        );
         saved = (change, path, cluster.Clock.GetTimestamp());
     }
 
@@ -169,9 +201,16 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
     }
 
     // A script can name the same file for each of its updates.
-    private static async Task<bool> IsEarlierAsync(VersionChange change, string path, CancellationToken cancellationToken) =>
+    private static async Task<bool> IsEarlierAsync(
+        VersionChange change,
+        string path,
+        CancellationToken cancellationToken
+    ) =>
         change.Workload.UpgradeSnapshot == RecordOf(change, path)
-        || (await SnapshotFile.ReadAsync(path, cancellationToken)).Servers.Intersect(change.Servers.Select(static server => server.Pod.Name)).Any();
+        || (await SnapshotFile.ReadAsync(path, cancellationToken))
+            .Servers.Intersect(change.Servers.Select(static server => server.Pod.Name))
+            .Any();
 
-    private static UpgradeSnapshot RecordOf(VersionChange change, string path) => new(change.FromImage, $"{change.From}", path, Environment.MachineName);
+    private static UpgradeSnapshot RecordOf(VersionChange change, string path) =>
+        new(change.FromImage, $"{change.From}", path, Environment.MachineName);
 }

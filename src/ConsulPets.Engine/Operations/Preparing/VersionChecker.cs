@@ -12,7 +12,11 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
     /// <param name="reported">The version that the program in the image reports. Null to rely on the tag.</param>
     /// <param name="set">Null to observe the set again.</param>
     /// <returns>The change is null if the image stays, or if no server works.</returns>
-    public async Task<(VersionChange? Change, RolloutFinding Finding)> CheckAsync(string? reported, PetSetObservation? set, CancellationToken cancellationToken)
+    public async Task<(VersionChange? Change, RolloutFinding Finding)> CheckAsync(
+        string? reported,
+        PetSetObservation? set,
+        CancellationToken cancellationToken
+    )
     {
         string image = subject.Template?.Image ?? workload.Image;
         IReadOnlyList<ObservedPod> pods = set?.Pods ?? await cluster.Observer.PodsAsync(workload, cancellationToken);
@@ -24,15 +28,26 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
         isRollback ??= await IsRollbackAsync(image, cancellationToken);
         bool isWaived = subject.Waivers.VersionRules;
         bool isNamed = subject.Change.Named.Contains(SetupKey.Image);
-        if (!isWaived && isRollback == false && DowngradeRule.Refusal(workload, pods, image, reported, isNamed) is { } downgrade)
+        if (
+            !isWaived
+            && isRollback == false
+            && DowngradeRule.Refusal(workload, pods, image, reported, isNamed) is { } downgrade
+        )
         {
             IReadOnlyList<ConsulRevision>? revisions = await cluster.TryAsync("cannot read the revisions", () =>
                 new RevisionReader(cluster, workload).ListAsync(pods, cancellationToken)
             );
-            return (null, RolloutFinding.Refuse(DowngradeRule.WithRollback(downgrade, workload, image, revisions ?? [])));
+            return (
+                null,
+                RolloutFinding.Refuse(DowngradeRule.WithRollback(downgrade, workload, image, revisions ?? []))
+            );
         }
 
-        set ??= await cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), cancellationToken);
+        set ??= await cluster.Observer.ObserveAsync(
+            workload,
+            new ConsulQuestions(ToleratesRefusal: true),
+            cancellationToken
+        );
         if (subject.Template is not { } template || VersionChange.Of(set, image, reported) is not { } change)
         {
             return (null, RolloutFinding.None);
@@ -44,12 +59,18 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
         }
 
         var data = new StoredDataReader(cluster, template, subject.View.Operation.InPlace);
-        if (RollbackRules.Refusal(change, await data.ReadAsync(change, set, cancellationToken), isWaived) is { } unreadable)
+        if (
+            RollbackRules.Refusal(change, await data.ReadAsync(change, set, cancellationToken), isWaived) is
+            { } unreadable
+        )
         {
             return (change, RolloutFinding.Refuse(unreadable));
         }
 
-        return (change, NeedsSnapshot(change) ? await BeforeUpgradeAsync(change, set, cancellationToken) : RolloutFinding.None);
+        return (
+            change,
+            NeedsSnapshot(change) ? await BeforeUpgradeAsync(change, set, cancellationToken) : RolloutFinding.None
+        );
     }
 
     /// <summary>Checks again before the first write, and saves the snapshot.</summary>
@@ -69,7 +90,11 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
         }
     }
 
-    private async Task<RolloutFinding> BeforeUpgradeAsync(VersionChange change, PetSetObservation set, CancellationToken cancellationToken)
+    private async Task<RolloutFinding> BeforeUpgradeAsync(
+        VersionChange change,
+        PetSetObservation set,
+        CancellationToken cancellationToken
+    )
     {
         UpgradeSaver? saver = preparer.Saver;
         string? snapshotWarning = saver is null ? null : await saver.CheckAsync(change, cancellationToken);
@@ -85,7 +110,11 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
     // A commit that returns to an earlier image is a rollback too.
     private async Task<bool> IsRollbackAsync(string image, CancellationToken cancellationToken) =>
         subject.View.Operation.Kind == OperationKind.Undo
-        || (subject.IsWritten && workload.Controller is not null && await new RevisionReader(cluster, workload).HasRunAsync(image, cancellationToken));
+        || (
+            subject.IsWritten
+            && workload.Controller is not null
+            && await new RevisionReader(cluster, workload).HasRunAsync(image, cancellationToken)
+        );
 
     // A rollback to a newer version is an upgrade too.
     private bool FollowsUpgradeRules(VersionChange change) => isRollback == false || change.CanBeUpgrade;

@@ -2,7 +2,10 @@ using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Snapshots;
 
-/// <summary>The names in a record, and a fingerprint of its content. It keeps no value and no secret (hashicorp/consul, agent/structs).</summary>
+/// <summary>
+/// The names in a record, and a fingerprint of its content. It keeps no value and no secret (hashicorp/consul,
+/// agent/structs).
+/// </summary>
 internal sealed class RecordFields
 {
     public const int LargestEntry = 8 * 1024 * 1024;
@@ -19,7 +22,10 @@ internal sealed class RecordFields
     /// <summary>The sources of a config entry with intentions.</summary>
     public List<RecordFields> Sources { get; } = [];
 
-    public string Scope => (Or("Partition"), Or("Namespace")) is var (partition, space) and not ("default", "default") ? $"{partition}/{space}" : string.Empty;
+    public string Scope =>
+        (Or("Partition"), Or("Namespace")) is var (partition, space) and not ("default", "default")
+            ? $"{partition}/{space}"
+            : string.Empty;
 
     public string this[string field] => texts.GetValueOrDefault(field, string.Empty);
 
@@ -37,13 +43,17 @@ internal sealed class RecordFields
     public static RecordFields OfEntry(byte[] bytes, bool withContent)
     {
         var record = new RecordFields();
-        record.texts["Kind"] = SnapshotEntries.Open(bytes, entry => record.ReadMap(entry, withContent, hasSources: true));
+        record.texts["Kind"] = SnapshotEntries.Open(bytes, entry =>
+            record.ReadMap(entry, withContent, hasSources: true)
+        );
         if (withContent && record["Kind"] != IntentionJson.Kind)
         {
             try
             {
                 // Some empty values of a config entry have an effect, such as a subset without a filter.
-                record.Fingerprint = PackedReader.OfText(EntryJson.Compact(EntryJson.Writable(SnapshotEntries.Decode(bytes))).ToJsonString());
+                record.Fingerprint = PackedReader.OfText(
+                    EntryJson.Compact(EntryJson.Writable(SnapshotEntries.Decode(bytes))).ToJsonString()
+                );
             }
             catch (InvalidDataException)
             {
@@ -54,7 +64,13 @@ internal sealed class RecordFields
         return record;
     }
 
-    private RecordFields ReadMap(PackedReader reader, bool withContent, bool isCatalog = false, bool hasSources = false, bool isIntention = false)
+    private RecordFields ReadMap(
+        PackedReader reader,
+        bool withContent,
+        bool isCatalog = false,
+        bool hasSources = false,
+        bool isIntention = false
+    )
     {
         reader.Fields(field =>
         {
@@ -65,13 +81,25 @@ internal sealed class RecordFields
                     Registered = part.texts.Count > 0 ? (field, part) : Registered;
                     return this;
                 case "Sources" when hasSources:
-                    return reader.Items(() => Sources.Add(new RecordFields().ReadMap(reader, withContent, isIntention: true)));
-                case "Key" or "Name" or "Node" or "Service" or "ServiceName" or "AccessorID" or "AuthMethod" or "Description":
+                    return reader.Items(() =>
+                        Sources.Add(new RecordFields().ReadMap(reader, withContent, isIntention: true))
+                    );
+                case "Key"
+                or "Name"
+                or "Node"
+                or "Service"
+                or "ServiceName"
+                or "AccessorID"
+                or "AuthMethod"
+                or "Description":
                 case "SourceName" or "DestinationName" or "Peer" or "Partition" or "Namespace":
                     string text = texts[field] = StoredName.Decode(reader.Bytes(LongestName));
 
                     // An older version of Consul has no field for the default scope.
-                    Fingerprint += withContent && text != "default" ? PackedReader.OfField(PackedReader.OfText(field), PackedReader.OfText(text)) : 0;
+                    Fingerprint +=
+                        withContent && text != "default"
+                            ? PackedReader.OfField(PackedReader.OfText(field), PackedReader.OfText(text))
+                            : 0;
                     return this;
 
                 // An intention that is created again gets new ones.
@@ -92,7 +120,9 @@ internal sealed class RecordFields
                 or "LegacyUpdateTime":
                     return null;
                 default:
-                    Fingerprint += withContent ? PackedReader.OfField(PackedReader.OfText(field), reader.Fingerprint()) : 0;
+                    Fingerprint += withContent
+                        ? PackedReader.OfField(PackedReader.OfText(field), reader.Fingerprint())
+                        : 0;
                     return withContent ? this : null;
             }
         });

@@ -6,7 +6,9 @@ namespace ConsulPets.Engine.Snapshots;
 /// <summary>Reads the content of config entries and intentions from a snapshot. It can contain secrets.</summary>
 internal static class SnapshotEntries
 {
-    /// <summary>Returns the entries that results of a comparison name. The intentions of Consul 1.8 become entries too.</summary>
+    /// <summary>
+    /// Returns the entries that results of a comparison name. The intentions of Consul 1.8 become entries too.
+    /// </summary>
     public static async Task<(SnapshotContent Content, SavedEntries Entries)> ReadAsync(
         Stream file,
         IEnumerable<ConsulSnapshotChange> changes,
@@ -21,14 +23,27 @@ internal static class SnapshotEntries
         SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken, onRecord: Read);
 
         // During an upgrade, a snapshot can have an intention in both forms.
-        var destinations = entries.Where(static entry => entry.Kind == IntentionJson.Kind).Select(static entry => entry.Name).ToHashSet();
+        var destinations = entries
+            .Where(static entry => entry.Kind == IntentionJson.Kind)
+            .Select(static entry => entry.Name)
+            .ToHashSet();
         entries.AddRange(
-            from entry in IntentionJson.ToEntries(records.Where(record => wanted.Contains((SnapshotItem.Intention, NameOf(record)))))
+            from entry in IntentionJson.ToEntries(
+                records.Where(record => wanted.Contains((SnapshotItem.Intention, NameOf(record))))
+            )
             let destination = entry.Text("Name")
             where !destinations.Contains(destination)
-            select new SavedEntry(entry, IntentionJson.Sources(entry).Select(source => IntentionJson.NameOf("", source.Text("Name"), destination)).ToHashSet())
+            select new SavedEntry(
+                entry,
+                IntentionJson
+                    .Sources(entry)
+                    .Select(source => IntentionJson.NameOf("", source.Text("Name"), destination))
+                    .ToHashSet()
+            )
         );
-        access = access.With(IntentionJson.ToEntries(records).Where(entry => !access.HasIntentions(MeshAccess.DestinationOf(entry))));
+        access = access.With(
+            IntentionJson.ToEntries(records).Where(entry => !access.HasIntentions(MeshAccess.DestinationOf(entry)))
+        );
         return (content, new(entries, access));
 
         void Read(byte type, PackedReader reader)
@@ -60,7 +75,8 @@ internal static class SnapshotEntries
             }
         }
 
-        static string NameOf(JsonObject record) => IntentionJson.NameOf("", record.Text("SourceName"), record.Text("DestinationName"));
+        static string NameOf(JsonObject record) =>
+            IntentionJson.NameOf("", record.Text("SourceName"), record.Text("DestinationName"));
     }
 
     /// <summary>Returns the config entry in a record, with its kind, which some kinds do not store.</summary>
@@ -76,7 +92,8 @@ internal static class SnapshotEntries
     /// <summary>Passes the entry in a record to a function that reads it, and returns its kind.</summary>
     public static string Open(byte[] record, Func<PackedReader, object> read)
     {
-        // The value is encoded twice: the kind, and a request with the entry. An entry of the kind proxy-defaults is encoded a third time.
+        // The value is encoded twice: the kind, and a request with the entry. An entry of the kind proxy-defaults is
+        // encoded a third time.
         var request = new PackedReader(new MemoryStream(record), 4096, CancellationToken.None);
         string kind = request.Text();
         request.Fields(field => field == "Entry" ? read(request.Unwrapped(record.Length)) : null);

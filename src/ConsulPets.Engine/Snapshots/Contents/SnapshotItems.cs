@@ -3,7 +3,10 @@ using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Snapshots;
 
-/// <summary>Turns the records of a snapshot into items: for measuring, with the name of their group, and for comparing, with their own name.</summary>
+/// <summary>
+/// Turns the records of a snapshot into items: for measuring, with the name of their group, and for comparing, with
+/// their own name.
+/// </summary>
 internal static class SnapshotItems
 {
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(500);
@@ -24,7 +27,9 @@ internal static class SnapshotItems
         (long position, long reported) = (0, Stopwatch.GetTimestamp());
         onProgress(0);
         SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken, onRecord: Read);
-        return content.Problem is not { } problem ? content : throw RestoreRules.Invalid($"Cannot read '{name}': {problem}.").ToException(name);
+        return content.Problem is not { } problem
+            ? content
+            : throw RestoreRules.Invalid($"Cannot read '{name}': {problem}.").ToException(name);
 
         // As in "consul snapshot inspect", the first record includes the header.
         void Read(byte type, PackedReader reader)
@@ -57,9 +62,15 @@ internal static class SnapshotItems
         {
             (SnapshotRecordType.Key, _) => (SnapshotItem.Key, record["Key"]),
             (SnapshotRecordType.Register, ("Service", var service)) => ("Service", service["Service"]),
-            (SnapshotRecordType.Register, ("Check", var check)) => ("Check", check["ServiceName"] is [_, ..] service ? service : "(nodes)"),
+            (SnapshotRecordType.Register, ("Check", var check)) => (
+                "Check",
+                check["ServiceName"] is [_, ..] service ? service : "(nodes)"
+            ),
             (SnapshotRecordType.Register, _) => ("Node", string.Empty),
-            (SnapshotRecordType.Token, _) => ("Token", record["AuthMethod"] is [_, ..] method ? method : "(no auth method)"),
+            (SnapshotRecordType.Token, _) => (
+                "Token",
+                record["AuthMethod"] is [_, ..] method ? method : "(no auth method)"
+            ),
             (SnapshotRecordType.ConfigEntry, _) => (SnapshotItem.ConfigEntry, record["Kind"]),
             (SnapshotRecordType.Policy, _) => ("Policy", string.Empty),
             (SnapshotRecordType.Role, _) => ("Role", string.Empty),
@@ -78,29 +89,47 @@ internal static class SnapshotItems
                     Fingerprint = PackedReader.OfField(PackedReader.OfText(record["Node"]), service.Fingerprint),
                 },
             ],
-            (SnapshotRecordType.ConfigEntry, _) when record["Kind"] == IntentionJson.Kind => record.Sources.Select(source =>
-                Item(SnapshotItem.Intention, IntentionJson.NameOf(source["Peer"], source["Name"], record["Name"]), record) with
-                {
-                    Fingerprint = record.Fingerprint + source.Fingerprint,
-                }
+            (SnapshotRecordType.ConfigEntry, _) when record["Kind"] == IntentionJson.Kind => record.Sources.Select(
+                source =>
+                    Item(
+                        SnapshotItem.Intention,
+                        IntentionJson.NameOf(source["Peer"], source["Name"], record["Name"]),
+                        record
+                    ) with
+                    {
+                        Fingerprint = record.Fingerprint + source.Fingerprint,
+                    }
             ),
             (SnapshotRecordType.ConfigEntry, _) =>
             [
                 Item(SnapshotItem.ConfigEntry, $"{record["Kind"]}/{record["Name"]}".TrimEnd('/'), record) with
                 {
-                    Fingerprint = record.Sources.Aggregate(record.Fingerprint, static (sum, source) => sum + source.Fingerprint),
+                    Fingerprint = record.Sources.Aggregate(record.Fingerprint, static (sum, source) =>
+                        sum + source.Fingerprint
+                    ),
                 },
             ],
             (SnapshotRecordType.Intention, _) =>
             [
-                Item(SnapshotItem.Intention, IntentionJson.NameOf("", record["SourceName"], record["DestinationName"]), record),
+                Item(
+                    SnapshotItem.Intention,
+                    IntentionJson.NameOf("", record["SourceName"], record["DestinationName"]),
+                    record
+                ),
             ],
             (SnapshotRecordType.Policy, _) => [Item("Policy", record["Name"], record)],
             (SnapshotRecordType.Role, _) => [Item("Role", record["Name"], record)],
-            (SnapshotRecordType.Token, _) => [Item("Token", record["AccessorID"], record) with { Description = record["Description"] }],
+            (SnapshotRecordType.Token, _) =>
+            [
+                Item("Token", record["AccessorID"], record) with
+                {
+                    Description = record["Description"],
+                },
+            ],
             _ => [],
         };
 
-        static SnapshotItem Item(string kind, string name, RecordFields fields) => new(kind, name, 0, fields.Fingerprint, fields.Scope);
+        static SnapshotItem Item(string kind, string name, RecordFields fields) =>
+            new(kind, name, 0, fields.Fingerprint, fields.Scope);
     }
 }

@@ -3,7 +3,10 @@ using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Snapshots;
 
-/// <summary>Sorts any number of items with little memory: sorted runs wait in temporary files, which only the current user can read.</summary>
+/// <summary>
+/// Sorts any number of items with little memory: sorted runs wait in temporary files, which only the current user can
+/// read.
+/// </summary>
 /// <param name="runBytes">About how much memory the items of one run can take.</param>
 internal sealed class SortedItems(int runBytes = 8_000_000) : IDisposable
 {
@@ -27,7 +30,9 @@ internal sealed class SortedItems(int runBytes = 8_000_000) : IDisposable
     public IEnumerable<SnapshotItem> Read(CancellationToken cancellationToken)
     {
         items.Sort(SnapshotItem.Compare);
-        var next = new PriorityQueue<IEnumerator<SnapshotItem>, SnapshotItem>(Comparer<SnapshotItem>.Create(SnapshotItem.Compare));
+        var next = new PriorityQueue<IEnumerator<SnapshotItem>, SnapshotItem>(
+            Comparer<SnapshotItem>.Create(SnapshotItem.Compare)
+        );
         foreach (IEnumerable<SnapshotItem> run in runs.Select(static run => ReadRun(run.File, run.Count)).Append(items))
         {
             Advance(run.GetEnumerator());
@@ -77,7 +82,14 @@ internal sealed class SortedItems(int runBytes = 8_000_000) : IDisposable
         using var reader = new BinaryReader(file, Encoding.UTF8, leaveOpen: true);
         for (int read = 0; read < count; read++)
         {
-            yield return new(reader.ReadString(), reader.ReadString(), reader.ReadInt64(), reader.ReadUInt64(), reader.ReadString(), reader.ReadString());
+            yield return new(
+                reader.ReadString(),
+                reader.ReadString(),
+                reader.ReadInt64(),
+                reader.ReadUInt64(),
+                reader.ReadString(),
+                reader.ReadString()
+            );
         }
     }
 }

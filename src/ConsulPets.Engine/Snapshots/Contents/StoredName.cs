@@ -7,7 +7,10 @@ namespace ConsulPets.Engine.Snapshots;
 /// <summary>A name in a snapshot. Consul accepts any bytes in the name of a key.</summary>
 internal static class StoredName
 {
-    /// <summary>Returns the text. Bytes that are not UTF-8 become U+FFFD and their hexadecimal digits, so that names stay different.</summary>
+    /// <summary>
+    /// Returns the text. Bytes that are not UTF-8 become U+FFFD and their hexadecimal digits, so that names stay
+    /// different.
+    /// </summary>
     public static string Decode(ReadOnlySpan<byte> bytes)
     {
         if (Utf8.IsValid(bytes))

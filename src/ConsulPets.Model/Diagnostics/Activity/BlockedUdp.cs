@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 
 namespace ConsulPets.Diagnostics;
@@ -21,14 +22,20 @@ internal static partial class BlockedUdp
             .. from log in serving.Logs
             from line in log.Lines
             let match = FailedProbe().Match(line.Text)
-            where match.Success && set.Taken - line.Time < Window && !line.Component.EndsWith(".wan", StringComparison.Ordinal)
+            where
+                match.Success
+                && set.Taken - line.Time < Window
+                && !line.Component.EndsWith(".wan", StringComparison.Ordinal)
             select (log.Pod, match.Groups["member"].Value, set.Taken - line.Time),
         ];
         string[][] pairs =
         [
             .. from probe in probes
             group probe by probe.From into server
-            where server.Count() >= FewestLines && server.Min(static one => one.Age) < LongestPause && server.Max(static one => one.Age) > Window / 2
+            where
+                server.Count() >= FewestLines
+                && server.Min(static one => one.Age) < LongestPause
+                && server.Max(static one => one.Age) > Window / 2
             from probe in server
             select new[] { probe.From, probe.To },
         ];
@@ -42,15 +49,24 @@ internal static partial class BlockedUdp
         string[] common = [.. members.Where(member => pairs.All(pair => pair.Contains(member)))];
         int port = set.Servers.Max(static server => server.Number("SerfPortLAN")) ?? 8301;
         return CheckVerdict.Warning(
-            (common is [var only] ? $"UDP is blocked between {only} and the other members" : $"UDP is blocked between {Phrases.List(members)}")
-                + FormattableString.Invariant(
-                    $", so gossip falls back to TCP and spreads news late. Allow UDP on port {port} in NetworkPolicies and firewalls."
+            (
+                common is [var only]
+                    ? $"UDP is blocked between {only} and the other members"
+                    : $"UDP is blocked between {Phrases.List(members)}"
+            )
+                + string.Create(
+                    CultureInfo.InvariantCulture,
+                    $", so gossip falls back to TCP and spreads news late. "
+                        + $"Allow UDP on port {port} in NetworkPolicies and firewalls."
                 ),
             null,
             common.Length == 1 ? common : members
         );
     }
 
-    [GeneratedRegex(@"Was able to connect to (?<member>\S+) (over TCP but UDP|but other) probes failed", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        @"Was able to connect to (?<member>\S+) (over TCP but UDP|but other) probes failed",
+        RegexOptions.CultureInvariant
+    )]
     private static partial Regex FailedProbe();
 }

@@ -6,7 +6,10 @@ internal sealed record ObservedActivity
     /// <summary>The metrics of the next ten seconds. Only read if writes were slow.</summary>
     public IReadOnlyList<ObservedLoad> LaterLoads { get; init; } = [];
 
-    /// <summary>The lines of the last hour that concern elections. Empty if the servers report that there were too few. Null if no log can be read.</summary>
+    /// <summary>
+    /// The lines of the last hour that concern elections. Empty if the servers report that there were too few. Null if
+    /// no log can be read.
+    /// </summary>
     public IReadOnlyList<LogEnd>? ElectionLogs { get; init; } = [];
 
     /// <summary>Only read if peering is on.</summary>
@@ -24,8 +27,15 @@ internal sealed record ObservedPeering(string Id, string Name, string State, IRe
 
     public bool WasConnected { get; init; }
 
-    /// <summary>Returns whether the peering should have a connection, and has none. A new leader reports PENDING until the peer has dialed it.</summary>
+    /// <summary>
+    /// Returns whether the peering should have a connection, and has none. A new leader reports PENDING until the peer
+    /// has dialed it.
+    /// </summary>
     public bool IsDown(PetSetObservation set) =>
         State is "FAILING" or "ESTABLISHING"
-        || (State == "PENDING" && WasConnected && set.Taken - set.Consul?.Health?.Max(static health => health.StableSince) > LongestReturn);
+        || (
+            State == "PENDING"
+            && WasConnected
+            && set.Taken - set.Consul?.Health?.Max(static health => health.StableSince) > LongestReturn
+        );
 }

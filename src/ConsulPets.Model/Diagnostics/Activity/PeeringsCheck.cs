@@ -16,12 +16,16 @@ internal static class PeeringsCheck
         {
             string detail = $"Cannot read the peerings. {Phrases.Sentence(failure.Message)}";
             bool hasPeerings = subject.Surroundings.Loads.Value?.Any(static load => load.Counts.Peerings > 0) == true;
-            return hasPeerings && failure.ErrorId == ErrorId.ConsulRequestFailed ? CheckVerdict.Warning(detail, show) : CheckVerdict.Skipped(detail);
+            return hasPeerings && failure.ErrorId == ErrorId.ConsulRequestFailed
+                ? CheckVerdict.Warning(detail, show)
+                : CheckVerdict.Skipped(detail);
         }
 
         if (read.Value is not [_, ..] peerings)
         {
-            return CheckVerdict.Skipped(read.Value is null ? "No leader reports that peering is on." : "The cluster has no peerings.");
+            return CheckVerdict.Skipped(
+                read.Value is null ? "No leader reports that peering is on." : "The cluster has no peerings."
+            );
         }
 
         if (peerings.Where(one => one.IsDown(subject.Observation)).ToArray() is [var first, ..] down)
@@ -29,14 +33,20 @@ internal static class PeeringsCheck
             string[] names = [.. down.Select(static one => one.Name)];
             string? others = names.Length > 1 ? $" Also without a connection: {Phrases.List(names[1..])}." : null;
             return CheckVerdict.Warning(
-                $"The peering '{first.Name}' is {first.State}, so it copies no services. {Reason(subject, first)}{others}",
+                $"The peering '{first.Name}' is {first.State}, so it copies no services. "
+                    + $"{Reason(subject, first)}{others}",
                 show,
                 names
             );
         }
 
-        IEnumerable<string> states = peerings.OrderBy(static one => one.State == "ACTIVE").Select(static one => $"'{one.Name}' is {one.State}");
-        return CheckVerdict.Passed($"{Phrases.List([.. states])}.") with { IsNotable = peerings.Any(static one => one.State != "ACTIVE") };
+        IEnumerable<string> states = peerings
+            .OrderBy(static one => one.State == "ACTIVE")
+            .Select(static one => $"'{one.Name}' is {one.State}");
+        return CheckVerdict.Passed($"{Phrases.List([.. states])}.") with
+        {
+            IsNotable = peerings.Any(static one => one.State != "ACTIVE"),
+        };
     }
 
     private static string Reason(CheckSubject subject, ObservedPeering peering)
@@ -57,7 +67,9 @@ internal static class PeeringsCheck
             .MaxBy(static one => one.Time);
         string? error = line is null
             ? null
-            : $"The leader logs: {LogEnd.Quote(line.Text.Split(["error=", "desc = "], StringSplitOptions.None)[^1].Trim('"', '\\'))} ";
-        return $"{error}Check that the servers reach {Phrases.List(peering.Addresses)}. If the peer has changed, establish the peering with a new token.";
+            : "The leader logs: "
+                + $"{LogEnd.Quote(line.Text.Split(["error=", "desc = "], StringSplitOptions.None)[^1].Trim('"', '\\'))} ";
+        return $"{error}Check that the servers reach {Phrases.List(peering.Addresses)}. "
+            + "If the peer has changed, establish the peering with a new token.";
     }
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using static System.FormattableString;
 
 namespace ConsulPets.Diagnostics;
@@ -17,9 +18,12 @@ internal static class WritesCheck
 
     public static bool IsSlow(IEnumerable<ObservedLoad> loads) => LeaderIn(loads)?.Writes.Commit >= SlowCommit;
 
-    public static ObservedLoad? LeaderIn(IEnumerable<ObservedLoad> loads) => loads.FirstOrDefault(static load => load.Log is not null);
+    public static ObservedLoad? LeaderIn(IEnumerable<ObservedLoad> loads) =>
+        loads.FirstOrDefault(static load => load.Log is not null);
 
-    /// <summary>Returns whether a kind of entry is more frequent than those that the servers write for themselves.</summary>
+    /// <summary>
+    /// Returns whether a kind of entry is more frequent than those that the servers write for themselves.
+    /// </summary>
     public static bool HasFrequentKind(ObservedLoad leader) => leader.Writes.TopPerSecond >= 0.4;
 
     public static CheckVerdict Run(CheckSubject subject)
@@ -35,11 +39,16 @@ internal static class WritesCheck
         {
             null => CheckVerdict.Skipped("Cannot read the Raft metrics of a leader."),
             { Writes.Commit: null } => CheckVerdict.Passed("Nothing was written in the last ten seconds."),
-            var leader when IsSlow(loads) => CheckVerdict.Passed($"{Figures(subject, leader)} The next ten seconds did not confirm that.") with
+            var leader when IsSlow(loads) => CheckVerdict.Passed(
+                $"{Figures(subject, leader)} The next ten seconds did not confirm that."
+            ) with
             {
                 IsNotable = true,
             },
-            var leader => CheckVerdict.Passed(Figures(subject, leader)) with { IsNotable = leader.Log!.WritesPerSecond >= HighRate },
+            var leader => CheckVerdict.Passed(Figures(subject, leader)) with
+            {
+                IsNotable = leader.Log!.WritesPerSecond >= HighRate,
+            },
         };
     }
 
@@ -52,7 +61,10 @@ internal static class WritesCheck
         ObservedLoad[] slow = [.. loads.Where(static load => load.Writes.Disk >= SlowDisk)];
         if (!slow.Contains(leader) && slow.Length <= (loads.Count - 1) / 2)
         {
-            string? followers = subject.Observation.Consul?.Peers?.Count > 1 ? ", and the network to the followers, for which the leader waits" : null;
+            string? followers =
+                subject.Observation.Consul?.Peers?.Count > 1
+                    ? ", and the network to the followers, for which the leader waits"
+                    : null;
             return CheckVerdict.Warning(
                 $"{figures} No disk explains that in the metrics. Check the CPU of the servers{followers}.",
                 new Suggestion.Show($"Get-ConsulPet -PetSet {subject.Name}")
@@ -65,7 +77,11 @@ internal static class WritesCheck
             ? $"Use Update-ConsulPetSet -StorageClass to move from '{name}' to faster volumes"
             : "Give the servers faster volumes";
         return CheckVerdict.Warning(
-            Invariant($"The disk of {Phrases.List(servers)} needs up to {slow.Max(static load => load.Writes.Disk):0} ms to store an entry. {figures} ")
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"The disk of {Phrases.List(servers)} needs up to {slow.Max(static load => load.Writes.Disk):0} "
+                    + $"ms to store an entry. {figures} "
+            )
                 + (leader.Log!.WritesPerSecond >= HighRate ? $"{cure}, or write less." : $"{cure}.")
                 + (slow.Length == 1 && loads.Count > 2 ? " Until then, Move-ConsulLeader helps." : null),
             null,
@@ -76,8 +92,10 @@ internal static class WritesCheck
     private static string Figures(CheckSubject subject, ObservedLoad leader)
     {
         ObservedWrites writes = leader.Writes;
-        string figures = Invariant(
-            $"A write takes {writes.Commit:0} ms ({writes.Disk ?? 0:0} ms on the leader's disk), at {leader.Log!.WritesPerSecond:0.#} a second."
+        string figures = string.Create(
+            CultureInfo.InvariantCulture,
+            $"A write takes {writes.Commit:0} ms ({writes.Disk ?? 0:0} ms on the leader's disk), "
+                + $"at {leader.Log!.WritesPerSecond:0.#} a second."
         );
         if (subject.Surroundings.Deep is not { } deep || !HasFrequentKind(leader))
         {
@@ -93,6 +111,7 @@ internal static class WritesCheck
             "acl.token" => "tokens",
             _ => $"entries of the kind '{writes.TopKind}'",
         };
-        return $"{figures} Most writes change {kind}{(deep.LastWritten is { } name ? $", most recently '{name}'" : null)}.";
+        return $"{figures} Most writes change "
+            + $"{kind}{(deep.LastWritten is { } name ? $", most recently '{name}'" : null)}.";
     }
 }

@@ -2,10 +2,14 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Diagnostics;
 
-/// <summary>Pods that wait for something outside of them, and continue by themselves when a person has provided or removed it.</summary>
+/// <summary>
+/// Pods that wait for something outside of them, and continue by themselves when a person has provided or removed it.
+/// </summary>
 internal static partial class BlockedPods
 {
-    /// <summary>Finds a Pod whose deletion is overdue. Kubernetes waits first for the containers, and then for the finalizers.</summary>
+    /// <summary>
+    /// Finds a Pod whose deletion is overdue. Kubernetes waits first for the containers, and then for the finalizers.
+    /// </summary>
     public static Cause? Deletion(Clues clues)
     {
         if (clues.Set.Pods.FirstOrDefault(pod => pod.Deleting && clues.IsOld(pod.DeletionDue)) is not { } pod)
@@ -14,22 +18,31 @@ internal static partial class BlockedPods
         }
 
         TimeSpan delay = clues.Now - pod.DeletionDue!.Value;
-        string overdue = $"The Pod {pod.Name} has not ended, although its deletion was due {(delay.TotalMinutes < 2 ? "a minute ago" : Progress.Ago(delay))}.";
+        string overdue =
+            $"The Pod {pod.Name} has not ended, "
+            + $"although its deletion was due {(delay.TotalMinutes < 2 ? "a minute ago" : Progress.Ago(delay))}.";
         bool runs = pod.Running || pod.Containers.Any(static container => container.Running);
         if (!runs && pod.Finalizers.Count > 0)
         {
             // With the UID, the command cannot change the next Pod of this name.
             string patch = $$$"""{"metadata":{"uid":"{{{pod.Uid}}}","finalizers":null}}""";
             string finalizers = Phrases.List([.. pod.Finalizers.Select(static name => $"'{name}'")]);
-            string holder = pod.Finalizers.Count == 1 ? $"The finalizer {finalizers} holds" : $"The finalizers {finalizers} hold";
-            return new(CauseKind.PodCannotEnd, "Pods", $"{overdue} {holder} it, so Kubernetes cannot replace the server.", [pod.Name])
+            string holder =
+                pod.Finalizers.Count == 1 ? $"The finalizer {finalizers} holds" : $"The finalizers {finalizers} hold";
+            return new(
+                CauseKind.PodCannotEnd,
+                "Pods",
+                $"{overdue} {holder} it, so Kubernetes cannot replace the server.",
+                [pod.Name]
+            )
             {
                 Remedy = "Repair the controller that owns the finalizer, or remove the finalizer.",
                 Fix = new Suggestion.Configure($"kubectl patch pod {pod.Name} --type=merge --patch {patch}"),
             };
         }
 
-        string reason = clues.WarningOf(pod.Name, static one => one.Reason is "FailedKillPod" or "FailedPreStopHook") is { } warning
+        string reason = clues.WarningOf(pod.Name, static one => one.Reason is "FailedKillPod" or "FailedPreStopHook")
+            is { } warning
             ? $"The kubelet reports: {LogEnd.Quote(warning.Message)}"
             : $"The kubelet has not {(runs ? "stopped its containers" : "released its volumes and its network")}.";
         return new(CauseKind.PodCannotEnd, "Pods", $"{overdue} {reason}", [pod.Name])
@@ -41,7 +54,10 @@ internal static partial class BlockedPods
         };
     }
 
-    /// <summary>Finds a Secret, a ConfigMap, or a key that a Pod needs. The kubelet names it, also to an account that cannot read Secrets.</summary>
+    /// <summary>
+    /// Finds a Secret, a ConfigMap, or a key that a Pod needs. The kubelet names it, also to an account that cannot
+    /// read Secrets.
+    /// </summary>
     public static Cause? MissingFile(Clues clues)
     {
         (ObservedPod Pod, Match Match)[] reports =
@@ -71,13 +87,32 @@ internal static partial class BlockedPods
             return null;
         }
 
-        string[] servers = [.. reports.Where(one => one.Match.Value == first.Value).Select(static one => one.Pod.Name).Distinct()];
-        string[] keys = [.. required.Where(file => file.Name == name).SelectMany(static file => file.Keys).Select(static one => $"'{one}'")];
-        string content = keys.Length == 0 ? string.Empty : $" with the {(keys.Length == 1 ? "key" : "keys")} {string.Join(", ", keys)}";
+        string[] servers =
+        [
+            .. reports.Where(one => one.Match.Value == first.Value).Select(static one => one.Pod.Name).Distinct(),
+        ];
+        string[] keys =
+        [
+            .. required
+                .Where(file => file.Name == name)
+                .SelectMany(static file => file.Keys)
+                .Select(static one => $"'{one}'"),
+        ];
+        string content =
+            keys.Length == 0
+                ? string.Empty
+                : $" with the {(keys.Length == 1 ? "key" : "keys")} {string.Join(", ", keys)}";
         string flaw = key is null ? "does not exist" : $"has no key '{key}'";
         bool isInUse = clues.Set.Pods.Any(other => other.Ready && other.Revision == blocked.Revision);
-        string? danger = isInUse ? " Use the values that the running servers have. Until then, do not restart those servers." : null;
-        return new(CauseKind.PodCannotStart, "Pods", $"{Phrases.List(servers)} cannot start, because the {kind} '{name}' {flaw}.", servers)
+        string? danger = isInUse
+            ? " Use the values that the running servers have. Until then, do not restart those servers."
+            : null;
+        return new(
+            CauseKind.PodCannotStart,
+            "Pods",
+            $"{Phrases.List(servers)} cannot start, because the {kind} '{name}' {flaw}.",
+            servers
+        )
         {
             Remedy = (key is null ? $"Create the {kind}{content}." : $"Add the key to the {kind}.") + danger,
             MissingFile = name,
@@ -85,12 +120,18 @@ internal static partial class BlockedPods
         };
     }
 
-    // An Event outlives its reason, so it counts only while no container has started. A mount can fail once while the kubelet fills its cache.
+    // An Event outlives its reason, so it counts only while no container has started. A mount can fail once while the
+    // kubelet fills its cache.
     private static IEnumerable<string> Obstacles(Clues clues, ObservedPod pod)
     {
-        bool waitsForVolumes = clues.IsOld(pod.Created) && pod.Waiting.All(static one => one.Reason is "ContainerCreating" or "PodInitializing");
-        waitsForVolumes &= !pod.Running && pod.Containers.All(static container => container is { Running: false, End: null });
-        IEnumerable<ObservedWarning> events = clues.Evidence.Warnings.Where(one => waitsForVolumes && one.Subject == pod.Name && one.Reason == "FailedMount");
+        bool waitsForVolumes =
+            clues.IsOld(pod.Created)
+            && pod.Waiting.All(static one => one.Reason is "ContainerCreating" or "PodInitializing");
+        waitsForVolumes &=
+            !pod.Running && pod.Containers.All(static container => container is { Running: false, End: null });
+        IEnumerable<ObservedWarning> events = clues.Evidence.Warnings.Where(one =>
+            waitsForVolumes && one.Subject == pod.Name && one.Reason == "FailedMount"
+        );
         return pod.Waiting.Select(static waiting => waiting.Message).Concat(events.Select(static one => one.Message));
     }
 

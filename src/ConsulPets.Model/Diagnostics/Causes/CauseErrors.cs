@@ -20,10 +20,18 @@ internal static class CauseErrors
                     or ErrorId.ServersNotConnected
             };
 
-    /// <summary>Returns the error with the cause. The command of the cause replaces those of the error, which would only wait for it or look for it.</summary>
+    /// <summary>
+    /// Returns the error with the cause. The command of the cause replaces those of the error, which would only wait
+    /// for it or look for it.
+    /// </summary>
     /// <param name="command">The command that failed.</param>
     /// <param name="parameters">The names of its parameters.</param>
-    public static ConsulPetsException Explain(ConsulPetsException error, PetSetObservation set, string command, IEnumerable<string> parameters)
+    public static ConsulPetsException Explain(
+        ConsulPetsException error,
+        PetSetObservation set,
+        string command,
+        IEnumerable<string> parameters
+    )
     {
         if (set.Cause is not { } cause || error.Message.Contains(cause.Detail, StringComparison.Ordinal))
         {
@@ -43,7 +51,10 @@ internal static class CauseErrors
             advice += advice.Command is null ? $" {rest}" : $". {rest}";
         }
 
-        string symptom = error.ErrorId == ErrorId.NoConsulLeader ? $"'{set.Workload.Name}' has no leader." : WithoutScheduling(error.Message, set, cause);
+        string symptom =
+            error.ErrorId == ErrorId.NoConsulLeader
+                ? $"'{set.Workload.Name}' has no leader."
+                : WithoutScheduling(error.Message, set, cause);
         return new(error.ErrorId, $"{symptom} {cause.Explanation}", advice, error.Target, error.InnerException)
         {
             EndsCommand = error.EndsCommand,
@@ -54,8 +65,12 @@ internal static class CauseErrors
     // These causes quote the message of the scheduler, which the error can contain too.
     private static string WithoutScheduling(string message, PetSetObservation set, Cause cause) =>
         set
-            .Pods.Where(pod => cause.Kind is CauseKind.Unschedulable or CauseKind.VolumeOnOtherNode && cause.Servers.Contains(pod.Name))
+            .Pods.Where(pod =>
+                cause.Kind is CauseKind.Unschedulable or CauseKind.VolumeOnOtherNode && cause.Servers.Contains(pod.Name)
+            )
             .Select(static pod => pod.PhaseDetail?.TrimEnd('.'))
             .OfType<string>()
-            .Aggregate(message, static (text, detail) => text.Replace($": {detail}", string.Empty, StringComparison.Ordinal));
+            .Aggregate(message, static (text, detail) =>
+                text.Replace($": {detail}", string.Empty, StringComparison.Ordinal)
+            );
 }

@@ -47,7 +47,10 @@ internal static class Causes
         set.Workload.Replicas > 0
         && (
             set.Pods.Count < set.Workload.Replicas
-            || set.Pods.Any(pod => !pod.Ready || pod.Containers.Any(container => container.WasKilledAfter(set.Taken - PodCauses.LongestKill)))
+            || set.Pods.Any(pod =>
+                !pod.Ready
+                || pod.Containers.Any(container => container.WasKilledAfter(set.Taken - PodCauses.LongestKill))
+            )
             || set.Consul is { HasLeader: false } or { Health: null, IsDenied: false }
             || set is { Consul: null, ConsulRefusal: null }
             || set.Pods.Any(new Clues(set, new()).IsUnhealthy)
@@ -62,7 +65,10 @@ internal static class Causes
             || members.Count(static member => member.Status == ConsulMemberStatus.Alive) == 1
         );
 
-    /// <returns>Null if nothing is wrong, if the trouble has only just begun, or if a command must first complete or undo a change.</returns>
+    /// <returns>
+    /// Null if nothing is wrong, if the trouble has only just begun, or if a command must first complete or undo a
+    /// change.
+    /// </returns>
     public static Cause? Find(PetSetObservation set, Evidence evidence)
     {
         if (set.Workload is { Repaired: not null } or { Deleting: true })
@@ -74,7 +80,9 @@ internal static class Causes
         var clues = new Clues(set, evidence);
         if (LeaderDiagnosis.Of(set)?.Fix is Suggestion.Resize)
         {
-            return set.Workload.HasOperation ? null : ConsulCauses.Leaderless(clues, LeaderLoss.ServersCanReturn, CauseKind.VotersScaledAway);
+            return set.Workload.HasOperation
+                ? null
+                : ConsulCauses.Leaderless(clues, LeaderLoss.ServersCanReturn, CauseKind.VotersScaledAway);
         }
 
         if (Rules.Select(rule => rule(clues)).FirstOrDefault(static found => found is not null) is not { } cause)
@@ -83,7 +91,12 @@ internal static class Causes
         }
 
         cause = StartCauses.Explain(clues, cause);
-        cause = cause.IsVague ? cause with { Facts = [.. cause.Facts, .. new ServerComparison(clues, cause).Facts()] } : cause;
+        cause = cause.IsVague
+            ? cause with
+            {
+                Facts = [.. cause.Facts, .. new ServerComparison(clues, cause).Facts()],
+            }
+            : cause;
         Cause changed = cause.CanFollowChange ? new LastChange(clues, cause).Apply() : cause;
         return changed == cause ? Cures.OwnVolume(clues, cause) ?? cause : changed;
     }

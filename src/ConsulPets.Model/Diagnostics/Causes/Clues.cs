@@ -32,25 +32,35 @@ internal sealed class Clues(PetSetObservation set, Evidence evidence)
     public bool IsOld(DateTimeOffset? time) => set.Taken - time >= LeaderDiagnosis.LongestElection;
 
     public LogEnd LogOf(ObservedPod pod, string? container = null) =>
-        evidence.Logs.FirstOrDefault(log => log.Pod == pod.Name && log.Container == (container ?? pod.Container)) ?? new(pod.Name, pod.Container, []);
+        evidence.Logs.FirstOrDefault(log => log.Pod == pod.Name && log.Container == (container ?? pod.Container))
+        ?? new(pod.Name, pod.Container, []);
 
     public ObservedWarning? WarningOf(string? subject, Func<ObservedWarning, bool>? filter = null) =>
         evidence.Warnings.FirstOrDefault(warning =>
-            warning.Subject == subject && warning is { IsNormal: false, IsHarmless: false } && filter?.Invoke(warning) != false
+            warning.Subject == subject
+            && warning is { IsNormal: false, IsHarmless: false }
+            && filter?.Invoke(warning) != false
         );
 
-    /// <summary>Returns the last warning about an object, or else its last Event. What an object waits for is often a normal Event.</summary>
-    public ObservedWarning? EventOf(string? subject) => evidence.Warnings.FirstOrDefault(warning => warning.Subject == subject);
+    /// <summary>
+    /// Returns the last warning about an object, or else its last Event. What an object waits for is often a normal
+    /// Event.
+    /// </summary>
+    public ObservedWarning? EventOf(string? subject) =>
+        evidence.Warnings.FirstOrDefault(warning => warning.Subject == subject);
 
     /// <summary>Returns whether Consul reports that a server does not work. False if that is unknown.</summary>
     public bool IsUnhealthy(ObservedPod pod) =>
-        set.Consul is { HasLeader: false } || (set.Consul is { Health: not null, FilteredByAcls: false } && HealthOf(pod) is not { Healthy: true });
+        set.Consul is { HasLeader: false }
+        || (set.Consul is { Health: not null, FilteredByAcls: false } && HealthOf(pod) is not { Healthy: true });
 
     /// <summary>Returns the Pods of a cause. Those are all Pods if it names none.</summary>
-    public ObservedPod[] Affected(Cause cause) => [.. set.Pods.Where(pod => cause.Servers.Count == 0 || cause.Servers.Contains(pod.Name))];
+    public ObservedPod[] Affected(Cause cause) =>
+        [.. set.Pods.Where(pod => cause.Servers.Count == 0 || cause.Servers.Contains(pod.Name))];
 
     /// <summary>Returns the servers that work, and that a cause does not name.</summary>
-    public ObservedPod[] Healthy(Cause cause) => [.. set.Pods.Where(pod => HasLeader && pod.Ready && !IsUnhealthy(pod) && !cause.Servers.Contains(pod.Name))];
+    public ObservedPod[] Healthy(Cause cause) =>
+        [.. set.Pods.Where(pod => HasLeader && pod.Ready && !IsUnhealthy(pod) && !cause.Servers.Contains(pod.Name))];
 
     public ObservedMember? MemberOf(ObservedPod pod) => matcher.Member(pod);
 
@@ -61,14 +71,19 @@ internal sealed class Clues(PetSetObservation set, Evidence evidence)
 
     private bool IsTroubled(ObservedPod pod)
     {
-        if (pod is not { Running: true, Deleting: false } || !IsOld(pod.RunningSince) || PetSetHealth.LacksOnlyVote(set, pod))
+        if (
+            pod is not { Running: true, Deleting: false }
+            || !IsOld(pod.RunningSince)
+            || PetSetHealth.LacksOnlyVote(set, pod)
+        )
         {
             return false;
         }
 
         if (!pod.Ready)
         {
-            bool hasJustRecovered = HealthOf(pod) is { Healthy: true, StableSince: var healthy } && set.Taken - healthy < LongestProbe;
+            bool hasJustRecovered =
+                HealthOf(pod) is { Healthy: true, StableSince: var healthy } && set.Taken - healthy < LongestProbe;
             return IsOld(pod.ReadyChanged) && !hasJustRecovered;
         }
 
@@ -77,7 +92,8 @@ internal sealed class Clues(PetSetObservation set, Evidence evidence)
             return IsUnhealthy(pod) && (HealthOf(pod)?.StableSince is not { } since || IsOld(since));
         }
 
-        // A server that grants a vote counts that as a contact with a leader, so only its log shows how long the elections have failed.
+        // A server that grants a vote counts that as a contact with a leader, so only its log shows how long the
+        // elections have failed.
         return set is { Consul: null, ConsulRefusal: null }
             || LeaderDiagnosis.LacksLeaderForLong(set, pod)
             || LogOf(pod).Count("election timeout reached") >= 4;

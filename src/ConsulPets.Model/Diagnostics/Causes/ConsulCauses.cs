@@ -7,7 +7,9 @@ internal static class ConsulCauses
 {
     // Just after a start, some servers have no data or no connection yet.
     public static Cause? Leaderless(Clues clues, LeaderLoss loss, CauseKind kind) =>
-        LeaderDiagnosis.Of(clues.Set) is { } diagnosis && diagnosis.Loss == loss && (loss == LeaderLoss.TwoClusters || clues.Troubled.Length > 0)
+        LeaderDiagnosis.Of(clues.Set) is { } diagnosis
+        && diagnosis.Loss == loss
+        && (loss == LeaderLoss.TwoClusters || clues.Troubled.Length > 0)
             ? new(kind, "Leader", diagnosis.Detail, [])
             {
                 Fix = diagnosis.Fix,
@@ -20,23 +22,39 @@ internal static class ConsulCauses
     /// <summary>A server that has joined itself counts that as a success, and does not try again.</summary>
     public static Cause? NeverConnected(Clues clues) =>
         LeaderDiagnosis.HasLasted(clues.Set) && BootstrapRules.CanBeConnected(clues.Set)
-            ? new(CauseKind.NotConnected, "Leader", "The first election has not taken place, because the servers have not found each other.", [])
+            ? new(
+                CauseKind.NotConnected,
+                "Leader",
+                "The first election has not taken place, because the servers have not found each other.",
+                []
+            )
             {
                 Fix = new Suggestion.Repair(),
                 IsVague = true,
             }
             : null;
 
-    /// <summary>The first election needs as many servers as <c>bootstrap_expect</c> says, and all must have the same value.</summary>
+    /// <summary>
+    /// The first election needs as many servers as <c>bootstrap_expect</c> says, and all must have the same value.
+    /// </summary>
     public static Cause? Bootstrap(Clues clues)
     {
         // Servers that are meant to join another cluster must not start their own.
-        if (!LeaderDiagnosis.HasLasted(clues.Set) || !BootstrapRules.HasNothingToLose(clues.Set) || !BootstrapRules.JoinsOnlyItself(clues.Set))
+        if (
+            !LeaderDiagnosis.HasLasted(clues.Set)
+            || !BootstrapRules.HasNothingToLose(clues.Set)
+            || !BootstrapRules.JoinsOnlyItself(clues.Set)
+        )
         {
             return null;
         }
 
-        ObservedMember[] joined = [.. clues.Set.Consul!.Members.Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive })];
+        ObservedMember[] joined =
+        [
+            .. clues.Set.Consul!.Members.Where(static member =>
+                member is { IsServer: true, Status: ConsulMemberStatus.Alive }
+            ),
+        ];
         int?[] expected = [.. joined.Select(static member => member.BootstrapExpect).Distinct().Order()];
         if (joined.Length < clues.Workload.Replicas || (expected is [var same] && same <= joined.Length))
         {
@@ -44,7 +62,9 @@ internal static class ConsulCauses
         }
 
         string values = string.Join(" or ", expected.Select(static value => value is null ? "not set" : $"{value}"));
-        string detail = $"The first election cannot take place: the set has {Phrases.Count(joined.Length, "server")}, and 'bootstrap_expect' is {values}.";
+        string detail =
+            $"The first election cannot take place: the set has {Phrases.Count(joined.Length, "server")}, "
+            + $"and 'bootstrap_expect' is {values}.";
         return new(CauseKind.BootstrapIncomplete, "Leader", detail, [])
         {
             Remedy = "Set 'bootstrap_expect' on each server to the number of servers, and restart the servers.",
@@ -69,8 +89,13 @@ internal static class ConsulCauses
             );
         }
 
-        return clues.Evidence.Certificates.Any(certificate => certificate.Owner == first.Name && certificate.AsksForClient)
-            ? Found("requires a client certificate", "Limit 'verify_incoming' to RPC, or give the probes and your session a client certificate.")
+        return clues.Evidence.Certificates.Any(certificate =>
+            certificate.Owner == first.Name && certificate.AsksForClient
+        )
+            ? Found(
+                "requires a client certificate",
+                "Limit 'verify_incoming' to RPC, or give the probes and your session a client certificate."
+            )
             : null;
 
         Cause Found(string problem, string remedy) =>
@@ -94,13 +119,23 @@ internal static class ConsulCauses
             }
             : null;
 
-    /// <summary>Finds servers that Autopilot counts as unhealthy because of a wrong status in gossip, which can last forever.</summary>
+    /// <summary>
+    /// Finds servers that Autopilot counts as unhealthy because of a wrong status in gossip, which can last forever.
+    /// </summary>
     public static Cause? Leaving(Clues clues)
     {
         var matcher = new ServerMatcher(clues.Set);
-        ObservedPod[] pods = [.. clues.Troubled.Where(pod => PetSetHealth.IsReportedAsLeaving(pod, clues.Set, matcher))];
+        ObservedPod[] pods =
+        [
+            .. clues.Troubled.Where(pod => PetSetHealth.IsReportedAsLeaving(pod, clues.Set, matcher)),
+        ];
         return clues.HasLeader && pods.Length > 0
-            ? new(CauseKind.ReportedAsLeaving, "Members", $"Gossip reports {Clues.List(pods)} as leaving, although Consul still runs.", Clues.Names(pods))
+            ? new(
+                CauseKind.ReportedAsLeaving,
+                "Members",
+                $"Gossip reports {Clues.List(pods)} as leaving, although Consul still runs.",
+                Clues.Names(pods)
+            )
             {
                 Remedy = "A repair corrects this status without a restart.",
                 Fix = new Suggestion.Repair(),
@@ -110,7 +145,12 @@ internal static class ConsulCauses
 
     public static Cause? Shutdown(Clues clues) =>
         clues.Set.Pods.FirstOrDefault(pod => pod.HasNotStopped(clues.Now) && !pod.Ready && !pod.Deleting) is { } pod
-            ? new(CauseKind.ShutdownHangs, "Pods", $"Consul in {pod.Name} got SIGINT for a restart more than a minute ago, and has not ended.", [pod.Name])
+            ? new(
+                CauseKind.ShutdownHangs,
+                "Pods",
+                $"Consul in {pod.Name} got SIGINT for a restart more than a minute ago, and has not ended.",
+                [pod.Name]
+            )
             {
                 Remedy = "The server needs a new Pod.",
                 Fix =
@@ -148,7 +188,11 @@ internal static class ConsulCauses
             ),
             [] => ("Find out which server has a copy of the other's data, and replace its volume.", null),
             [{ DataClaim: null } copy, ..] => ($"Specify a separate data folder and node ID for {copy.Name}.", null),
-            _ => Cures.EmptyVolume(clues, copies, $"{copies[0].Name} has a copy of another server's data, and needs an empty volume."),
+            _ => Cures.EmptyVolume(
+                clues,
+                copies,
+                $"{copies[0].Name} has a copy of another server's data, and needs an empty volume."
+            ),
         };
         string[] names = [.. same.Select(static server => server.Pod)];
         return new(
@@ -167,7 +211,12 @@ internal static class ConsulCauses
     public static Cause? ExpiredCertificate(Clues clues) =>
         clues.Evidence.Certificates.Any(certificate => certificate.NotAfter <= clues.Set.Taken)
         && CertificateChecks.Servers(clues.Set, clues.Evidence.Certificates) is var expired
-            ? new(CauseKind.CertificateExpired, "Certificates", $"The servers refuse new connections to each other. {expired.Detail}", [])
+            ? new(
+                CauseKind.CertificateExpired,
+                "Certificates",
+                $"The servers refuse new connections to each other. {expired.Detail}",
+                []
+            )
             {
                 Fix = expired.Fix,
                 Occurrence = clues.Now,
@@ -177,14 +226,22 @@ internal static class ConsulCauses
     /// <summary>Only a server that tries to write logs an error, and without a leader, that is rare.</summary>
     public static Cause? FullDisk(Clues clues)
     {
-        ObservedPod[] pods = [.. clues.Set.Pods.Where(pod => clues.Evidence.Disks.Any(disk => disk.Pod == pod.Name && disk.IsFull))];
+        ObservedPod[] pods =
+        [
+            .. clues.Set.Pods.Where(pod => clues.Evidence.Disks.Any(disk => disk.Pod == pod.Name && disk.IsFull)),
+        ];
         if (pods.Length == 0)
         {
             return null;
         }
 
         (string remedy, Suggestion? fix) = Cures.MoreSpace(clues, pods);
-        return new(CauseKind.VolumeFull, "Disk", $"{Clues.List(pods)} cannot write, because the volume is full: no space left on device.", Clues.Names(pods))
+        return new(
+            CauseKind.VolumeFull,
+            "Disk",
+            $"{Clues.List(pods)} cannot write, because the volume is full: no space left on device.",
+            Clues.Names(pods)
+        )
         {
             Remedy = remedy,
             Fix = fix,

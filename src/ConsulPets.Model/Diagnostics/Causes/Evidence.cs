@@ -1,11 +1,17 @@
 namespace ConsulPets.Diagnostics;
 
-/// <summary>What shows a cause, besides the observation. It is read only if something is wrong. A part that cannot be read is empty.</summary>
+/// <summary>
+/// What shows a cause, besides the observation. It is read only if something is wrong. A part that cannot be read is
+/// empty.
+/// </summary>
 internal sealed record Evidence
 {
     public IReadOnlyList<LogEnd> Logs { get; init; } = [];
 
-    /// <summary>The Events of the workload, and of Pods and claims that are not ready. Warnings come first, and the newest of those first.</summary>
+    /// <summary>
+    /// The Events of the workload, and of Pods and claims that are not ready. Warnings come first, and the newest of
+    /// those first.
+    /// </summary>
     public IReadOnlyList<ObservedWarning> Warnings { get; init; } = [];
 
     public IReadOnlyList<ObservedNode> Nodes { get; init; } = [];
@@ -23,10 +29,15 @@ internal sealed record Evidence
     /// <summary>Whether the StorageClass is known to refuse larger volumes.</summary>
     public bool CannotExpand { get; init; }
 
-    /// <summary>A label for the gossip keys of each server. Servers that share a key have the same label. Only read if a server has not joined.</summary>
+    /// <summary>
+    /// A label for the gossip keys of each server. Servers that share a key have the same label. Only read if a server
+    /// has not joined.
+    /// </summary>
     public IReadOnlyDictionary<string, string> GossipKeys { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>What a request to its own API returns inside a Pod. Only read for servers that run and do not respond.</summary>
+    /// <summary>
+    /// What a request to its own API returns inside a Pod. Only read for servers that run and do not respond.
+    /// </summary>
     public IReadOnlyDictionary<string, string> InsideAnswers { get; init; } = new Dictionary<string, string>();
 
     /// <summary>The last change of each object that the servers depend on.</summary>
@@ -43,7 +54,10 @@ internal sealed record ObservedChange(string? Kind, string Name, DateTimeOffset 
     /// <summary>What has changed in the template, or in the values of Helm.</summary>
     public IReadOnlyList<string> Differences { get; init; } = [];
 
-    /// <summary>The revision to return to: of the Helm release if Helm made the change, otherwise of the set. Null if there is none.</summary>
+    /// <summary>
+    /// The revision to return to: of the Helm release if Helm made the change, otherwise of the set. Null if there is
+    /// none.
+    /// </summary>
     public long? Earlier { get; init; }
 
     /// <summary>Whether a server reads it only when it starts.</summary>
@@ -73,7 +87,8 @@ internal sealed record ObservedWarning(string Subject, string Reason, string Mes
             : Reason is "DNSConfigForming" or "FailedToRetrieveImagePullSecret" or "ProbeWarning";
 
     /// <summary>Whether it reports an obstacle that a running container has overcome.</summary>
-    public bool IsAboutStart => Reason is "Failed" or "FailedMount" or "FailedAttachVolume" or "FailedCreatePodSandBox" or "NetworkNotReady";
+    public bool IsAboutStart =>
+        Reason is "Failed" or "FailedMount" or "FailedAttachVolume" or "FailedCreatePodSandBox" or "NetworkNotReady";
 }
 
 internal sealed record LogLine(ConsulLogLevel Level, string Text, DateTimeOffset Time = default)
@@ -81,7 +96,9 @@ internal sealed record LogLine(ConsulLogLevel Level, string Text, DateTimeOffset
     /// <summary>The part of Consul that has written it, for example <c>agent.http</c>.</summary>
     public string Component { get; init; } = string.Empty;
 
-    /// <summary>The text without the digits of times, addresses, and IDs, which is the same for all lines of a kind.</summary>
+    /// <summary>
+    /// The text without the digits of times, addresses, and IDs, which is the same for all lines of a kind.
+    /// </summary>
     public string Form => FormOf(Text);
 
     public static string FormOf(string text) => string.Concat(text.Where(static one => !char.IsAsciiHexDigit(one)));
@@ -90,13 +107,18 @@ internal sealed record LogLine(ConsulLogLevel Level, string Text, DateTimeOffset
 /// <summary>The last lines of a container: of the run that has failed, or else of the last seconds.</summary>
 internal sealed record LogEnd(string Pod, string Container, IReadOnlyList<LogLine> Lines)
 {
-    /// <summary>How far back the log of a running container counts. By default, a server repeats a failed join after 30 seconds.</summary>
+    /// <summary>
+    /// How far back the log of a running container counts. By default, a server repeats a failed join after 30 seconds.
+    /// </summary>
     public static readonly TimeSpan Recent = TimeSpan.FromSeconds(45);
 
     private const int LongestLine = 300;
     private const ConsulLogLevel NoLevel = (ConsulLogLevel)(-1);
 
-    /// <summary>The first lines, for a server that has not joined. If its Service lists its own address, it joins itself, and does not try again.</summary>
+    /// <summary>
+    /// The first lines, for a server that has not joined. If its Service lists its own address, it joins itself, and
+    /// does not try again.
+    /// </summary>
     public IReadOnlyList<LogLine> Start { get; init; } = [];
 
     /// <summary>Returns the lines without secrets. An error that spans several lines becomes one.</summary>
@@ -115,15 +137,25 @@ internal sealed record LogEnd(string Pod, string Container, IReadOnlyList<LogLin
             ConsulPetLogEntry entry = LogParser.Parse(start, line, time);
             string text = string.Join(
                 ' ',
-                entry.Message.Replace("\\t", " ", StringComparison.Ordinal).Split([' ', '\t', '\n', '|'], StringSplitOptions.RemoveEmptyEntries)
+                entry
+                    .Message.Replace("\\t", " ", StringComparison.Ordinal)
+                    .Split([' ', '\t', '\n', '|'], StringSplitOptions.RemoveEmptyEntries)
             );
             if (entry.Severity == NoLevel && lines is [.., { Level: >= ConsulLogLevel.Warning } last])
             {
-                lines[^1] = last with { Text = last.Text.Length > 4 * LongestLine ? last.Text : $"{last.Text} {text}".TrimEnd() };
+                lines[^1] = last with
+                {
+                    Text = last.Text.Length > 4 * LongestLine ? last.Text : $"{last.Text} {text}".TrimEnd(),
+                };
             }
             else if (text.Length > 0)
             {
-                lines.Add(new(entry.Severity == NoLevel ? ConsulLogLevel.Info : entry.Severity, text, time) { Component = entry.Component ?? string.Empty });
+                lines.Add(
+                    new(entry.Severity == NoLevel ? ConsulLogLevel.Info : entry.Severity, text, time)
+                    {
+                        Component = entry.Component ?? string.Empty,
+                    }
+                );
             }
         }
 
@@ -134,6 +166,8 @@ internal sealed record LogEnd(string Pod, string Container, IReadOnlyList<LogLin
     public static string Quote(string text) =>
         $"\"{(text.Length > LongestLine ? text[..LongestLine] + "..." : text).Replace("\\\"", "'", StringComparison.Ordinal).Replace('"', '\'')}\".";
 
-    /// <summary>Returns the number of recent lines that contain a text. Versions of Consul differ in the case of its letters.</summary>
+    /// <summary>
+    /// Returns the number of recent lines that contain a text. Versions of Consul differ in the case of its letters.
+    /// </summary>
     public int Count(string text) => Lines.Count(line => line.Text.Contains(text, StringComparison.OrdinalIgnoreCase));
 }

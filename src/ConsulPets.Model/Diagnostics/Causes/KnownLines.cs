@@ -15,10 +15,14 @@ internal sealed record KnownLine(
     Func<Clues, ObservedPod[], (string Remedy, Suggestion? Fix)> Cure
 )
 {
-    /// <summary>Whether a server that is just starting can write it too. Then it counts only after a minute of trouble.</summary>
+    /// <summary>
+    /// Whether a server that is just starting can write it too. Then it counts only after a minute of trouble.
+    /// </summary>
     public bool CanPass { get; init; }
 
-    /// <summary>What the servers report themselves. A difference in it proves the cause, whatever the log says.</summary>
+    /// <summary>
+    /// What the servers report themselves. A difference in it proves the cause, whatever the log says.
+    /// </summary>
     public SetupKey? Fact { get; init; }
 
     public bool CanFollowChange { get; init; } = true;
@@ -28,11 +32,18 @@ internal sealed record KnownLine(
         (CanPass ? log.Lines : log.Start.Concat(log.Lines)).LastOrDefault(line =>
             line.Level >= ConsulLogLevel.Warning
             && !line.Text.Contains("WAN", StringComparison.Ordinal)
-            && Regex.IsMatch(line.Text, Pattern, RegexOptions.NonBacktracking | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)
+            && Regex.IsMatch(
+                line.Text,
+                Pattern,
+                RegexOptions.NonBacktracking | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
+            )
         );
 }
 
-/// <summary>The first row that matches decides. A pattern for gossip matches the side that joins, because any client can cause the other line.</summary>
+/// <summary>
+/// The first row that matches decides. A pattern for gossip matches the side that joins, because any client can cause
+/// the other line.
+/// </summary>
 internal static class KnownLines
 {
     public static readonly IReadOnlyList<KnownLine> All =
@@ -54,7 +65,10 @@ internal static class KnownLines
             @"(node-id|raft|serf|server_metadata)\S*: permission denied",
             "1.8.7, 2.1",
             "cannot write to the data folder",
-            Manual("Make the volume writable for the user of the Pod. Some kinds of volumes, such as hostPath and NFS, ignore fsGroup.")
+            Manual(
+                "Make the volume writable for the user of the Pod. "
+                    + "Some kinds of volumes, such as hostPath and NFS, ignore fsGroup."
+            )
         ),
         new(
             CauseKind.EntryPointNeedsRoot,
@@ -78,7 +92,8 @@ internal static class KnownLines
         new(
             CauseKind.DataDamaged,
             "Pods",
-            "Failed to start Raft: .*invalid database|NodeID in .* is invalid|fatal error: fault .*bolt|panic: [^/]*(freelist|page)[^/]* goroutine .*bolt",
+            "Failed to start Raft: .*invalid database|NodeID in .* is invalid|fatal error: fault .*bolt|panic: "
+                + "[^/]*(freelist|page)[^/]* goroutine .*bolt",
             "1.8.7, 1.22, 2.1",
             "cannot start, because files on the volume are damaged",
             static (clues, pods) => Cures.EmptyVolume(clues, pods, "The server needs an empty volume.")
@@ -86,7 +101,8 @@ internal static class KnownLines
         new(
             CauseKind.GossipKeyDiffers,
             "Members",
-            "Failed to join .*(No installed keys could decrypt|encryption is not configured|remote state is not encrypted)",
+            "Failed to join .*(No installed keys could decrypt|encryption is not configured|remote "
+                + "state is not encrypted)",
             "1.8.7, 2.1",
             "cannot join, because the gossip key differs from that of the other servers",
             Cures.OtherKeyring
@@ -112,7 +128,8 @@ internal static class KnownLines
             "1.8.7, 2.1",
             "cannot verify the certificate of another server",
             Manual(
-                "All servers need a certificate for server.<datacenter>.consul from a CA that all of them trust. Correct the Secrets, then restart the server."
+                "All servers need a certificate for server.<datacenter>.consul from a CA that all of them "
+                    + "trust. Correct the Secrets, then restart the server."
             )
         )
         {
@@ -124,7 +141,11 @@ internal static class KnownLines
             @"\(LAN\) couldn't join.*Failed to (resolve|join)",
             "1.8.7, 2.1",
             "cannot reach the address in 'retry_join'",
-            static (clues, _) => ("Check 'retry_join', DNS, and the gossip port between the servers, for TCP and UDP.", Cures.Connect(clues))
+            static (clues, _) =>
+                (
+                    "Check 'retry_join', DNS, and the gossip port between the servers, for TCP and UDP.",
+                    Cures.Connect(clues)
+                )
         )
         {
             CanPass = true,

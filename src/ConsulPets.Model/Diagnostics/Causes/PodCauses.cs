@@ -2,7 +2,9 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Diagnostics;
 
-/// <summary>Causes that Kubernetes reports: why it does not create, schedule, or start a Pod, and why a container ends.</summary>
+/// <summary>
+/// Causes that Kubernetes reports: why it does not create, schedule, or start a Pod, and why a container ends.
+/// </summary>
 internal static partial class PodCauses
 {
     public static readonly TimeSpan LongestKill = TimeSpan.FromHours(1);
@@ -12,7 +14,9 @@ internal static partial class PodCauses
     // A claim gets its volume within this time. To attach and mount it can take a minute.
     private static readonly TimeSpan LongestSetup = TimeSpan.FromSeconds(20);
 
-    /// <summary>Without the permission to list nodes, the Pod shows it: its containers are still ready, but it is not.</summary>
+    /// <summary>
+    /// Without the permission to list nodes, the Pod shows it: its containers are still ready, but it is not.
+    /// </summary>
     public static Cause? NodeNotReady(Clues clues) =>
         clues.Set.Pods.FirstOrDefault(pod =>
             clues.Evidence.Nodes.FirstOrDefault(node => node.Name == pod.Node) is { } node
@@ -22,25 +26,41 @@ internal static partial class PodCauses
                     && clues.WarningOf(pod.Name, static one => one.Reason == "NodeNotReady") is not null
         )
             is { } lost
-            ? new(CauseKind.NodeNotReady, "Pods", $"{lost.Name} runs on the node {lost.Node}, which is not ready.", [lost.Name])
+            ? new(
+                CauseKind.NodeNotReady,
+                "Pods",
+                $"{lost.Name} runs on the node {lost.Node}, which is not ready.",
+                [lost.Name]
+            )
             {
                 Remedy =
-                    "Kubernetes replaces the Pod only if the node returns, is deleted, or has the taint "
-                    + "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute. Before you delete or taint the node, make sure that its machine is off.",
+                    "Kubernetes replaces the Pod only if the node returns, is deleted, "
+                    + "or has the taint node.kubernetes.io/out-of-service=nodeshutdown:NoExecute. "
+                    + "Before you delete or taint the node, make sure that its machine is off.",
                 Fix = new Suggestion.Show($"kubectl describe node {lost.Node}", IsClusterWide: true),
             }
             : null;
 
     public static Cause? Rejected(Clues clues) =>
-        clues.Set.Pods.Count < clues.Workload.Replicas && clues.WarningOf(clues.Workload.Name, static one => one.Reason == "FailedCreate") is { } rejection
-            ? new(CauseKind.PodRejected, "Pods", $"Kubernetes rejects the Pod: {Phrases.Sentence(rejection.Message.Split(" error: ", 2)[^1])}", [])
+        clues.Set.Pods.Count < clues.Workload.Replicas
+        && clues.WarningOf(clues.Workload.Name, static one => one.Reason == "FailedCreate") is { } rejection
+            ? new(
+                CauseKind.PodRejected,
+                "Pods",
+                $"Kubernetes rejects the Pod: {Phrases.Sentence(rejection.Message.Split(" error: ", 2)[^1])}",
+                []
+            )
             {
                 // An update needs a leader.
                 Remedy =
-                    clues.Workload is { IsOurs: true, Tool: null } && (clues.Set.Pods.Count == 0 || BootstrapRules.HasNothingToLose(clues.Set))
-                        ? "Change the quota or the policy, or run New-ConsulPetSet again with other values, such as -Resources."
+                    clues.Workload is { IsOurs: true, Tool: null }
+                    && (clues.Set.Pods.Count == 0 || BootstrapRules.HasNothingToLose(clues.Set))
+                        ? "Change the quota or the policy, or run New-ConsulPetSet again with other values, "
+                            + "such as -Resources."
                         : "Change the quota, the policy, or the Pod template.",
-                Fix = new Suggestion.Show($"kubectl describe {clues.Workload.Kind.ToString().ToLowerInvariant()}/{clues.Workload.Name}"),
+                Fix = new Suggestion.Show(
+                    $"kubectl describe {clues.Workload.Kind.ToString().ToLowerInvariant()}/{clues.Workload.Name}"
+                ),
             }
             : null;
 
@@ -49,7 +69,10 @@ internal static partial class PodCauses
         // While the scheduler waits for a volume, the Pod shows no reason.
         ObservedPod[] pods =
         [
-            .. clues.Set.Pods.Where(pod => pod is { Node: null, Deleting: false } && (pod.PhaseDetail is null ? WaitsForVolume(pod) : IsLate(clues, pod))),
+            .. clues.Set.Pods.Where(pod =>
+                pod is { Node: null, Deleting: false }
+                && (pod.PhaseDetail is null ? WaitsForVolume(pod) : IsLate(clues, pod))
+            ),
         ];
         if (pods is not [var pod, ..])
         {
@@ -60,8 +83,17 @@ internal static partial class PodCauses
         string reason = LogEnd.Quote(detail.Split(" preemption:")[0].TrimEnd(','));
         if (VolumeConflict().IsMatch(detail) && !NodeCanReturn().IsMatch(detail))
         {
-            (string remedy, Suggestion? fix) = Cures.EmptyVolume(clues, [pod], "If that node or zone does not return, the server needs a new volume.");
-            return new(CauseKind.VolumeOnOtherNode, "Pods", $"The volume of {pod.Name} is bound to a node or zone that is not available: {reason}", [pod.Name])
+            (string remedy, Suggestion? fix) = Cures.EmptyVolume(
+                clues,
+                [pod],
+                "If that node or zone does not return, the server needs a new volume."
+            );
+            return new(
+                CauseKind.VolumeOnOtherNode,
+                "Pods",
+                $"The volume of {pod.Name} is bound to a node or zone that is not available: {reason}",
+                [pod.Name]
+            )
             {
                 Remedy = remedy,
                 Fix = fix,
@@ -70,14 +102,24 @@ internal static partial class PodCauses
         }
 
         // A claim can wait for its Pod to get a node, and then it is not the reason.
-        ObservedWarning? claim = clues.EventOf(pod.DataClaim) is { Reason: not ("WaitForFirstConsumer" or "WaitForPodScheduled") } found ? found : null;
-        string volume = claim is null ? string.Empty : $" The claim {claim.Subject} has no volume: {LogEnd.Quote(claim.Message)}";
-        string bound = VolumeConflict().IsMatch(detail) ? " If the node of its volume is gone, Reset-ConsulPet gives the server a new volume." : string.Empty;
-        string state = pod.PhaseDetail is null ? $"Kubernetes has not scheduled {Clues.List(pods)}." : $"No node accepts {Clues.List(pods)}: {reason}";
+        ObservedWarning? claim = clues.EventOf(pod.DataClaim)
+            is { Reason: not ("WaitForFirstConsumer" or "WaitForPodScheduled") } found
+            ? found
+            : null;
+        string volume = claim is null
+            ? string.Empty
+            : $" The claim {claim.Subject} has no volume: {LogEnd.Quote(claim.Message)}";
+        string bound = VolumeConflict().IsMatch(detail)
+            ? " If the node of its volume is gone, Reset-ConsulPet gives the server a new volume."
+            : string.Empty;
+        string state = pod.PhaseDetail is null
+            ? $"Kubernetes has not scheduled {Clues.List(pods)}."
+            : $"No node accepts {Clues.List(pods)}: {reason}";
         return new(CauseKind.Unschedulable, "Pods", state + volume, Clues.Names(pods))
         {
             Remedy = claim is null
-                ? $"Add or uncordon a node that fits, or change the requests and the scheduling rules of the servers.{bound}"
+                ? "Add or uncordon a node that fits, or change the requests and the scheduling rules "
+                    + $"of the servers.{bound}"
                 : "Check the StorageClass and its driver.",
             Fix = claim is null
                 ? new Suggestion.Show($"kubectl get nodes --show-labels", IsClusterWide: true)
@@ -86,25 +128,35 @@ internal static partial class PodCauses
         };
 
         bool WaitsForVolume(ObservedPod one) =>
-            clues.IsOld(one.Created) && clues.Set.Claims.Any(claim => one.Claims.Contains(claim.Name) && claim.Phase == "Pending");
+            clues.IsOld(one.Created)
+            && clues.Set.Claims.Any(claim => one.Claims.Contains(claim.Name) && claim.Phase == "Pending");
     }
 
     public static Cause? Image(Clues clues) =>
         PodChecks.Image(clues.Set) is { Result: CheckResult.Failed } image
-            ? new(CauseKind.ImageMissing, "Image", image.Detail + PullSecret(clues, image.Target[0]) + PullError(clues, image.Target[0]), image.Target)
+            ? new(
+                CauseKind.ImageMissing,
+                "Image",
+                image.Detail + PullSecret(clues, image.Target[0]) + PullError(clues, image.Target[0]),
+                image.Target
+            )
             {
                 Fix = image.Fix,
                 CanFollowChange = true,
             }
             : null;
 
-    /// <summary>An earlier kill of Consul explains no other problem, so it counts only for a set that is stable again.</summary>
+    /// <summary>
+    /// An earlier kill of Consul explains no other problem, so it counts only for a set that is stable again.
+    /// </summary>
     public static Cause? OutOfMemory(Clues clues)
     {
         bool isStable = WaitRules.Judge(WaitCondition.Stable, clues.Set).IsMet;
         (ObservedPod Pod, ObservedContainer Container)[] killed = Containers(clues, (pod, container) =>
             isStable
-                ? container.Name == pod.Container && container.WasKilledAfter(clues.Now - LongestKill) && !HasOtherResourcesSince(pod, container)
+                ? container.Name == pod.Container
+                    && container.WasKilledAfter(clues.Now - LongestKill)
+                    && !HasOtherResourcesSince(pod, container)
                 : container.WasKilledAfter(clues.Now - LongestBackOff)
         );
         if (killed is not [(var pod, var container), ..])
@@ -112,7 +164,10 @@ internal static partial class PodCauses
             return null;
         }
 
-        string[] names = [.. killed.Where(one => one.Container.Name == container.Name).Select(static one => one.Pod.Name)];
+        string[] names =
+        [
+            .. killed.Where(one => one.Container.Name == container.Name).Select(static one => one.Pod.Name),
+        ];
         if (HasOtherResourcesSince(pod, container))
         {
             return new(
@@ -126,7 +181,9 @@ internal static partial class PodCauses
             };
         }
 
-        string limit = container.MemoryLimit is { } bytes ? $"at the memory limit of {Phrases.Memory(bytes)}" : "because the node was out of memory";
+        string limit = container.MemoryLimit is { } bytes
+            ? $"at the memory limit of {Phrases.Memory(bytes)}"
+            : "because the node was out of memory";
         (string remedy, Suggestion? fix) = Cures.MoreMemory(clues, pod, container);
         return new(
             CauseKind.OutOfMemory,
@@ -137,7 +194,11 @@ internal static partial class PodCauses
         {
             Remedy = container.Name == pod.Container ? $"{CapacityChecks.WhatFills} {remedy}".TrimEnd() : remedy,
             Fix = fix,
-            Occurrence = killed.Any(one => one.Pod.IsFailing(one.Container, clues.Set.Taken) && one.Container.Restarts >= 2) ? Occurrence(killed) : null,
+            Occurrence = killed.Any(one =>
+                one.Pod.IsFailing(one.Container, clues.Set.Taken) && one.Container.Restarts >= 2
+            )
+                ? Occurrence(killed)
+                : null,
             CanFollowChange = !isStable && fix is not null,
         };
     }
@@ -153,16 +214,24 @@ internal static partial class PodCauses
         }
 
         int code = container.End!.Code;
-        string[] names = [.. failing.Where(one => one.Container.Name == container.Name && one.Container.End!.Code == code).Select(static one => one.Pod.Name)];
+        string[] names =
+        [
+            .. failing
+                .Where(one => one.Container.Name == container.Name && one.Container.End!.Code == code)
+                .Select(static one => one.Pod.Name),
+        ];
         IReadOnlyList<LogLine> lines = clues.LogOf(pod, container.Name).Lines;
         ObservedWarning? probe = clues.WarningOf(pod.Name, static one =>
             one.Reason == "Unhealthy" && !one.Message.StartsWith("Readiness", StringComparison.Ordinal)
         );
         bool isProbed =
-            probe is not null && code is 0 or 1 or 137 or 143 && !lines.Any(static line => line.Text.Contains("Error starting", StringComparison.Ordinal));
+            probe is not null
+            && code is 0 or 1 or 137 or 143
+            && !lines.Any(static line => line.Text.Contains("Error starting", StringComparison.Ordinal));
         string reason =
             isProbed ? $" Kubernetes stops the container because a probe fails: {LogEnd.Quote(probe!.Message)}"
-            : (lines.LastOrDefault(static line => line.Level == ConsulLogLevel.Error) ?? lines.LastOrDefault()) is { } last
+            : (lines.LastOrDefault(static line => line.Level == ConsulLogLevel.Error) ?? lines.LastOrDefault())
+                is { } last
                 ? $" Its last error is: {LogEnd.Quote(last.Text)}"
             : container.End.Message is { } message ? $" {LogEnd.Quote(message)}"
             : string.Empty;
@@ -179,8 +248,10 @@ internal static partial class PodCauses
         return new(CauseKind.Crash, "Pods", $"{Subject(pod, container, names)} {what}", names)
         {
             Remedy = signal is null
-                ? "Correct the error in the Pod template or in the files that the Pod mounts. Kubernetes starts the container again within five minutes."
-                : "Kubernetes starts the container again within five minutes. If this repeats, find out which process on the node sends the signal.",
+                ? "Correct the error in the Pod template or in the files that the Pod mounts. "
+                    + "Kubernetes starts the container again within five minutes."
+                : "Kubernetes starts the container again within five minutes. "
+                    + "If this repeats, find out which process on the node sends the signal.",
             Fix = PodChecks.Logs(clues.Workload, pod, container.Name),
 
             // Other containers often wait for something by exiting.
@@ -190,19 +261,36 @@ internal static partial class PodCauses
         };
     }
 
-    /// <summary>Finds Pods that have a node, and wait for a volume, a Secret, an address, or an init container.</summary>
+    /// <summary>
+    /// Finds Pods that have a node, and wait for a volume, a Secret, an address, or an init container.
+    /// </summary>
     public static Cause? CannotStart(Clues clues)
     {
-        foreach (ObservedPod pod in clues.Set.Pods.Where(pod => pod is { Node: not null, Running: false, Deleting: false, Restarts: 0 } && IsLate(clues, pod)))
+        foreach (
+            ObservedPod pod in clues.Set.Pods.Where(pod =>
+                pod is { Node: not null, Running: false, Deleting: false, Restarts: 0 } && IsLate(clues, pod)
+            )
+        )
         {
-            ObservedContainer? init = pod.Containers.FirstOrDefault(static container => container is { Running: true, Ready: false });
+            ObservedContainer? init = pod.Containers.FirstOrDefault(static container =>
+                container is { Running: true, Ready: false }
+            );
             string? reason =
-                init is not null && clues.IsOld(pod.Created) ? $"{pod.Problem?.Message} {clues.LogOf(pod, init.Name).Lines.LastOrDefault()?.Text}".Trim()
+                init is not null && clues.IsOld(pod.Created)
+                    ? $"{pod.Problem?.Message} {clues.LogOf(pod, init.Name).Lines.LastOrDefault()?.Text}".Trim()
                 : pod.Phase == "Failed" ? pod.Problem?.Message
-                : pod.PhaseDetail ?? clues.WarningOf(pod.Name, one => one.Reason != "FailedScheduling" && clues.IsOld(pod.Created))?.Message;
+                : pod.PhaseDetail
+                    ?? clues
+                        .WarningOf(pod.Name, one => one.Reason != "FailedScheduling" && clues.IsOld(pod.Created))
+                        ?.Message;
             if (reason is not null)
             {
-                return new(CauseKind.PodCannotStart, "Pods", $"{pod.Name} cannot start: {LogEnd.Quote(reason)}", [pod.Name])
+                return new(
+                    CauseKind.PodCannotStart,
+                    "Pods",
+                    $"{pod.Name} cannot start: {LogEnd.Quote(reason)}",
+                    [pod.Name]
+                )
                 {
                     Remedy = "Fix the reported problem.",
                     Fix = new Suggestion.Show($"kubectl describe pod {pod.Name}"),
@@ -217,7 +305,8 @@ internal static partial class PodCauses
 
     /// <summary>Finds Pods that are not ready, although their servers are healthy.</summary>
     public static Cause? Probe(Clues clues) =>
-        clues.Set.Consul is { Health: not null } && clues.Troubled.Where(pod => !clues.IsUnhealthy(pod)).ToArray() is [var pod, ..] pods
+        clues.Set.Consul is { Health: not null }
+        && clues.Troubled.Where(pod => !clues.IsUnhealthy(pod)).ToArray() is [var pod, ..] pods
             ? new(
                 CauseKind.ProbeFails,
                 "Pods",
@@ -233,33 +322,47 @@ internal static partial class PodCauses
             }
             : null;
 
-    /// <summary>Returns whether a Pod has had the time to get its volumes. A conflict with a volume that exists does not pass.</summary>
+    /// <summary>
+    /// Returns whether a Pod has had the time to get its volumes. A conflict with a volume that exists does not pass.
+    /// </summary>
     public static bool IsLate(Clues clues, ObservedPod pod) =>
         clues.Set.Taken - pod.Created >= LongestSetup || VolumeConflict().IsMatch(pod.PhaseDetail ?? string.Empty);
 
     // A Pod that is changed while it runs still shows the kill at its previous limit.
-    private static bool HasOtherResourcesSince(ObservedPod pod, ObservedContainer container) => pod.ResourcesChanged >= container.End?.Finished;
+    private static bool HasOtherResourcesSince(ObservedPod pod, ObservedContainer container) =>
+        pod.ResourcesChanged >= container.End?.Finished;
 
-    private static string Reason(ObservedWarning? warning) => warning is null ? string.Empty : $" Kubernetes reports: {LogEnd.Quote(warning.Message)}";
+    private static string Reason(ObservedWarning? warning) =>
+        warning is null ? string.Empty : $" Kubernetes reports: {LogEnd.Quote(warning.Message)}";
 
-    // The kubelet reports: Unable to retrieve some image pull secrets (a, b); attempting to pull the image may not succeed.
+    // The kubelet reports: Unable to retrieve some image pull secrets (a, b); attempting to pull the image may not
+    // succeed.
     private static string? PullSecret(Clues clues, string pod) =>
-        clues.Evidence.Warnings.FirstOrDefault(one => one.Subject == pod && one.Reason == "FailedToRetrieveImagePullSecret")?.Message.Split('(', ')')
+        clues
+            .Evidence.Warnings.FirstOrDefault(one =>
+                one.Subject == pod && one.Reason == "FailedToRetrieveImagePullSecret"
+            )
+            ?.Message.Split('(', ')')
             is [_, var names, ..]
             ? $" The node has reported that the pull Secret '{names}' does not exist in this namespace."
             : null;
 
-    // Each layer of the runtime repeats the image before it adds its reason: Failed to pull image "a": failed to resolve reference "a": not found.
+    // Each layer of the runtime repeats the image before it adds its reason: Failed to pull image "a": failed to
+    // resolve reference "a": not found.
     private static string PullError(Clues clues, string pod)
     {
-        ObservedWarning? warning = clues.WarningOf(pod, static one => one.Message.StartsWith("Failed to pull", StringComparison.Ordinal));
+        ObservedWarning? warning = clues.WarningOf(pod, static one =>
+            one.Message.StartsWith("Failed to pull", StringComparison.Ordinal)
+        );
         if (warning?.Message.Split('"') is not [_, var image, ..])
         {
             return Reason(warning);
         }
 
         string[] parts = warning.Message.Split(": ");
-        IEnumerable<string> reasons = parts[..^1].Where(part => !part.TrimEnd('"').EndsWith(image, StringComparison.Ordinal)).Append(parts[^1]);
+        IEnumerable<string> reasons = parts[..^1]
+            .Where(part => !part.TrimEnd('"').EndsWith(image, StringComparison.Ordinal))
+            .Append(parts[^1]);
         return Reason(warning with { Message = string.Join(": ", reasons) });
     }
 
@@ -268,10 +371,20 @@ internal static partial class PodCauses
             ? Phrases.List(names)
             : $"The {(names.Length == 1 ? "container" : "containers")} '{container.Name}' of {Phrases.List(names)}";
 
-    private static DateTimeOffset Occurrence((ObservedPod Pod, ObservedContainer Container)[] failed) => failed.Max(static one => one.Container.End!.Finished);
+    private static DateTimeOffset Occurrence((ObservedPod Pod, ObservedContainer Container)[] failed) =>
+        failed.Max(static one => one.Container.End!.Finished);
 
-    private static (ObservedPod Pod, ObservedContainer Container)[] Containers(Clues clues, Func<ObservedPod, ObservedContainer, bool> filter) =>
-        [.. from pod in clues.Set.Pods where !pod.Deleting from container in pod.Containers where filter(pod, container) select (pod, container)];
+    private static (ObservedPod Pod, ObservedContainer Container)[] Containers(
+        Clues clues,
+        Func<ObservedPod, ObservedContainer, bool> filter
+    ) =>
+        [
+            .. from pod in clues.Set.Pods
+            where !pod.Deleting
+            from container in pod.Containers
+            where filter(pod, container)
+            select (pod, container),
+        ];
 
     [GeneratedRegex("volume node affinity conflict|PersistentVolume's node affinity", RegexOptions.CultureInvariant)]
     private static partial Regex VolumeConflict();

@@ -6,10 +6,17 @@ namespace ConsulPets.Diagnostics;
 internal static class Progress
 {
     /// <summary>Returns the latest advance, in a sentence. Null if there is none.</summary>
-    /// <param name="byConsul">Whether elections and Autopilot's reports count. They also go on in a set that never recovers.</param>
+    /// <param name="byConsul">
+    /// Whether elections and Autopilot's reports count. They also go on in a set that never recovers.
+    /// </param>
     public static string? Of(PetSetObservation set, bool byConsul = true)
     {
-        if (set.Pods.FirstOrDefault(pod => pod.Deleting && !(set.Taken - pod.DeletionDue >= LeaderDiagnosis.LongestElection)) is { } stopping)
+        if (
+            set.Pods.FirstOrDefault(pod =>
+                pod.Deleting && !(set.Taken - pod.DeletionDue >= LeaderDiagnosis.LongestElection)
+            ) is
+            { } stopping
+        )
         {
             return $"{stopping.Name} is stopping.";
         }
@@ -25,7 +32,10 @@ internal static class Progress
             return "The specification has just changed.";
         }
 
-        bool isElecting = set.Consul is { HasLeader: false } && !LeaderDiagnosis.HasLasted(set) && LeaderDiagnosis.Of(set)?.Loss is null or LeaderLoss.Election;
+        bool isElecting =
+            set.Consul is { HasLeader: false }
+            && !LeaderDiagnosis.HasLasted(set)
+            && LeaderDiagnosis.Of(set)?.Loss is null or LeaderLoss.Election;
         return byConsul && isElecting ? "The servers had a leader less than a minute ago." : null;
     }
 
@@ -51,7 +61,10 @@ internal static class Progress
             if (byConsul)
             {
                 yield return (pod.Ready ? pod.ReadyChanged : null, $"{pod.Name} became ready");
-                yield return (matcher.Health(matcher.IdOf(pod)) is { Healthy: true } health ? health.StableSince : null, $"{pod.Name} became healthy");
+                yield return (
+                    matcher.Health(matcher.IdOf(pod)) is { Healthy: true } health ? health.StableSince : null,
+                    $"{pod.Name} became healthy"
+                );
             }
         }
     }

@@ -4,7 +4,10 @@ namespace ConsulPets.Diagnostics;
 
 internal static class BackupChecks
 {
-    /// <summary>Checks whether the last backup succeeded. A set works without backups, so only a user who asked for a destination gets a failure.</summary>
+    /// <summary>
+    /// Checks whether the last backup succeeded. A set works without backups, so only a user who asked for a
+    /// destination gets a failure.
+    /// </summary>
     public static CheckVerdict Backups(CheckSubject subject)
     {
         if (subject.Surroundings.Backups is { Failure: { } failure })
@@ -32,7 +35,12 @@ internal static class BackupChecks
     }
 
     // The obstacle can be gone before the next run, so it only warns.
-    private static CheckVerdict WithObstacle(CheckSubject subject, BackupObstacle obstacle, CheckVerdict lastRun, string newest)
+    private static CheckVerdict WithObstacle(
+        CheckSubject subject,
+        BackupObstacle obstacle,
+        CheckVerdict lastRun,
+        string newest
+    )
     {
         string cure = obstacle.CanFit
             ? "Schedule the backups again, so that their Pod fits."
@@ -48,12 +56,14 @@ internal static class BackupChecks
     private static CheckVerdict WithVaultWarning(CheckSubject subject, ObservedBackups backups, CheckVerdict lastRun)
     {
         string cure = backups.Controller is { } controller
-            ? $"{controller} applies the CronJob, so pause that controller, run Enable-ConsulBackup, and commit the new CronJob to Git."
+            ? $"{controller} applies the CronJob, so pause that controller, run Enable-ConsulBackup, "
+                + "and commit the new CronJob to Git."
             : "Update the CronJob.";
         return new(
             lastRun.Result == CheckResult.Failed ? CheckResult.Failed : CheckResult.Warning,
-            $"The CronJob '{backups.CronJob}' is from an earlier version of ConsulPets. Each run can replace the signing certificate "
-                + $"of the service mesh in Vault, so that new certificates are rejected. {cure} Then follow docs/runbooks/vault-ca.md. {lastRun.Detail}",
+            $"The CronJob '{backups.CronJob}' is from an earlier version of ConsulPets. "
+                + "Each run can replace the signing certificate of the service mesh in Vault, so that new "
+                + $"certificates are rejected. {cure} Then follow docs/runbooks/vault-ca.md. {lastRun.Detail}",
             backups.Controller is null ? new Suggestion.Configure($"Enable-ConsulBackup {subject.Name}") : null,
             []
         );
@@ -72,7 +82,9 @@ internal static class BackupChecks
         if (backups.LacksResult(subject.Observation.Taken))
         {
             // Kubernetes deletes the Pod of a run that exceeds its deadline.
-            return backups is { Schedule.Destination: not null, IsRunning: false } && !(backups.LastSuccess >= backups.LastRun)
+            return
+                backups is { Schedule.Destination: not null, IsRunning: false }
+                && !(backups.LastSuccess >= backups.LastRun)
                 ? new(CheckResult.Failed, $"The last backup did not finish, or was not uploaded. {newest}", fix, [])
                 : CheckVerdict.Warning($"The result of the last backup is missing. {newest}", fix);
         }
@@ -84,6 +96,9 @@ internal static class BackupChecks
 
         return ImageReference.AreSame(backups.Image, subject.Workload.Image)
             ? CheckVerdict.Passed(newest)
-            : CheckVerdict.Warning($"The backups are tested with {backups.Image}, but the servers use {subject.Workload.Image}.", fix);
+            : CheckVerdict.Warning(
+                $"The backups are tested with {backups.Image}, but the servers use {subject.Workload.Image}.",
+                fix
+            );
     }
 }

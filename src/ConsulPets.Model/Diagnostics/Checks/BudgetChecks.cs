@@ -25,12 +25,17 @@ internal static class BudgetChecks
         string[] names = [.. budgets.Select(static budget => budget.Name)];
         return budgets.Length switch
         {
-            0 => CheckVerdict.Warning("There is no disruption budget, so a drain can stop several servers at once.", ForCluster(subject) ?? Creation(subject)),
+            0 => CheckVerdict.Warning(
+                "There is no disruption budget, so a drain can stop several servers at once.",
+                ForCluster(subject) ?? Creation(subject)
+            ),
 
             // kubernetes, pkg/registry/core/pod/storage/eviction.go
             > 1 => CheckVerdict.Failed(
                 $"{Phrases.List(names)} select the same Pods, so Kubernetes rejects every eviction.",
-                new Suggestion.Configure($"kubectl delete poddisruptionbudget{names.Except([Kept(budgets, subject)]).Select(Word)}"),
+                new Suggestion.Configure(
+                    $"kubectl delete poddisruptionbudget{names.Except([Kept(budgets, subject)]).Select(Word)}"
+                ),
                 names
             ),
             _ => OfNeighbors(subject, budgets[0]) ?? Allowance(subject, budgets[0]),
@@ -44,12 +49,16 @@ internal static class BudgetChecks
         ObservedWorkload workload = subject.Workload;
         if (!subject.Surroundings.BudgetsAreBeta)
         {
-            return new Suggestion.Configure($"kubectl create poddisruptionbudget {workload.Name} --max-unavailable=1 --selector={workload.Selector}");
+            return new Suggestion.Configure(
+                $"kubectl create poddisruptionbudget {workload.Name} --max-unavailable=1 --selector={workload.Selector}"
+            );
         }
 
         string labels = string.Join(
             ',',
-            workload.TemplateLabels.OrderBy(static label => label.Key, StringComparer.Ordinal).Select(static label => $"\"{label.Key}\":\"{label.Value}\"")
+            workload
+                .TemplateLabels.OrderBy(static label => label.Key, StringComparer.Ordinal)
+                .Select(static label => $"\"{label.Key}\":\"{label.Value}\"")
         );
         string budget =
             "{\"apiVersion\":\"policy/v1beta1\",\"kind\":\"PodDisruptionBudget\",\"metadata\":{\"name\":\""
@@ -71,7 +80,8 @@ internal static class BudgetChecks
         }
 
         var fix = new Suggestion.Configure(
-            $"kubectl patch poddisruptionbudget {budget.Name} --type=merge --patch '{{\"spec\":{{\"maxUnavailable\":1,\"minAvailable\":null}}}}'"
+            $"kubectl patch poddisruptionbudget {budget.Name} --type=merge --patch "
+                + $"'{{\"spec\":{{\"maxUnavailable\":1,\"minAvailable\":null}}}}'"
         );
 
         // Each eviction can hit a voter. A budget must allow at least one.
@@ -79,14 +89,24 @@ internal static class BudgetChecks
         int tolerance = new RaftQuorum(voters, voters).Tolerance;
         return allowed switch
         {
-            null => CheckVerdict.Unknown($"The disruption budget '{budget.Name}' specifies neither a number nor a percentage of Pods."),
-            <= 0 => CheckVerdict.Warning($"The disruption budget '{budget.Name}' allows no eviction, so a drain never ends.", fix, budget.Name),
-            _ when allowed > tolerance => CheckVerdict.Warning(
-                $"The disruption budget '{budget.Name}' allows {allowed} evictions at a time, but Consul tolerates the loss of only {tolerance}.",
+            null => CheckVerdict.Unknown(
+                $"The disruption budget '{budget.Name}' specifies neither a number nor a percentage of Pods."
+            ),
+            <= 0 => CheckVerdict.Warning(
+                $"The disruption budget '{budget.Name}' allows no eviction, so a drain never ends.",
                 fix,
                 budget.Name
             ),
-            _ => CheckVerdict.Passed($"The disruption budget '{budget.Name}' allows {Phrases.Count(allowed.Value, "eviction")} at a time. {Drain(subject)}"),
+            _ when allowed > tolerance => CheckVerdict.Warning(
+                $"The disruption budget '{budget.Name}' allows {allowed} evictions at a time, "
+                    + $"but Consul tolerates the loss of only {tolerance}.",
+                fix,
+                budget.Name
+            ),
+            _ => CheckVerdict.Passed(
+                $"The disruption budget '{budget.Name}' allows {Phrases.Count(allowed.Value, "eviction")} at a "
+                    + $"time. {Drain(subject)}"
+            ),
         };
     }
 
@@ -95,8 +115,13 @@ internal static class BudgetChecks
     {
         if (subject.Observation.SetsInNamespace.FirstOrDefault(static set => !set.IsReadyWhenVoting) is { } set)
         {
-            return "Before each drain, wait until all servers vote, because the budget counts a Pod that is ready before its server votes."
-                + (set.StartsInOrder ? null : $" To change that, run: {new Suggestion.Change($" -ReadyWhenVoting").Text(set)}");
+            return "Before each drain, wait until all servers vote, because the budget counts a Pod that is ready "
+                + "before its server votes."
+                + (
+                    set.StartsInOrder
+                        ? null
+                        : $" To change that, run: {new Suggestion.Change($" -ReadyWhenVoting").Text(set)}"
+                );
         }
 
         if (UpdateChecks.Outdated(subject.Observation).Count > 0)
@@ -108,7 +133,8 @@ internal static class BudgetChecks
         {
             ProbeAccess.Denied => $"Before each drain, wait until all servers vote. {MissingToken}",
             ProbeAccess.Unknown =>
-                "Whether a drain can lose quorum is unknown, because this account cannot check that the readiness probe has the token it needs.",
+                "Whether a drain can lose quorum is unknown, because this account cannot check that the "
+                    + "readiness probe has the token it needs.",
             _ => "A drain is safe: a Pod is ready only when its server votes.",
         };
     }
@@ -121,7 +147,12 @@ internal static class BudgetChecks
     // Percentages are rounded up in both fields (Kubernetes documentation, "Specifying a Disruption Budget").
     private static int? Amount(string text, int size) =>
         text.EndsWith('%')
-            ? int.TryParse(text.AsSpan(0, text.Length - 1), NumberStyles.None, CultureInfo.InvariantCulture, out int percent)
+            ? int.TryParse(
+                text.AsSpan(0, text.Length - 1),
+                NumberStyles.None,
+                CultureInfo.InvariantCulture,
+                out int percent
+            )
                 ? ((size * percent) + 99) / 100
                 : null
             : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
@@ -137,14 +168,16 @@ internal static class BudgetChecks
             .First()
             .Name;
 
-    private static bool Protects(ObservedBudget budget, ObservedNeighbor neighbor) => budget.Selector!.Fits(neighbor.Workload.TemplateLabels);
+    private static bool Protects(ObservedBudget budget, ObservedNeighbor neighbor) =>
+        budget.Selector!.Fits(neighbor.Workload.TemplateLabels);
 
     // With a budget for each set, a drain can stop a server of each at the same time.
     private static CheckVerdict? OfNeighbors(CheckSubject subject, ObservedBudget budget) =>
         subject.Observation.SetsInNamespace.All(set => budget.Selector!.Fits(set.TemplateLabels))
             ? null
             : CheckVerdict.Warning(
-                $"'{budget.Name}' does not protect the other servers of the Consul cluster, so a drain can stop a server of each set at the same time.",
+                $"'{budget.Name}' does not protect the other servers of the Consul cluster, "
+                    + "so a drain can stop a server of each set at the same time.",
                 ForCluster(subject),
                 budget.Name
             );
@@ -155,14 +188,18 @@ internal static class BudgetChecks
         if (
             sets.Count == 1
             || subject.Surroundings.BudgetsAreBeta
-            || LabelSelector.ForAll([.. sets.Select(static set => set.SelectedLabels)]) is not { Requirements: [var distinct] } all
+            || LabelSelector.ForAll([.. sets.Select(static set => set.SelectedLabels)])
+                is not { Requirements: [var distinct] } all
         )
         {
             return null;
         }
 
         string selector =
-            string.Concat(all.Labels.Select(static label => $"{label.Key}={label.Value},")) + $"{distinct.Key} in ({string.Join(',', distinct.Values)})";
-        return new($"kubectl create poddisruptionbudget {sets[0].Name}-cluster --max-unavailable=1 --selector={selector}");
+            string.Concat(all.Labels.Select(static label => $"{label.Key}={label.Value},"))
+            + $"{distinct.Key} in ({string.Join(',', distinct.Values)})";
+        return new(
+            $"kubectl create poddisruptionbudget {sets[0].Name}-cluster --max-unavailable=1 --selector={selector}"
+        );
     }
 }

@@ -12,7 +12,14 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     public ServerMatcher Matcher { get; } = new(observation);
 
     /// <summary>Lets a check apply a rule for a cause, also if another cause comes first.</summary>
-    public Clues Clues { get; } = new(observation, surroundings.Evidence with { Nodes = surroundings.Nodes.Value ?? surroundings.Evidence.Nodes });
+    public Clues Clues { get; } =
+        new(
+            observation,
+            surroundings.Evidence with
+            {
+                Nodes = surroundings.Nodes.Value ?? surroundings.Evidence.Nodes,
+            }
+        );
 
     public IReadOnlyList<StalePet> Stale { get; } = StaleRules.Find(observation);
 
@@ -28,10 +35,14 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
 
     public string KubectlName => $"{(Workload.Kind == PetSetKind.StatefulSet ? "statefulset" : "daemonset")}/{Name}";
 
-    /// <summary>Whether a Pod cannot start without help. Then other commands than the one for this Pod do not help.</summary>
+    /// <summary>
+    /// Whether a Pod cannot start without help. Then other commands than the one for this Pod do not help.
+    /// </summary>
     public bool HasFailedPod => PodChecks.Failed(this).Count > 0;
 
-    /// <summary>Returns whether a server runs alone. The check 'Members' then suggests the command, and a restart does not help.</summary>
+    /// <summary>
+    /// Returns whether a server runs alone. The check 'Members' then suggests the command, and a restart does not help.
+    /// </summary>
     public bool IsAlone(ObservedPod pod) => Alone.Any(server => server.Pod == pod.Name);
 
     public bool IsStarting(ObservedPod pod) => Observation.Taken - pod.Started < PetSetHealth.LongestStart;
@@ -42,7 +53,8 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     public Suggestion? Wait()
     {
         WaitCondition condition = PetSetHealth.IsUpdating(Observation) ? WaitCondition.Updated : WaitCondition.Stable;
-        return HasFailedPod || LeaderDiagnosis.HasLasted(Observation) || (condition == WaitCondition.Updated && IsPaused)
+        return
+            HasFailedPod || LeaderDiagnosis.HasLasted(Observation) || (condition == WaitCondition.Updated && IsPaused)
             ? null
             : new Suggestion.Wait(condition);
     }
@@ -55,7 +67,8 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
             return null;
         }
 
-        bool needsRestart = (pod.Ready || PetSetHealth.LacksOnlyVote(Observation, pod)) && !IsStarting(pod) && !HasFailedPod;
+        bool needsRestart =
+            (pod.Ready || PetSetHealth.LacksOnlyVote(Observation, pod)) && !IsStarting(pod) && !HasFailedPod;
         if (!needsRestart)
         {
             return Wait();
@@ -66,7 +79,9 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
             : null;
     }
 
-    /// <summary>Returns the command that scales the pet set up again. Without a recorded size, it needs the number of volumes.</summary>
+    /// <summary>
+    /// Returns the command that scales the pet set up again. Without a recorded size, it needs the number of volumes.
+    /// </summary>
     public Suggestion Resume()
     {
         int volumes = Observation.Claims.Select(static claim => claim.Ordinal).OfType<int>().Distinct().Count();
@@ -81,12 +96,15 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
                 $"{Phrases.Sentence(failure.Message)} {Phrases.Sentence(failure.RecommendedAction)}",
                 RetryWithToken
             ),
-            _ when failure.IsDenied => CheckVerdict.Skipped($"Cannot read {what}. {Phrases.Sentence(failure.RecommendedAction)}"),
+            _ when failure.IsDenied => CheckVerdict.Skipped(
+                $"Cannot read {what}. {Phrases.Sentence(failure.RecommendedAction)}"
+            ),
             _ => CheckVerdict.Unknown($"Cannot read {what}. {Phrases.Sentence(failure.Message)}", Retry),
         };
 
     /// <summary>
-    /// Returns why a check cannot use Consul's data, or null if it can. The check 'Consul' or 'Leader' reports the cause and the command, so the text is short.
+    /// Returns why a check cannot use Consul's data, or null if it can. The check 'Consul' or 'Leader' reports the
+    /// cause and the command, so the text is short.
     /// </summary>
     public CheckVerdict? ConsulUnknown(bool needsRaft = true) =>
         Observation.Consul switch
@@ -98,26 +116,34 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
             _ => null,
         };
 
-    /// <summary>Returns the result of a check without Consul's data: Skipped if a permission is missing, otherwise Unknown.</summary>
+    /// <summary>
+    /// Returns the result of a check without Consul's data: Skipped if a permission is missing, otherwise Unknown.
+    /// </summary>
     public CheckVerdict NotRead(string detail) =>
-        Observation is { ConsulRefusal.IsDenied: true } or { TokenProblem: null, Consul: { FilteredByAcls: true } or { IsDenied: true } }
+        Observation
+            is { ConsulRefusal.IsDenied: true }
+                or { TokenProblem: null, Consul: { FilteredByAcls: true } or { IsDenied: true } }
             ? CheckVerdict.Skipped(detail)
             : CheckVerdict.Unknown(detail);
 
-    public Suggestion RetryWithToken => new Suggestion.Show($"Test-ConsulPetSet {Name} -Token (Read-Host -AsSecureString)");
+    public Suggestion RetryWithToken =>
+        new Suggestion.Show($"Test-ConsulPetSet {Name} -Token (Read-Host -AsSecureString)");
 
     public Suggestion Retry => new Suggestion.Show($"Test-ConsulPetSet {Name}");
 
     // A restart for an unknown cause is a guess, so the other voters must be a healthy quorum.
     private bool CanSpare(ObservedPod pod) =>
         Observation.Consul is not { Quorum: { Voters: > 1 } quorum, Peers: { } peers } consul
-        || peers.Count(peer => peer.IsVoter && peer.Id != Matcher.IdOf(pod) && consul.IsHealthy(peer.Id)) >= quorum.Required;
+        || peers.Count(peer => peer.IsVoter && peer.Id != Matcher.IdOf(pod) && consul.IsHealthy(peer.Id))
+            >= quorum.Required;
 
     // Kubernetes does not continue the rollout, and no command is at work.
     private bool IsPaused =>
         Workload is { ControllerIsCurrent: true, HasOperation: false }
         && (
             Surroundings.Update.IsOnDelete
-            || UpdateChecks.Outdated(Observation).Any(pod => pod.OrdinalIn(Workload) - Workload.FirstOrdinal < Workload.Partition)
+            || UpdateChecks
+                .Outdated(Observation)
+                .Any(pod => pod.OrdinalIn(Workload) - Workload.FirstOrdinal < Workload.Partition)
         );
 }

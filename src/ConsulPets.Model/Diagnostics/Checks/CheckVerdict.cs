@@ -6,10 +6,15 @@ internal sealed record CheckVerdict(string Result, string Detail, Suggestion? Fi
     /// <summary>Why the command of the check is not suggested. Null if it is, or if the check has none.</summary>
     public string? Withheld { get; init; }
 
-    /// <summary>Whether the check passes with a detail that can explain why an application fails. It then comes before the others that pass.</summary>
+    /// <summary>
+    /// Whether the check passes with a detail that can explain why an application fails. It then comes before the
+    /// others that pass.
+    /// </summary>
     public bool IsNotable { get; init; }
 
-    /// <summary>Whether a warning is less urgent than those that its check usually has. It then comes after the others.</summary>
+    /// <summary>
+    /// Whether a warning is less urgent than those that its check usually has. It then comes after the others.
+    /// </summary>
     public bool IsMinor { get; init; }
 
     public static CheckVerdict Of(Cause cause) => new(CheckResult.Failed, cause.Text, cause.Fix, cause.Servers);
@@ -18,9 +23,12 @@ internal sealed record CheckVerdict(string Result, string Detail, Suggestion? Fi
 
     public static CheckVerdict Skipped(string detail) => new(CheckResult.Skipped, detail, null, []);
 
-    public static CheckVerdict Warning(string detail, Suggestion? fix, params string[] target) => new(CheckResult.Warning, detail, fix, target);
+    public static CheckVerdict Warning(string detail, Suggestion? fix, params string[] target) =>
+        new(CheckResult.Warning, detail, fix, target);
 
-    public static CheckVerdict Failed(string detail, Suggestion? fix, params string[] target) => new(CheckResult.Failed, detail, fix, target);
+    public static CheckVerdict Failed(string detail, Suggestion? fix, params string[] target) =>
+        new(CheckResult.Failed, detail, fix, target);
 
-    public static CheckVerdict Unknown(string detail, Suggestion? fix = null) => new(CheckResult.Unknown, detail, fix, []);
+    public static CheckVerdict Unknown(string detail, Suggestion? fix = null) =>
+        new(CheckResult.Unknown, detail, fix, []);
 }

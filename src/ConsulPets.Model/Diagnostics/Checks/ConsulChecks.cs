@@ -8,27 +8,40 @@ internal static class ConsulChecks
         if (observation.Workload.Replicas == 0)
         {
             return observation.Workload.Kind == PetSetKind.DaemonSet
-                ? CheckVerdict.Failed("No node accepts the Pods.", new Suggestion.Show($"kubectl get nodes --show-labels", IsClusterWide: true))
+                ? CheckVerdict.Failed(
+                    "No node accepts the Pods.",
+                    new Suggestion.Show($"kubectl get nodes --show-labels", IsClusterWide: true)
+                )
                 : CheckVerdict.Failed("The pet set is suspended.", subject.Resume());
         }
 
-        // Unlike other checks, this one is never skipped. Otherwise, a gate would pass although nothing shows that the set has a quorum.
+        // Unlike other checks, this one is never skipped. Otherwise, a gate would pass although nothing shows that the
+        // set has a quorum.
         return observation.Consul switch
         {
-            { FilteredByAcls: true } or { IsDenied: true } when WanChecks.Replication(subject) is { Error: not null } => CheckVerdict.Unknown(
-                "Cannot read Consul's state, because the servers cannot verify the tokens of their primary datacenter."
+            { FilteredByAcls: true } or { IsDenied: true } when WanChecks.Replication(subject) is { Error: not null } =>
+                CheckVerdict.Unknown(
+                    "Cannot read Consul's state, because the servers cannot verify the tokens of "
+                        + "their primary datacenter."
+                ),
+            _ when WithheldToken.Of(observation) is { } withheld => CheckVerdict.Unknown(
+                $"Cannot read Consul's state. {withheld}",
+                subject.RetryWithToken
             ),
-            _ when WithheldToken.Of(observation) is { } withheld => CheckVerdict.Unknown($"Cannot read Consul's state. {withheld}", subject.RetryWithToken),
             null when observation.ConsulRefusal is { } refusal => subject.Unreadable("Consul's state", refusal) with
             {
                 Result = CheckResult.Unknown,
                 Fix = refusal.ErrorId == ErrorId.KubernetesForbidden ? null : subject.RetryWithToken,
             },
-            null => CheckVerdict.Failed($"No server responds: {(observation.ConsulProblem ?? "there are no Pods").TrimEnd('.')}.", Logs(subject)),
-            { FilteredByAcls: true } or { IsDenied: true } when observation.TokenProblem is { } token => CheckVerdict.Unknown(
-                $"{token} Specify a token with -Token. {ConsulPreconditions.NewToken}",
-                subject.RetryWithToken
+            null => CheckVerdict.Failed(
+                $"No server responds: {(observation.ConsulProblem ?? "there are no Pods").TrimEnd('.')}.",
+                Logs(subject)
             ),
+            { FilteredByAcls: true } or { IsDenied: true } when observation.TokenProblem is { } token =>
+                CheckVerdict.Unknown(
+                    $"{token} Specify a token with -Token. {ConsulPreconditions.NewToken}",
+                    subject.RetryWithToken
+                ),
             { FilteredByAcls: true } => CheckVerdict.Unknown(
                 "ACLs hide some results from this token. It needs the permissions node:read and operator:read.",
                 subject.RetryWithToken
@@ -37,13 +50,17 @@ internal static class ConsulChecks
                 "This token cannot read the Raft configuration. It needs the permission operator:read.",
                 subject.RetryWithToken
             ),
-            { HasLeader: true, Peers: null } consul => CheckVerdict.Unknown($"Cannot read the Raft configuration{Reason(consul)}.", subject.Retry),
+            { HasLeader: true, Peers: null } consul => CheckVerdict.Unknown(
+                $"Cannot read the Raft configuration{Reason(consul)}.",
+                subject.Retry
+            ),
             { HasLeader: true, Health: null } consul => CheckVerdict.Unknown(
                 $"Autopilot does not report the health of the servers{Reason(consul)}.",
                 subject.Retry
             ),
             { } consul => CheckVerdict.Passed(
-                $"{consul.AnsweredBy} responds and knows {Phrases.Count(consul.Members.Count(static member => member.IsServer), "server")}."
+                $"{consul.AnsweredBy} responds and knows "
+                    + $"{Phrases.Count(consul.Members.Count(static member => member.IsServer), "server")}."
             ),
         };
     }
@@ -51,10 +68,15 @@ internal static class ConsulChecks
     public static CheckVerdict Leader(CheckSubject subject)
     {
         PetSetObservation observation = subject.Observation;
-        bool isElecting = observation.Consul is not { HasLeader: true } && subject.Diagnosis?.Loss is null or LeaderLoss.Election or LeaderLoss.NotJoined;
+        bool isElecting =
+            observation.Consul is not { HasLeader: true }
+            && subject.Diagnosis?.Loss is null or LeaderLoss.Election or LeaderLoss.NotJoined;
         if (isElecting && CertificateChecks.Expired(subject) is { } expired)
         {
-            return expired with { Detail = $"There is no leader, because the servers do not trust each other. {expired.Detail}" };
+            return expired with
+            {
+                Detail = $"There is no leader, because the servers do not trust each other. {expired.Detail}",
+            };
         }
 
         if (subject.Diagnosis is { } diagnosis)
@@ -75,14 +97,19 @@ internal static class ConsulChecks
 
         if (BootstrapRules.HasNothingToLose(observation))
         {
-            int alive = consul.Members.Count(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive });
+            int alive = consul.Members.Count(static member =>
+                member is { IsServer: true, Status: ConsulMemberStatus.Alive }
+            );
             return CheckVerdict.Failed(
-                $"The first election has not taken place. {alive} of {observation.Workload.Replicas} servers have joined.",
+                "The first election has not taken place. "
+                    + $"{alive} of {observation.Workload.Replicas} servers have joined.",
                 subject.Wait()
             );
         }
 
-        string reason = consul.Quorum is { HasQuorum: false } quorum ? $"Quorum is lost: {quorum.Summary}" : "The servers have not elected a leader yet.";
+        string reason = consul.Quorum is { HasQuorum: false } quorum
+            ? $"Quorum is lost: {quorum.Summary}"
+            : "The servers have not elected a leader yet.";
         return CheckVerdict.Failed($"There is no leader, so Consul cannot accept writes. {reason}", subject.Wait());
     }
 
@@ -90,9 +117,15 @@ internal static class ConsulChecks
     public static CheckVerdict Quorum(CheckSubject subject)
     {
         RaftQuorum? quorum = subject.Observation.Consul?.Quorum;
-        if (subject.Observation.Consul is { HasLeader: false, FilteredByAcls: false } && quorum is { HasQuorum: false, Voters: > 0 })
+        if (
+            subject.Observation.Consul is { HasLeader: false, FilteredByAcls: false }
+            && quorum is { HasQuorum: false, Voters: > 0 }
+        )
         {
-            return CheckVerdict.Failed($"Quorum is lost: {quorum.Summary}", subject.Diagnosis is null ? subject.Wait() : null);
+            return CheckVerdict.Failed(
+                $"Quorum is lost: {quorum.Summary}",
+                subject.Diagnosis is null ? subject.Wait() : null
+            );
         }
 
         if (subject.ConsulUnknown() is { } unknown)
@@ -109,8 +142,12 @@ internal static class ConsulChecks
         {
             > 0 => CheckVerdict.Passed($"{quorum.Summary} {quorum.Tolerance} can fail."),
 
-            // A leader that loses the contact to its majority steps down. Autopilot also counts a server that is only slow as unhealthy.
-            < 0 => CheckVerdict.Failed($"According to Autopilot, {quorum.Summary} There is still a leader, but writes can be slow or fail.", subject.Wait()),
+            // A leader that loses the contact to its majority steps down. Autopilot also counts a server that is only
+            // slow as unhealthy.
+            < 0 => CheckVerdict.Failed(
+                $"According to Autopilot, {quorum.Summary} There is still a leader, but writes can be slow or fail.",
+                subject.Wait()
+            ),
             _ when subject.Observation.ExpectedVotersWithNeighbors <= 2 => CheckVerdict.Warning(
                 $"{quorum.Summary} If one fails, quorum is lost. Use at least 3 servers.",
                 null
@@ -134,11 +171,17 @@ internal static class ConsulChecks
             string[] names = [.. others.Select(static pod => pod.Name)];
             return others.All(subject.IsStarting)
                 ? CheckVerdict.Warning(
-                    $"Not a voter{(others.All(pod => PetSetHealth.IsJoining(subject.Observation, pod)) ? " yet" : null)}: {Phrases.List(names)}.",
+                    "Not a "
+                        + $"voter{(others.All(pod => PetSetHealth.IsJoining(subject.Observation, pod)) ? " yet" : null)}: "
+                        + $"{Phrases.List(names)}.",
                     subject.Wait(),
                     names
                 )
-                : CheckVerdict.Failed($"Not a voter: {Phrases.List(names)}.", subject.Recover(others.First(pod => !subject.IsStarting(pod))), names);
+                : CheckVerdict.Failed(
+                    $"Not a voter: {Phrases.List(names)}.",
+                    subject.Recover(others.First(pod => !subject.IsStarting(pod))),
+                    names
+                );
         }
 
         if (pods.Count < subject.Workload.Replicas)
@@ -148,34 +191,53 @@ internal static class ConsulChecks
 
         ObservedPeer[] unhealthy =
         [
-            .. consul.Peers!.Where(peer => (peer.IsVoter || pods.Any(pod => subject.Matcher.IdOf(pod) == peer.Id)) && !consul.IsHealthy(peer.Id)),
+            .. consul.Peers!.Where(peer =>
+                (peer.IsVoter || pods.Any(pod => subject.Matcher.IdOf(pod) == peer.Id)) && !consul.IsHealthy(peer.Id)
+            ),
         ];
         if (unhealthy.Length > 0)
         {
             string[] names = [.. unhealthy.Select(static peer => peer.IsNamed ? peer.Name : peer.Id)];
-            ObservedPod? pod = pods.FirstOrDefault(pod => unhealthy.Contains(subject.Matcher.Peer(subject.Matcher.IdOf(pod))));
-            return CheckVerdict.Failed($"Not healthy: {Phrases.List(names)}.", pod is null ? null : subject.Recover(pod), names);
+            ObservedPod? pod = pods.FirstOrDefault(pod =>
+                unhealthy.Contains(subject.Matcher.Peer(subject.Matcher.IdOf(pod)))
+            );
+            return CheckVerdict.Failed(
+                $"Not healthy: {Phrases.List(names)}.",
+                pod is null ? null : subject.Recover(pod),
+                names
+            );
         }
 
         string[] nonVoters = [.. pods.Where(subject.Observation.NeedsNoVote).Select(static pod => pod.Name)];
         return consul.Health is null ? HealthUnknown(subject)
-            : nonVoters.Length > 0 ? CheckVerdict.Passed($"All servers are healthy. Not expected to vote: {Phrases.List(nonVoters)}.")
-            : CheckVerdict.Passed(pods.Count == 1 ? "The server is a healthy voter." : $"All {pods.Count} servers are healthy voters.");
+            : nonVoters.Length > 0
+                ? CheckVerdict.Passed($"All servers are healthy. Not expected to vote: {Phrases.List(nonVoters)}.")
+            : CheckVerdict.Passed(
+                pods.Count == 1 ? "The server is a healthy voter." : $"All {pods.Count} servers are healthy voters."
+            );
     }
 
-    private static CheckVerdict HealthUnknown(CheckSubject subject) => subject.NotRead("The health of the servers is unknown.");
+    private static CheckVerdict HealthUnknown(CheckSubject subject) =>
+        subject.NotRead("The health of the servers is unknown.");
 
     // A server that refuses old data needs a minute to exit, and its log advises to delete the data.
     private static Suggestion? Logs(CheckSubject subject)
     {
-        if (subject.HasFailedPod || (subject.Observation.Pods.Count > 0 && subject.Observation.Pods.All(subject.IsStarting)))
+        if (
+            subject.HasFailedPod
+            || (subject.Observation.Pods.Count > 0 && subject.Observation.Pods.All(subject.IsStarting))
+        )
         {
             return subject.Wait();
         }
 
-        ObservedPod? pod = subject.Observation.Pods.FirstOrDefault(static pod => !pod.Ready) ?? subject.Observation.Pods.FirstOrDefault();
-        return pod is null ? new Suggestion.Show($"kubectl describe {subject.KubectlName}") : PodChecks.Logs(subject.Workload, pod);
+        ObservedPod? pod = subject.Observation.Pods.FirstOrDefault(static pod => !pod.Ready)
+            ?? subject.Observation.Pods.FirstOrDefault();
+        return pod is null
+            ? new Suggestion.Show($"kubectl describe {subject.KubectlName}")
+            : PodChecks.Logs(subject.Workload, pod);
     }
 
-    private static string Reason(ObservedConsul consul) => string.IsNullOrEmpty(consul.Problem) ? string.Empty : $": {consul.Problem.TrimEnd('.')}";
+    private static string Reason(ObservedConsul consul) =>
+        string.IsNullOrEmpty(consul.Problem) ? string.Empty : $": {consul.Problem.TrimEnd('.')}";
 }

@@ -15,7 +15,9 @@ public static class CheckResult
     /// <summary>The check lacks data, for example because no server responds.</summary>
     public const string Unknown = nameof(Unknown);
 
-    /// <summary>The check does not apply, for example because the servers do not use TLS, or a permission is missing.</summary>
+    /// <summary>
+    /// The check does not apply, for example because the servers do not use TLS, or a permission is missing.
+    /// </summary>
     public const string Skipped = nameof(Skipped);
 }
 
@@ -38,11 +40,14 @@ public sealed record ConsulPetSetCheck : ClusterObject
     public required string Detail { get; init; }
 
     /// <summary>
-    /// The command that fixes the problem or shows its cause. Null if there is none, or if another check suggests it. You can paste it as it is.
+    /// The command that fixes the problem or shows its cause. Null if there is none, or if another check suggests it.
+    /// You can paste it as it is.
     /// </summary>
     public string? Fix { get; init; }
 
-    /// <summary>The names of the affected servers, peers, volumes, or nodes. Empty if the whole pet set is affected.</summary>
+    /// <summary>
+    /// The names of the affected servers, peers, volumes, or nodes. Empty if the whole pet set is affected.
+    /// </summary>
     public TextList Target { get; init; } = [];
 
     /// <summary>Returns one line for a log.</summary>

@@ -1,8 +1,8 @@
 namespace ConsulPets.Diagnostics;
 
 /// <summary>
-/// Decides which commands the checks suggest. Scripts run all of them, so each must run now, and none may contradict an earlier one. Pass the checks in the
-/// order in which the user sees them.
+/// Decides which commands the checks suggest. Scripts run all of them, so each must run now, and none may contradict an
+/// earlier one. Pass the checks in the order in which the user sees them.
 /// </summary>
 internal sealed class FixFilter(CheckSubject subject)
 {
@@ -29,7 +29,9 @@ internal sealed class FixFilter(CheckSubject subject)
 
         // An unfinished restore refuses no operation, and can need the servers that one starts.
         bool isRestore = set.Workload is { Restore: not null, Repaired: null, HasOperation: false };
-        hasOperation |= verdict.Fix?.IsOperation == true || (name == "Operation" && verdict.Result != CheckResult.Passed && !isRestore);
+        hasOperation |=
+            verdict.Fix?.IsOperation == true
+            || (name == "Operation" && verdict.Result != CheckResult.Passed && !isRestore);
         return verdict;
     }
 
@@ -53,12 +55,18 @@ internal sealed class FixFilter(CheckSubject subject)
             { HasTwoClusters: true } => true,
             { Kind: CauseKind.NotKnown, NeedsOwner: false, Fix: not { IsCure: true } } => false,
             _ when name == "Operation" => cause.NeedsOwner || cause.Fix is not (null or Suggestion.Show),
-            _ => isSymptom && (cause.Servers.Count == 0 || verdict.Target.Count == 0 || verdict.Target.Intersect(cause.Servers).Any()),
+            _ => isSymptom
+                && (
+                    cause.Servers.Count == 0
+                    || verdict.Target.Count == 0
+                    || verdict.Target.Intersect(cause.Servers).Any()
+                ),
         };
         return isExplained ? Withhold(verdict, $"the cause {cause.Kind} comes first") : null;
     }
 
-    // An unknown cause takes the command of its check, which can have chosen another server. Until the cause is cured, the other servers must keep running.
+    // An unknown cause takes the command of its check, which can have chosen another server. Until the cause is cured,
+    // the other servers must keep running.
     private CheckVerdict? SameServer(string name, CheckVerdict verdict)
     {
         if (set.Cause is not { Kind: CauseKind.NotKnown, Servers: [_, ..] named } cause || verdict.Fix == cause.Fix)
@@ -92,7 +100,8 @@ internal sealed class FixFilter(CheckSubject subject)
             : Withhold(verdict, "nothing advances");
     }
 
-    // A command that needs -Force becomes a preview. Volumes can be expanded in any state, and the cure for memory asks by itself.
+    // A command that needs -Force becomes a preview. Volumes can be expanded in any state, and the cure for memory asks
+    // by itself.
     private CheckVerdict? Runnable(CheckVerdict verdict)
     {
         bool isOnDelete = subject.Surroundings.Update.IsOnDelete;
@@ -102,12 +111,17 @@ internal sealed class FixFilter(CheckSubject subject)
             return null;
         }
 
-        PlanRefusal? rest = refusal.ErrorId == ErrorId.PetSetChanged ? SuggestionRules.Refusal(fix, set, isOnDelete, force: true) : refusal;
+        PlanRefusal? rest =
+            refusal.ErrorId == ErrorId.PetSetChanged
+                ? SuggestionRules.Refusal(fix, set, isOnDelete, force: true)
+                : refusal;
         return rest?.ErrorId switch
         {
             null => verdict with
             {
-                Detail = $"{verdict.Detail} {refusal.Message} If you accept that change, run the suggested command without -WhatIf.",
+                Detail =
+                    $"{verdict.Detail} {refusal.Message} If you accept that change, "
+                    + "run the suggested command without -WhatIf.",
                 Fix = new Suggestion.Preview(fix),
             },
             ErrorId.NoConsulLeader
@@ -126,10 +140,14 @@ internal sealed class FixFilter(CheckSubject subject)
     {
         ObservedWorkload workload = set.Workload;
         IReadOnlyList<string> writes = GitOpsRules.Writes(verdict.Fix, subject.Surroundings.Update.IsOnDelete);
-        return subject.Surroundings.Controller.Value is { } controller && GitOpsRules.Refusal(workload.Name, workload.Scope, controller, writes) is { } refusal
+        return
+            subject.Surroundings.Controller.Value is { } controller
+            && GitOpsRules.Refusal(workload.Name, workload.Scope, controller, writes) is { } refusal
             ? Withhold(verdict, $"{controller.Title} would revert it") with
             {
-                Detail = $"{verdict.Detail} {controller.Title} would revert the fix ({verdict.Fix!.Text(workload)}). {refusal.RecommendedAction}",
+                Detail =
+                    $"{verdict.Detail} {controller.Title} would revert the fix ({verdict.Fix!.Text(workload)}). "
+                    + $"{refusal.RecommendedAction}",
             }
             : null;
     }
@@ -141,6 +159,8 @@ internal sealed class FixFilter(CheckSubject subject)
             return Withhold(verdict, "another operation comes first");
         }
 
-        return suggested.Add(verdict.Fix!.Text(set.Workload)) ? null : Withhold(verdict, "an earlier check suggests it");
+        return suggested.Add(verdict.Fix!.Text(set.Workload))
+            ? null
+            : Withhold(verdict, "an earlier check suggests it");
     }
 }

@@ -23,7 +23,10 @@ internal static class MemberChecks
         if (failed.Length > 0)
         {
             string[] names = [.. failed.Select(static member => member.Name)];
-            string[] withoutPod = [.. failed.Where(member => IsStale(subject, member)).Select(static member => member.Name)];
+            string[] withoutPod =
+            [
+                .. failed.Where(member => IsStale(subject, member)).Select(static member => member.Name),
+            ];
             string reason = withoutPod.Length > 0 ? $" Without a Pod: {Phrases.List(withoutPod)}." : string.Empty;
             return CheckVerdict.Failed(
                 $"Failed in gossip: {Phrases.List(names)}.{reason}",
@@ -33,22 +36,38 @@ internal static class MemberChecks
         }
 
         // An operation corrects this by itself (GossipRejoin).
-        if (subject.Observation.Pods.FirstOrDefault(pod => PetSetHealth.IsReportedAsLeaving(pod, subject.Observation, subject.Matcher)) is { } leaving)
+        if (
+            subject.Observation.Pods.FirstOrDefault(pod =>
+                PetSetHealth.IsReportedAsLeaving(pod, subject.Observation, subject.Matcher)
+            ) is
+            { } leaving
+        )
         {
-            string reporter = subject.Matcher.Member(leaving)!.Status == ConsulMemberStatus.Leaving ? consul.AnsweredBy : "the leader";
-            return CheckVerdict.Failed($"{leaving.Name} runs, but {reporter} reports it as leaving.", subject.Recover(leaving), leaving.Name);
+            string reporter =
+                subject.Matcher.Member(leaving)!.Status == ConsulMemberStatus.Leaving
+                    ? consul.AnsweredBy
+                    : "the leader";
+            return CheckVerdict.Failed(
+                $"{leaving.Name} runs, but {reporter} reports it as leaving.",
+                subject.Recover(leaving),
+                leaving.Name
+            );
         }
 
         string[] stale = [.. servers.Where(member => IsStale(subject, member)).Select(static member => member.Name)];
         int alive = servers.Count(static member => member.Status == ConsulMemberStatus.Alive);
         ObservedPod[] missing =
         [
-            .. subject.Observation.Pods.Where(pod => pod.Running && subject.Matcher.Member(pod) is not { Status: ConsulMemberStatus.Alive }),
+            .. subject.Observation.Pods.Where(pod =>
+                pod.Running && subject.Matcher.Member(pod) is not { Status: ConsulMemberStatus.Alive }
+            ),
         ];
         if (missing.Length > 0)
         {
             string[] names = [.. missing.Select(static pod => pod.Name)];
-            string detail = $"Alive in gossip: {alive} of {Phrases.Count(alive + names.Length, "server")}. Missing: {Phrases.List(names)}.";
+            string detail =
+                $"Alive in gossip: {alive} of {Phrases.Count(alive + names.Length, "server")}. "
+                + $"Missing: {Phrases.List(names)}.";
             return missing.All(subject.IsStarting)
                 ? CheckVerdict.Warning(detail, subject.Wait(), names)
                 : CheckVerdict.Failed(detail, subject.Recover(missing.First(pod => !subject.IsStarting(pod))), names);
@@ -57,7 +76,12 @@ internal static class MemberChecks
         // The check 'Pods' suggests the command for servers that do not run.
         int expected = Math.Max(servers.Length - stale.Length, subject.Workload.Replicas);
         string count = $"Alive in gossip: {alive} of {Phrases.Count(expected, "server")}.";
-        return stale.Length > 0 ? CheckVerdict.Warning($"Left, but still listed: {Phrases.List(stale)}.", RemoveStale(subject.Observation), stale)
+        return stale.Length > 0
+                ? CheckVerdict.Warning(
+                    $"Left, but still listed: {Phrases.List(stale)}.",
+                    RemoveStale(subject.Observation),
+                    stale
+                )
             : alive >= expected ? BlockedUdp.Find(subject) ?? CheckVerdict.Passed(count + FailedClients(subject))
             : alive > subject.Workload.Replicas / 2 ? CheckVerdict.Warning(count, null)
             : CheckVerdict.Failed(count, null);
@@ -69,12 +93,18 @@ internal static class MemberChecks
                 + subject.Workload.Scope.Locate($"Find-StalePet {subject.Name} -Kind Client")
             : null;
 
-    /// <summary>Returns the result for servers that still run alone after their start. Null if there are none.</summary>
+    /// <summary>
+    /// Returns the result for servers that still run alone after their start. Null if there are none.
+    /// </summary>
     public static CheckVerdict? NotConnected(PetSetObservation set)
     {
         ObservedServer[] alone =
         [
-            .. GossipRejoin.Alone(set).Where(server => set.Taken - set.Pods.First(pod => pod.Name == server.Pod).Started >= PetSetHealth.LongestStart),
+            .. GossipRejoin
+                .Alone(set)
+                .Where(server =>
+                    set.Taken - set.Pods.First(pod => pod.Name == server.Pod).Started >= PetSetHealth.LongestStart
+                ),
         ];
         if (alone is not [var first, ..])
         {
@@ -87,16 +117,22 @@ internal static class MemberChecks
                 ? $" When it starts, {first.Pod} joins only '{only}'. Set 'retry_join' to the name of the Service."
                 : string.Empty;
         return CheckVerdict.Failed(
-            $"{Phrases.List(names)} {(names.Length == 1 ? "runs, but is" : "run, but are")} not connected to the others.{cause}",
+            $"{Phrases.List(names)} {(names.Length == 1 ? "runs, but is" : "run, but are")} not connected "
+                + $"to the others.{cause}",
             new Suggestion.Repair(),
             names
         );
     }
 
     public static CheckVerdict NodeNames(CheckSubject subject) =>
-        SameName(subject.Observation) ?? subject.ConsulUnknown(needsRaft: false) ?? CheckVerdict.Passed("All node names are unique.");
+        SameName(subject.Observation)
+        ?? subject.ConsulUnknown(needsRaft: false)
+        ?? CheckVerdict.Passed("All node names are unique.");
 
-    /// <summary>Returns the result for servers with the same node name. Gossip accepts only one of them. Null if all names are unique.</summary>
+    /// <summary>
+    /// Returns the result for servers with the same node name. Gossip accepts only one of them. Null if all names are
+    /// unique.
+    /// </summary>
     public static CheckVerdict? SameName(PetSetObservation set) =>
         set
             .Servers.Where(static server => server.Member is not null)
@@ -105,7 +141,11 @@ internal static class MemberChecks
             is { } same
             ? CheckVerdict.Failed(
                 $"{Phrases.List([.. same])} have the same node name '{same.Key}', so only one of them can join. "
-                    + (set.Workload.HostNetwork ? "On the host's network, Consul uses the host name as the node name by default. " : string.Empty)
+                    + (
+                        set.Workload.HostNetwork
+                            ? "On the host's network, Consul uses the host name as the node name by default. "
+                            : string.Empty
+                    )
                     + "Specify the name of the Pod with the argument -node in the Pod template.",
                 null,
                 [.. same]
@@ -126,10 +166,16 @@ internal static class MemberChecks
 
         // A Pod that has not joined gossip yet can be the server of such a peer.
         ObservedConsul consul = subject.Observation.Consul!;
-        string[] unmatched = [.. consul.Peers!.Where(peer => !consul.Members.Any(member => member.NodeId == peer.Id)).Select(static peer => peer.Id)];
+        string[] unmatched =
+        [
+            .. consul
+                .Peers!.Where(peer => !consul.Members.Any(member => member.NodeId == peer.Id))
+                .Select(static peer => peer.Id),
+        ];
         return unmatched.Length > 0
             ? CheckVerdict.Unknown(
-                $"Not in gossip: {Phrases.List(unmatched)}. Such a Raft peer might belong to a server that has not joined yet.",
+                $"Not in gossip: {Phrases.List(unmatched)}. "
+                    + "Such a Raft peer might belong to a server that has not joined yet.",
                 subject.Wait()
             )
             : CheckVerdict.Passed("All Raft peers are in gossip.");
@@ -141,12 +187,21 @@ internal static class MemberChecks
         IReadOnlyList<StalePet> found = StaleRules.Find(set);
         ObservedPeer[] stale = [.. set.Consul!.Peers!.Where(peer => found.Any(stale => stale.NodeId == peer.Id))];
         string[] names = [.. stale.Select(static peer => peer.IsNamed ? peer.Name : peer.Id)];
-        string consequence = stale.Any(static peer => peer.IsVoter) ? " Voters among them still count toward quorum." : string.Empty;
-        return stale.Length == 0 ? null : CheckVerdict.Failed($"Raft peers without a server: {Phrases.List(names)}.{consequence}", RemoveStale(set), names);
+        string consequence = stale.Any(static peer => peer.IsVoter)
+            ? " Voters among them still count toward quorum."
+            : string.Empty;
+        return stale.Length == 0
+            ? null
+            : CheckVerdict.Failed(
+                $"Raft peers without a server: {Phrases.List(names)}.{consequence}",
+                RemoveStale(set),
+                names
+            );
     }
 
     /// <summary>
-    /// Raft takes two members with one node ID for one server. Members that left do not count, as in Consul (hashicorp/consul, agent/consul/merge.go).
+    /// Raft takes two members with one node ID for one server. Members that left do not count, as in Consul
+    /// (hashicorp/consul, agent/consul/merge.go).
     /// </summary>
     public static CheckVerdict NodeIds(CheckSubject subject)
     {
@@ -157,16 +212,25 @@ internal static class MemberChecks
 
         ObservedMember[] members =
         [
-            .. subject.Observation.Consul!.Members.Where(static member => member.Status != ConsulMemberStatus.Left && member.NodeId is not null),
+            .. subject.Observation.Consul!.Members.Where(static member =>
+                member.Status != ConsulMemberStatus.Left && member.NodeId is not null
+            ),
         ];
-        if (members.GroupBy(static member => member.NodeId).FirstOrDefault(static same => same.Skip(1).Any()) is not { } duplicate)
+        if (
+            members.GroupBy(static member => member.NodeId).FirstOrDefault(static same => same.Skip(1).Any())
+            is not { } duplicate
+        )
         {
             return CheckVerdict.Passed("All node IDs are unique.");
         }
 
         ObservedMember[] same = [.. duplicate.OrderBy(static member => member.Name, PetNameOrder.Instance)];
         string[] names = [.. same.Select(static member => member.Name)];
-        return CheckVerdict.Failed($"{string.Join(" and ", names)} have the same node ID {duplicate.Key}.", DuplicateFix(subject, same), names);
+        return CheckVerdict.Failed(
+            $"{string.Join(" and ", names)} have the same node ID {duplicate.Key}.",
+            DuplicateFix(subject, same),
+            names
+        );
     }
 
     // Raft knows the address of the right server. The other one has a copy of its data, and needs an empty volume.
@@ -178,7 +242,8 @@ internal static class MemberChecks
         }
 
         ObservedMember[] copies = [.. same.Where(subject.Matcher.IsCopy)];
-        ObservedPod? pod = copies.Length == 1 ? subject.Observation.Pods.FirstOrDefault(pod => pod.Name == copies[0].Name) : null;
+        ObservedPod? pod =
+            copies.Length == 1 ? subject.Observation.Pods.FirstOrDefault(pod => pod.Name == copies[0].Name) : null;
         if (pod is null)
         {
             // It is not certain which one is the copy, so the command deletes nothing.
@@ -190,14 +255,18 @@ internal static class MemberChecks
 
     private static Suggestion? FailedFix(CheckSubject subject, ObservedMember member)
     {
-        ObservedPod? pod = subject.Observation.Pods.FirstOrDefault(pod => subject.Matcher.Member(pod)?.Name == member.Name || pod.Name == member.Name);
+        ObservedPod? pod = subject.Observation.Pods.FirstOrDefault(pod =>
+            subject.Matcher.Member(pod)?.Name == member.Name || pod.Name == member.Name
+        );
         if (pod is not null)
         {
             return subject.Recover(pod);
         }
 
         // A server outside the set can return. Only its owner knows.
-        return PetName.Ordinal(member.Name, subject.Name) is { } ordinal && subject.Workload.Wants(ordinal) ? subject.Wait() : Show(subject, [member]);
+        return PetName.Ordinal(member.Name, subject.Name) is { } ordinal && subject.Workload.Wants(ordinal)
+            ? subject.Wait()
+            : Show(subject, [member]);
     }
 
     // Without a leader, members and peers without a server can be the voters that must return.
@@ -208,7 +277,9 @@ internal static class MemberChecks
             return null;
         }
 
-        return StaleRules.Find(set).Any(CanBeOutside) ? new Suggestion.Show($"Find-StalePet {set.Workload.Name}") : new Suggestion.RemoveStale();
+        return StaleRules.Find(set).Any(CanBeOutside)
+            ? new Suggestion.Show($"Find-StalePet {set.Workload.Name}")
+            : new Suggestion.RemoveStale();
 
         // Only its volume proves that a failed server was a Pod, and not a virtual machine with such a name.
         bool CanBeOutside(StalePet stale) =>

@@ -49,14 +49,20 @@ internal static class PetSetChecks
         new("Elections", ElectionsCheck.Run, ApplicationsFail + 5, IsSymptom: true),
         // 'Serving' quotes the errors of a peering without its reason.
         new("Peerings", PeeringsCheck.Run, ApplicationsFail - 1),
-        // These cost time or need Pods. The user has asked for their answer, so one that cannot run returns Unknown, which fails a gate.
+        // These cost time or need Pods. The user has asked for their answer, so one that cannot run returns Unknown,
+        // which fails a gate.
         new(
             ColdStartCheck.Name,
             static subject => ColdStartCheck.Run(subject, subject.Surroundings.ColdStart!),
             BreaksLater + 3,
             Needs: static read => read.ColdStart
         ),
-        new(DataCheck.Name, static subject => DataCheck.Run(subject, subject.Surroundings.Deep!.Data), DataAtRisk, Needs: static read => read.Deep),
+        new(
+            DataCheck.Name,
+            static subject => DataCheck.Run(subject, subject.Surroundings.Deep!.Data),
+            DataAtRisk,
+            Needs: static read => read.Deep
+        ),
         new(ApplicationsCheck.Name, ApplicationsCheck.Run, ApplicationsFail + 1, Needs: static read => read.Deep),
         new(MeshCheck.Name, MeshCheck.Run, Needs: static read => read.Deep),
     ];
@@ -64,12 +70,20 @@ internal static class PetSetChecks
     /// <summary>Scripts rely on these names.</summary>
     public static IReadOnlyList<string> Names { get; } = [.. Checks.Select(static check => check.Name)];
 
-    /// <summary>Returns one result per check: first the cause, then an unfinished operation, then Failed, Unknown, Warning, Passed, and Skipped.</summary>
-    public static IReadOnlyList<ConsulPetSetCheck> Run(PetSetObservation observation, PetSetSurroundings surroundings) =>
-        [.. Judge(observation, surroundings).Select(check => Result(check.Name, check.Verdict, observation))];
+    /// <summary>
+    /// Returns one result per check: first the cause, then an unfinished operation, then Failed, Unknown, Warning,
+    /// Passed, and Skipped.
+    /// </summary>
+    public static IReadOnlyList<ConsulPetSetCheck> Run(
+        PetSetObservation observation,
+        PetSetSurroundings surroundings
+    ) => [.. Judge(observation, surroundings).Select(check => Result(check.Name, check.Verdict, observation))];
 
     /// <inheritdoc cref="Run"/>
-    public static IReadOnlyList<(string Name, CheckVerdict Verdict)> Judge(PetSetObservation observation, PetSetSurroundings surroundings)
+    public static IReadOnlyList<(string Name, CheckVerdict Verdict)> Judge(
+        PetSetObservation observation,
+        PetSetSurroundings surroundings
+    )
     {
         var subject = new CheckSubject(observation, surroundings);
         IEnumerable<Check> checks = Checks.Where(check => check.Needs is null || check.Needs(surroundings) is not null);
@@ -79,21 +93,35 @@ internal static class PetSetChecks
         return
         [
             .. verdicts
-                .Select(one => one.Check.Name == observation.Cause?.Check ? one with { Verdict = OfCause(one.Verdict, observation, fails) } : one)
+                .Select(one =>
+                    one.Check.Name == observation.Cause?.Check
+                        ? one with
+                        {
+                            Verdict = OfCause(one.Verdict, observation, fails),
+                        }
+                        : one
+                )
                 .OrderBy(one => Rank(one.Check.Name, one.Verdict, observation))
                 .ThenBy(static one => Harm(one.Check, one.Verdict))
                 .Select(one => (one.Check.Name, filter.Apply(one.Check.Name, one.Check.IsSymptom, one.Verdict))),
         ];
     }
 
-    /// <summary>Returns whether a pet set works. Warnings and skipped checks do not count, except for the answer to -ColdStart.</summary>
+    /// <summary>
+    /// Returns whether a pet set works. Warnings and skipped checks do not count, except for the answer to -ColdStart.
+    /// </summary>
     public static bool AllWell(IEnumerable<ConsulPetSetCheck> checks) =>
         checks.All(static check =>
-            check is { Result: CheckResult.Passed or CheckResult.Skipped } or { Result: CheckResult.Warning, Name: not ColdStartCheck.Name }
+            check
+                is { Result: CheckResult.Passed or CheckResult.Skipped }
+                    or { Result: CheckResult.Warning, Name: not ColdStartCheck.Name }
         );
 
-    /// <summary>Returns whether -ColdStart alone got no answer. That fails no gate, but the user must hear of it.</summary>
-    public static bool IsUnanswered(ConsulPetSetCheck check) => check is { Name: ColdStartCheck.Name, Result: CheckResult.Skipped };
+    /// <summary>
+    /// Returns whether -ColdStart alone got no answer. That fails no gate, but the user must hear of it.
+    /// </summary>
+    public static bool IsUnanswered(ConsulPetSetCheck check) =>
+        check is { Name: ColdStartCheck.Name, Result: CheckResult.Skipped };
 
     public static ConsulPetSetCheck Result(string name, CheckVerdict verdict, PetSetObservation observation) =>
         new()
@@ -121,8 +149,14 @@ internal static class PetSetChecks
             CauseKind.NotKnown or CauseKind.PodCannotEnd => !fails,
             _ => false,
         };
-        bool knowsMore = cause is { Kind: CauseKind.NotKnown, NeedsOwner: false, Fix: not { IsCure: true } } && own.Fix is { IsCure: true };
-        return CheckVerdict.Of(cause) with { Result = works ? CheckResult.Warning : CheckResult.Failed, Fix = knowsMore ? own.Fix : cause.Fix };
+        bool knowsMore =
+            cause is { Kind: CauseKind.NotKnown, NeedsOwner: false, Fix: not { IsCure: true } }
+            && own.Fix is { IsCure: true };
+        return CheckVerdict.Of(cause) with
+        {
+            Result = works ? CheckResult.Warning : CheckResult.Failed,
+            Fix = knowsMore ? own.Fix : cause.Fix,
+        };
     }
 
     private static int Rank(string name, CheckVerdict verdict, PetSetObservation observation)
@@ -134,7 +168,10 @@ internal static class PetSetChecks
 
         return name == "Operation" && verdict.Result != CheckResult.Passed
             ? -1
-            : Array.IndexOf([CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning, CheckResult.Passed, CheckResult.Skipped], verdict.Result);
+            : Array.IndexOf(
+                [CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning, CheckResult.Passed, CheckResult.Skipped],
+                verdict.Result
+            );
     }
 
     private static int Harm(Check check, CheckVerdict verdict) =>
@@ -145,7 +182,9 @@ internal static class PetSetChecks
             _ => Minor,
         };
 
-    /// <param name="IsSymptom">Whether the check fails for many causes. It then suggests nothing beside the cause.</param>
+    /// <param name="IsSymptom">
+    /// Whether the check fails for many causes. It then suggests nothing beside the cause.
+    /// </param>
     /// <param name="Needs">Returns what the command reads only on request. Without it, the check does not run.</param>
     private sealed record Check(
         string Name,

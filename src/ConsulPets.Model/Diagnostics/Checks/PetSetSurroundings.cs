@@ -4,7 +4,9 @@ using ConsulPets.Manifests;
 
 namespace ConsulPets.Diagnostics;
 
-/// <summary>What Test-ConsulPetSet checks besides the <see cref="PetSetObservation"/>. Each part can be unreadable.</summary>
+/// <summary>
+/// What Test-ConsulPetSet checks besides the <see cref="PetSetObservation"/>. Each part can be unreadable.
+/// </summary>
 internal sealed record PetSetSurroundings
 {
     public required ObservedUpdate Update { get; init; }
@@ -15,7 +17,10 @@ internal sealed record PetSetSurroundings
 
     public required Fact<IReadOnlyList<ObservedBudget>> Budgets { get; init; }
 
-    /// <summary>Whether the cluster has only <c>policy/v1beta1</c> (before Kubernetes 1.21), which current kubectl versions cannot create.</summary>
+    /// <summary>
+    /// Whether the cluster has only <c>policy/v1beta1</c> (before Kubernetes 1.21), which current kubectl versions
+    /// cannot create.
+    /// </summary>
     public bool BudgetsAreBeta { get; init; }
 
     public required Fact<AutopilotConfiguration> Autopilot { get; init; }
@@ -34,10 +39,14 @@ internal sealed record PetSetSurroundings
     /// <summary>Null without -Deep.</summary>
     public ObservedDeep? Deep { get; init; }
 
-    /// <summary>The gossip keys that decide whether a new server can join. Null if the servers read none from a Secret.</summary>
+    /// <summary>
+    /// The gossip keys that decide whether a new server can join. Null if the servers read none from a Secret.
+    /// </summary>
     public Fact<GossipKeyUse>? GossipKeys { get; init; }
 
-    /// <summary>What the revisions make the servers run, with the newest one last. Only read if the module has secured the set.</summary>
+    /// <summary>
+    /// What the revisions make the servers run, with the newest one last. Only read if the module has secured the set.
+    /// </summary>
     public Fact<IReadOnlyList<ServerSetup>> Setups { get; init; } = new([]);
 
     /// <summary>Null if no other tool applies the set.</summary>

@@ -17,7 +17,9 @@ internal static class PodChecks
 
         string[] missing =
         [
-            .. workload.WantedOrdinals.Where(ordinal => !pods.Any(pod => pod.OrdinalIn(workload) == ordinal)).Select(ordinal => $"{workload.Name}-{ordinal}"),
+            .. workload
+                .WantedOrdinals.Where(ordinal => !pods.Any(pod => pod.OrdinalIn(workload) == ordinal))
+                .Select(ordinal => $"{workload.Name}-{ordinal}"),
         ];
         Cause? rejection = PodCauses.Rejected(subject.Clues);
         ObservedPod[] failed = [.. Failed(subject).Where(static pod => ImageProblem(pod) is null)];
@@ -32,7 +34,10 @@ internal static class PodChecks
 
         if (pods.Count < workload.Replicas || missing.Length > 0)
         {
-            string detail = missing.Length > 0 ? $"Missing: {Phrases.List(missing)}." : $"{pods.Count} of {workload.Replicas} Pods exist.";
+            string detail =
+                missing.Length > 0
+                    ? $"Missing: {Phrases.List(missing)}."
+                    : $"{pods.Count} of {workload.Replicas} Pods exist.";
             detail += rejection is null ? string.Empty : $" {rejection.Detail}";
             return CheckVerdict.Failed(detail, new Suggestion.Show($"kubectl describe {subject.KubectlName}"), missing);
         }
@@ -40,7 +45,10 @@ internal static class PodChecks
         ObservedPod[] notReady = [.. pods.Where(static pod => !pod.Ready)];
         if (notReady.Length > 0)
         {
-            string[] states = [.. notReady.Select(static pod => pod.Phase == "Running" ? pod.Name : $"{pod.Name} ({pod.Phase})")];
+            string[] states =
+            [
+                .. notReady.Select(static pod => pod.Phase == "Running" ? pod.Name : $"{pod.Name} ({pod.Phase})"),
+            ];
             return CheckVerdict.Warning(
                 $"Not ready yet: {Phrases.List(states)}.",
                 notReady.All(pod => pod.Deleting || subject.IsStarting(pod)) ? subject.Wait() : null,
@@ -50,11 +58,18 @@ internal static class PodChecks
 
         string? doubt = UnguardedRestarts(subject);
         if (
-            pods.FirstOrDefault(pod => pod.Restarts > ToleratedRestartsPerDay * Math.Max(1, (subject.Observation.Taken - pod.Created).TotalDays)) is
+            pods.FirstOrDefault(pod =>
+                pod.Restarts
+                > ToleratedRestartsPerDay * Math.Max(1, (subject.Observation.Taken - pod.Created).TotalDays)
+            ) is
             { } restarting
         )
         {
-            return CheckVerdict.Warning($"{restarting.Name} restarted {restarting.Restarts} times.{doubt}", Logs(workload, restarting), restarting.Name);
+            return CheckVerdict.Warning(
+                $"{restarting.Name} restarted {restarting.Restarts} times.{doubt}",
+                Logs(workload, restarting),
+                restarting.Name
+            );
         }
 
         return CheckVerdict.Passed($"{pods.Count} of {workload.Replicas} Pods are ready.{doubt}") with
@@ -74,12 +89,19 @@ internal static class PodChecks
             where !subject.Observation.Servers.Any(server => server.Pod == pod.Name && server.Start.IsGuarded)
             select pod.Name,
         ];
-        if (servers.Length == 0 || subject.Surroundings.Deep is not null || !subject.Observation.CanDropWrites || !loads.Any(static load => load.HasMeshData))
+        if (
+            servers.Length == 0
+            || subject.Surroundings.Deep is not null
+            || !subject.Observation.CanDropWrites
+            || !loads.Any(static load => load.HasMeshData)
+        )
         {
             return null;
         }
 
-        string risk = $" {Phrases.List(servers)} restarted without the start guard, and can lack intentions or proxies. To compare the data";
+        string risk =
+            $" {Phrases.List(servers)} restarted without the start guard, and can lack intentions or proxies. "
+            + "To compare the data";
         return Advice.Run(risk, $"Test-ConsulPetSet {subject.Name} -Deep").In(subject.Workload.Scope);
     }
 
@@ -89,7 +111,9 @@ internal static class PodChecks
         if (waiting.Length == 0)
         {
             string[] images = [.. set.Pods.Select(static pod => pod.Image).Distinct()];
-            return images.Length == 0 ? CheckVerdict.Skipped("There are no Pods.") : CheckVerdict.Passed($"Available: {Phrases.List(images)}.");
+            return images.Length == 0
+                ? CheckVerdict.Skipped("There are no Pods.")
+                : CheckVerdict.Passed($"Available: {Phrases.List(images)}.");
         }
 
         ObservedWaiting problem = ImageProblem(waiting[0])!;
@@ -117,9 +141,12 @@ internal static class PodChecks
     private static bool IsOnFailedNode(CheckSubject subject, ObservedPod pod) =>
         subject.Surroundings.Nodes.Value?.Any(node => node.Name == pod.Node && !node.Ready) == true;
 
-    private static ObservedWaiting? ImageProblem(ObservedPod pod) => pod.Waiting.FirstOrDefault(static waiting => waiting.IsImageProblem);
+    private static ObservedWaiting? ImageProblem(ObservedPod pod) =>
+        pod.Waiting.FirstOrDefault(static waiting => waiting.IsImageProblem);
 
-    /// <summary>Returns the command that ends a rollout whose Pod does not work. Null if the Pod is not from a rollout.</summary>
+    /// <summary>
+    /// Returns the command that ends a rollout whose Pod does not work. Null if the Pod is not from a rollout.
+    /// </summary>
     public static Suggestion? Rollback(PetSetObservation set, ObservedPod pod)
     {
         IReadOnlyList<ObservedPod> outdated = UpdateChecks.Outdated(set);
@@ -149,12 +176,16 @@ internal static class PodChecks
         return helps ? new Suggestion.Undo() : null;
     }
 
-    /// <summary>Returns the command that shows the log of a container, or of its previous run if it has restarted.</summary>
+    /// <summary>
+    /// Returns the command that shows the log of a container, or of its previous run if it has restarted.
+    /// </summary>
     public static Suggestion Logs(ObservedWorkload workload, ObservedPod pod, string? container = null)
     {
         string? other = container == pod.Container ? null : container;
         bool previous = other is not null || (pod.Restarts > 0 && !(pod.RunningSince < pod.ReadyChanged && !pod.Ready));
-        return new Suggestion.Show($"Get-ConsulPetLog {workload.Name} -Pet {pod.Name}{other:-Container}{previous:-Previous} -Tail 50");
+        return new Suggestion.Show(
+            $"Get-ConsulPetLog {workload.Name} -Pet {pod.Name}{other:-Container}{previous:-Previous} -Tail 50"
+        );
     }
 
     private static Suggestion Fix(PetSetObservation set, ObservedPod pod)
@@ -167,7 +198,10 @@ internal static class PodChecks
             return new Suggestion.Restart([pod.Name], Waits: false);
         }
 
-        if ((isConsulImage || pod is { Running: false, Restarts: > 0 } or { Node: null, PhaseDetail: not null }) && Rollback(set, pod) is { } rollback)
+        if (
+            (isConsulImage || pod is { Running: false, Restarts: > 0 } or { Node: null, PhaseDetail: not null })
+            && Rollback(set, pod) is { } rollback
+        )
         {
             return rollback;
         }
@@ -177,13 +211,16 @@ internal static class PodChecks
             return new Suggestion.Update(ConsulRelease.Image, UnhealthyFirst: true);
         }
 
-        var status = new Suggestion.Show($"Get-ConsulPet {pod.Name} -PetSet {set.Workload.Name} | Format-List Name, Status, Message");
+        var status = new Suggestion.Show(
+            $"Get-ConsulPet {pod.Name} -PetSet {set.Workload.Name} | Format-List Name, Status, Message"
+        );
 
         // Only events show why a volume is not mounted. During a back-off, older kubelets also omit why a pull failed.
         var events = new Suggestion.Show($"kubectl describe pod {pod.Name}");
         return pod switch
         {
-            _ when image is { Reason: "ImagePullBackOff" } && !image.Message.Contains("ErrImagePull", StringComparison.Ordinal) => events,
+            _ when image is { Reason: "ImagePullBackOff" }
+                    && !image.Message.Contains("ErrImagePull", StringComparison.Ordinal) => events,
             _ when image is not null => status,
             { Restarts: > 0 } or { Running: true } => Logs(set.Workload, pod),
             { PhaseDetail: not null } => status,

@@ -6,7 +6,10 @@ namespace ConsulPets.Diagnostics;
 
 internal static class SecretChecks
 {
-    /// <summary>Suggests only previews, because scripts run all suggestions, and only the user knows whether the clients are ready.</summary>
+    /// <summary>
+    /// Suggests only previews, because scripts run all suggestions, and only the user knows whether the clients are
+    /// ready.
+    /// </summary>
     public static CheckVerdict Protection(CheckSubject subject)
     {
         ObservedWorkload workload = subject.Workload;
@@ -14,7 +17,8 @@ internal static class SecretChecks
 
         // Protect-ConsulPetSet stores the token before it turns ACLs on.
         LostProtection[] lost =
-            subject.Surroundings.Setups.Value is [.., var now] setups && workload is { Protecting: null, Operation: not { Purpose: RunPurpose.Protection } }
+            subject.Surroundings.Setups.Value is [.., var now] setups
+            && workload is { Protecting: null, Operation: not { Purpose: RunPurpose.Protection } }
                 ? [.. LostProtection.Of(workload, setups, now, subject.Surroundings.GossipKeys is not null)]
                 : [];
         if (lost.Length > 0)
@@ -23,13 +27,17 @@ internal static class SecretChecks
             foreach (LostProtection one in lost)
             {
                 string[] path = one.Setting.Split('.');
-                path[..^1].Aggregate((JsonNode)settings, static (parent, name) => parent[name] ??= new JsonObject())[path[^1]] = one.SafeValue;
+                path[..^1].Aggregate((JsonNode)settings, static (parent, name) => parent[name] ??= new JsonObject())[
+                    path[^1]
+                ] = one.SafeValue;
             }
 
             string effects = string.Join(", and ", lost.Select(static one => one.Effect).Distinct());
             return CheckVerdict.Warning(
                 $"The set has lost a protection: {effects}.",
-                isBusy ? null : new Suggestion.Show($"Update-ConsulPetSet {subject.Name} -ServerConfig {settings} -WhatIf")
+                isBusy
+                    ? null
+                    : new Suggestion.Show($"Update-ConsulPetSet {subject.Name} -ServerConfig {settings} -WhatIf")
             );
         }
 
@@ -40,7 +48,8 @@ internal static class SecretChecks
             )
             : CheckVerdict.Skipped(
                 IsOpen(subject)
-                    ? "The set has no gossip encryption, TLS, or ACLs. Protect-ConsulPetSet turns them on while the servers run."
+                    ? "The set has no gossip encryption, TLS, or ACLs. "
+                        + "Protect-ConsulPetSet turns them on while the servers run."
                     : "No security feature is waiting to be enforced."
             );
     }
@@ -48,21 +57,33 @@ internal static class SecretChecks
     public static CheckVerdict GossipKey(CheckSubject subject) =>
         subject.Surroundings.GossipKeys switch
         {
-            null when subject.Workload.Protection is { Gossip: not ProtectionStage.Required } => CheckVerdict.Skipped("The servers require no gossip key."),
-            null when subject.Observation.ConsulRefusal is not null => CheckVerdict.Skipped("Cannot read Consul's state."),
+            null when subject.Workload.Protection is { Gossip: not ProtectionStage.Required } => CheckVerdict.Skipped(
+                "The servers require no gossip key."
+            ),
+            null when subject.Observation.ConsulRefusal is not null => CheckVerdict.Skipped(
+                "Cannot read Consul's state."
+            ),
             null => CheckVerdict.Skipped("The servers read no gossip key from a Secret."),
             { Failure: { IsDenied: true } denied } => subject.Unreadable("the gossip keys", denied),
-            { Failure: { } failure } => CheckVerdict.Warning($"The gossip keys cannot be compared. {Phrases.Sentence(failure.Message)}", null),
+            { Failure: { } failure } => CheckVerdict.Warning(
+                $"The gossip keys cannot be compared. {Phrases.Sentence(failure.Message)}",
+                null
+            ),
             { Value: { Fits: false } keys } => CheckVerdict.Failed(
                 $"New servers cannot join. {NewServerKey.Problem(subject.Workload, keys)}",
                 keys.Pools.Count == 0 ? null : new Suggestion.Configure($"Update-ConsulGossipKey {subject.Name}")
             ),
-            _ when subject.Surroundings.Rotations.GossipKey => CertificateChecks.Unfinished("gossip key", $"Update-ConsulGossipKey {subject.Name}"),
-            { Value.IsKeyringOutdated: true } when subject.Observation.Consul?.Members.Any(static member => !member.IsServer) == true => CheckVerdict.Warning(
-                "New client agents cannot join with the entry 'gossip-keyring' of the Secret, because it lacks the gossip key in use. "
-                    + "ConsulPets 0.5 and other tools do not update this entry.",
-                new Suggestion.Configure($"Update-ConsulGossipKey {subject.Name}")
+            _ when subject.Surroundings.Rotations.GossipKey => CertificateChecks.Unfinished(
+                "gossip key",
+                $"Update-ConsulGossipKey {subject.Name}"
             ),
+            { Value.IsKeyringOutdated: true }
+                when subject.Observation.Consul?.Members.Any(static member => !member.IsServer) == true =>
+                CheckVerdict.Warning(
+                    "New client agents cannot join with the entry 'gossip-keyring' of the Secret, because it "
+                        + "lacks the gossip key in use. ConsulPets 0.5 and other tools do not update this entry.",
+                    new Suggestion.Configure($"Update-ConsulGossipKey {subject.Name}")
+                ),
             _ => CheckVerdict.Passed("The Secret contains the gossip key in use."),
         };
 
@@ -74,24 +95,36 @@ internal static class SecretChecks
             return UnknownTokens(subject, unknown);
         }
 
-        // After a restore, an entry is also incomplete, until the agent's next full sync. A complete entry can be from before the token was lost.
+        // After a restore, an entry is also incomplete, until the agent's next full sync. A complete entry can be from
+        // before the token was lost.
         IReadOnlyList<CatalogNode>? nodes = subject.Surroundings.Catalog.Value;
-        string[] incomplete = [.. CatalogRules.WithoutAgentToken(subject.Observation, nodes ?? []).Select(static pod => pod.Name)];
+        string[] incomplete =
+        [
+            .. CatalogRules.WithoutAgentToken(subject.Observation, nodes ?? []).Select(static pod => pod.Name),
+        ];
         IEnumerable<string> rejectedOnce =
             from log in subject.Surroundings.Serving.Logs
             where RepeatedLine.Current(log).Any(static line => CatalogRules.IsRejection(line.Text))
             select log.Pod;
-        string[] rejected = [.. incomplete.Intersect(rejectedOnce).Union(KeepLogging(subject, CatalogRules.IsRejection))];
+        string[] rejected =
+        [
+            .. incomplete.Intersect(rejectedOnce).Union(KeepLogging(subject, CatalogRules.IsRejection)),
+        ];
         string[] starting = [.. subject.Observation.Pods.Where(subject.IsStarting).Select(static pod => pod.Name)];
         if (rejected.Except(starting).ToArray() is [_, ..] missing)
         {
-            return CheckVerdict.Warning(CatalogRules.DescribeMissingToken(subject.Workload, missing), ShowChart(subject.Workload), missing);
+            return CheckVerdict.Warning(
+                CatalogRules.DescribeMissingToken(subject.Workload, missing),
+                ShowChart(subject.Workload),
+                missing
+            );
         }
 
         if (rejected.Length > 0)
         {
             return CheckVerdict.Skipped(
-                $"These servers have just started, and have no valid agent token yet: {Phrases.List(rejected)}. Check again in a minute."
+                $"These servers have just started, and have no valid agent token yet: {Phrases.List(rejected)}. "
+                    + "Check again in a minute."
             );
         }
 
@@ -112,7 +145,8 @@ internal static class SecretChecks
             : CheckVerdict.Passed("All servers can update their entries in the catalog.");
     }
 
-    // An agent repeats each update within 30 seconds. The first leader of a set creates the tokens only after its election.
+    // An agent repeats each update within 30 seconds. The first leader of a set creates the tokens only after its
+    // election.
     private static string[] KeepLogging(CheckSubject subject, Func<string, bool> matches) =>
         [
             .. from log in subject.Surroundings.Serving.Logs
@@ -127,16 +161,22 @@ internal static class SecretChecks
     private static Suggestion.Show? ShowChart(ObservedWorkload workload) =>
         workload is { IsOfChart: true, Release: { } release } ? new($"helm history {release} --max 1") : null;
 
-    // The servers of the module mount a valid token, so the command needs none on its command line. A restart would not help, because Consul stores the token.
+    // The servers of the module mount a valid token, so the command needs none on its command line. A restart would not
+    // help, because Consul stores the token.
     private static CheckVerdict UnknownTokens(CheckSubject subject, string[] servers)
     {
         const string Script =
             "export CONSUL_HTTP_TOKEN=$(grep -oE agent.:.?.[0-9a-f-]{36} /consul/secrets/secrets.json | tail -c 37); "
             + "for a; do printf %s $CONSUL_HTTP_TOKEN | consul acl set-agent-token -http-addr=$a agent - || exit; done";
         ObservedWorkload workload = subject.Workload;
-        string problem = $"Consul does not know the agent token of {Phrases.List(servers)}, so services and checks that are registered there are not updated.";
+        string problem =
+            $"Consul does not know the agent token of {Phrases.List(servers)}, "
+            + "so services and checks that are registered there are not updated.";
         // A set from the user's manifest can mount its token elsewhere.
-        if (subject.Surroundings.Serving.ClientService is null || workload is not { Credentials.Token: not null, ServiceName: { } service })
+        if (
+            subject.Surroundings.Serving.ClientService is null
+            || workload is not { Credentials.Token: not null, ServiceName: { } service }
+        )
         {
             return CheckVerdict.Failed($"{problem} {CatalogRules.TokenCure(workload)}", ShowChart(workload), servers);
         }
@@ -144,7 +184,10 @@ internal static class SecretChecks
         IEnumerable<ShellCommand> addresses =
             from pod in subject.Observation.Pods
             where servers.Contains(pod.Name)
-            select ShellCommand.Of($" {FormattableString.Invariant($"{pod.ConsulPort.Scheme}://{pod.Name}.{service}:{pod.ConsulPort.Number}")}");
+            select ShellCommand.Of(
+                $" "
+                    + $"{FormattableString.Invariant($"{pod.ConsulPort.Scheme}://{pod.Name}.{service}:{pod.ConsulPort.Number}")}"
+            );
         var fix = new Suggestion.Configure($"kubectl exec {servers[0]} -- sh -c {Script} sh{addresses}");
         return CheckVerdict.Failed($"{problem} Set the token from the servers' Secret again.", fix, servers);
     }

@@ -19,14 +19,19 @@ internal static class SizeChecks
 
         if (workload.Replicas == 0)
         {
-            return CheckVerdict.Warning(isStatefulSet ? "The pet set is suspended." : "No node accepts the Pods.", isStatefulSet ? subject.Resume() : null);
+            return CheckVerdict.Warning(
+                isStatefulSet ? "The pet set is suspended." : "No node accepts the Pods.",
+                isStatefulSet ? subject.Resume() : null
+            );
         }
 
         if (size % 2 == 0)
         {
             return CheckVerdict.Warning(
                 SizeRules.DescribeEven(size),
-                isStatefulSet && subject.HasLeader && !subject.Observation.HasNonVoters ? new Suggestion.Resize(workload.Replicas + 1) : null
+                isStatefulSet && subject.HasLeader && !subject.Observation.HasNonVoters
+                    ? new Suggestion.Resize(workload.Replicas + 1)
+                    : null
             );
         }
 
@@ -41,19 +46,28 @@ internal static class SizeChecks
                 $"Raft has {quorum.Voters} voters for {Phrases.Count(size, "server")}.",
                 new Suggestion.Show($"Get-ConsulRaftPeer -PetSet {subject.Name}")
             )
-            : CheckVerdict.Passed($"{Phrases.Count(size, unit)}{(subject.Observation.Neighbors.Count > 0 ? $" in {Sets(subject)}" : string.Empty)}.");
+            : CheckVerdict.Passed(
+                $"{Phrases.Count(size, unit)}{(subject.Observation.Neighbors.Count > 0 ? $" in {Sets(subject)}" : string.Empty)}."
+            );
     }
 
     private static string Sets(CheckSubject subject) =>
-        Phrases.List([subject.Name, .. subject.Observation.Neighbors.Select(static neighbor => neighbor.Workload.Name)]);
+        Phrases.List([
+            subject.Name,
+            .. subject.Observation.Neighbors.Select(static neighbor => neighbor.Workload.Name),
+        ]);
 
     /// <summary>
-    /// As many servers without data as <c>bootstrap_expect</c> start a second cluster if they find each other while the other servers are down. The others then
-    /// join as followers and lose their data, although Raft reports all servers as healthy.
+    /// As many servers without data as <c>bootstrap_expect</c> start a second cluster if they find each other while the
+    /// other servers are down. The others then join as followers and lose their data, although Raft reports all servers
+    /// as healthy.
     /// </summary>
     public static CheckVerdict BootstrapExpect(CheckSubject subject)
     {
-        if (subject.Surroundings.Bootstrap is { Value: null, Failure: not { ErrorId: ErrorId.KubernetesForbidden } } unreadable)
+        if (
+            subject.Surroundings.Bootstrap is
+            { Value: null, Failure: not { ErrorId: ErrorId.KubernetesForbidden } } unreadable
+        )
         {
             return subject.Unreadable("bootstrap_expect", unreadable.Failure);
         }
@@ -65,7 +79,11 @@ internal static class SizeChecks
         {
             // Without a readable file, the servers report the value that they started with.
             values = [.. Reported(subject)];
-            if (values.Length == 0 && subject.Surroundings.Bootstrap.Failure is { } denied && subject.ConsulUnknown(needsRaft: false) is not null)
+            if (
+                values.Length == 0
+                && subject.Surroundings.Bootstrap.Failure is { } denied
+                && subject.ConsulUnknown(needsRaft: false) is not null
+            )
             {
                 return subject.Unreadable("bootstrap_expect", denied);
             }
@@ -73,7 +91,9 @@ internal static class SizeChecks
 
         if (subject.Workload.Replicas == 0 || values.All(value => value == size))
         {
-            return CheckVerdict.Passed(values.Length == 0 ? "bootstrap_expect is not set." : $"bootstrap_expect is {values[0]}.");
+            return CheckVerdict.Passed(
+                values.Length == 0 ? "bootstrap_expect is not set." : $"bootstrap_expect is {values[0]}."
+            );
         }
 
         int wrong = values.First(value => value != size);
@@ -98,30 +118,37 @@ internal static class SizeChecks
                 detail,
                 subject.HasLeader
                     ? new Suggestion.Resize(
-                        subject.Observation.ExpectedVotersWithNeighbors % 2 == 0 && !subject.Observation.HasNonVoters ? replicas + 1 : replicas
+                        subject.Observation.ExpectedVotersWithNeighbors % 2 == 0 && !subject.Observation.HasNonVoters
+                            ? replicas + 1
+                            : replicas
                     )
                     : null
             );
         }
 
-        // With another strategy, Kubernetes replaces the servers without asking Raft as soon as the manifest is applied.
+        // With another strategy, Kubernetes replaces the servers without asking Raft as soon as the manifest is
+        // applied.
         return subject.Surroundings.Update.IsOnDelete
             ? CheckVerdict.Warning($"{detail} Correct the manifest, apply it, and run Update-ConsulPetSet.", null)
             : CheckVerdict.Warning(
-                $"{detail} Set the update strategy to OnDelete. Then correct the manifest, apply it, and run Update-ConsulPetSet.",
-                new Suggestion.Configure($"kubectl patch {subject.KubectlName} --type=merge --patch {ObservedUpdate.OnDeletePatch}")
+                $"{detail} Set the update strategy to OnDelete. Then correct the manifest, apply it, "
+                    + "and run Update-ConsulPetSet.",
+                new Suggestion.Configure(
+                    $"kubectl patch {subject.KubectlName} --type=merge --patch {ObservedUpdate.OnDeletePatch}"
+                )
             );
     }
 
     /// <summary>
-    /// The server configuration sets MinQuorum only at bootstrap, so it stays the same when the size changes. If it is too low, Autopilot can remove so many
-    /// failed servers that the others lose quorum (hashicorp/consul#5922).
+    /// The server configuration sets MinQuorum only at bootstrap, so it stays the same when the size changes. If it is
+    /// too low, Autopilot can remove so many failed servers that the others lose quorum (hashicorp/consul#5922).
     /// </summary>
     public static CheckVerdict MinQuorum(CheckSubject subject)
     {
         if (subject.Surroundings.Autopilot is not { Value: { } autopilot })
         {
-            return subject.ConsulUnknown() ?? subject.Unreadable("Autopilot's configuration", subject.Surroundings.Autopilot.Failure);
+            return subject.ConsulUnknown()
+                ?? subject.Unreadable("Autopilot's configuration", subject.Surroundings.Autopilot.Failure);
         }
 
         if (!autopilot.HasMinQuorum)
@@ -129,7 +156,10 @@ internal static class SizeChecks
             return CheckVerdict.Skipped("This Consul version has no MinQuorum.");
         }
 
-        int size = Math.Max(subject.Observation.ExpectedVotersWithNeighbors, subject.Observation.Consul?.Quorum?.HealthyVoters ?? 0);
+        int size = Math.Max(
+            subject.Observation.ExpectedVotersWithNeighbors,
+            subject.Observation.Consul?.Quorum?.HealthyVoters ?? 0
+        );
         int required = RaftQuorum.Majority(size);
         string current = $"MinQuorum is {autopilot.MinQuorum} for {Phrases.Count(size, "server")}.";
         if (subject.Workload.Replicas == 0 || autopilot.MinQuorum == required)
@@ -146,17 +176,21 @@ internal static class SizeChecks
         return CheckVerdict.Warning($"{current} {consequence}", new Suggestion.SetMinQuorum(required));
     }
 
-    // Returns whether servers are missing that had volumes. Resize-ConsulPetSet would have changed bootstrap_expect too.
+    // Returns whether servers are missing that had volumes. Resize-ConsulPetSet would have changed bootstrap_expect
+    // too.
     private static bool HasVolumes(CheckSubject subject, int size) =>
         size > subject.Workload.Replicas
         && Enumerable
             .Range(subject.Workload.FirstOrdinal + subject.Workload.Replicas, size - subject.Workload.Replicas)
             .All(ordinal => subject.Observation.Claims.Any(claim => claim.Ordinal == ordinal && !claim.Deleting));
 
-    // Other pet sets and virtual machines can belong to the same cluster. For bootstrap_expect, Consul counts standby servers, but no read replicas.
+    // Other pet sets and virtual machines can belong to the same cluster. For bootstrap_expect, Consul counts standby
+    // servers, but no read replicas.
     private static int ServersOf(CheckSubject subject) =>
         Math.Max(
-            subject.Workload.Replicas + subject.Observation.NeighborServers - subject.Observation.PodsWithNeighbors.Count(subject.Observation.IsReadReplica),
+            subject.Workload.Replicas
+                + subject.Observation.NeighborServers
+                - subject.Observation.PodsWithNeighbors.Count(subject.Observation.IsReadReplica),
             (subject.Observation.Consul?.Quorum?.HealthyVoters + subject.Observation.Consul?.Standbys) ?? 0
         );
 

@@ -5,8 +5,16 @@ namespace ConsulPets.Diagnostics;
 /// <summary>Asks the planner of a suggested command whether it runs now.</summary>
 internal static class SuggestionRules
 {
-    /// <summary>Returns why an operation would be refused. The template counts as unchanged, and Kubernetes as willing to create a Pod.</summary>
-    public static PlanRefusal? Refusal(Suggestion suggestion, PetSetObservation set, bool isOnDelete = false, bool force = false)
+    /// <summary>
+    /// Returns why an operation would be refused. The template counts as unchanged, and Kubernetes as willing to create
+    /// a Pod.
+    /// </summary>
+    public static PlanRefusal? Refusal(
+        Suggestion suggestion,
+        PetSetObservation set,
+        bool isOnDelete = false,
+        bool force = false
+    )
     {
         OperationState? state = set.Workload.Operation;
         OperationRequest? request = suggestion switch
@@ -20,14 +28,22 @@ internal static class SuggestionRules
                 Volumes = resize.Volumes,
             },
             Suggestion.Resume resume => new() { Kind = OperationKind.Resume, Replicas = resume.Replicas },
-            Suggestion.Update { Image: null } when state?.Kind == OperationKind.Update => new() { Kind = state.Kind, TemplateHash = state.TemplateHash },
+            Suggestion.Update { Image: null } when state?.Kind == OperationKind.Update => new()
+            {
+                Kind = state.Kind,
+                TemplateHash = state.TemplateHash,
+            },
             Suggestion.Change when state is not null => new()
             {
                 Kind = OperationKind.Update,
                 TemplateHash = "changed",
                 UnhealthyFirst = true,
             },
-            Suggestion.Undo when state?.Kind == OperationKind.Undo => new() { Kind = state.Kind, TemplateHash = state.TemplateHash },
+            Suggestion.Undo when state?.Kind == OperationKind.Undo => new()
+            {
+                Kind = state.Kind,
+                TemplateHash = state.TemplateHash,
+            },
             _ => null,
         };
         var observation = new OperationObservation
@@ -39,7 +55,13 @@ internal static class SuggestionRules
             LeavesOnTerminate = state?.LeavesOnTerminate,
         };
         bool isForced = force || (suggestion is Suggestion.Resize { Replicas: var size } && int.IsEvenInteger(size));
-        var waivers = new Waivers { ForeignChanges = isForced, Limits = isForced && suggestion is not Suggestion.Resume };
-        return request is null ? null : OperationPlanner.Decide(request with { Waivers = waivers }, observation).Refusal;
+        var waivers = new Waivers
+        {
+            ForeignChanges = isForced,
+            Limits = isForced && suggestion is not Suggestion.Resume,
+        };
+        return request is null
+            ? null
+            : OperationPlanner.Decide(request with { Waivers = waivers }, observation).Refusal;
     }
 }

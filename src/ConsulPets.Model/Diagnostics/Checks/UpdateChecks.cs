@@ -19,7 +19,8 @@ internal static class UpdateChecks
         )
         {
             return CheckVerdict.Warning(
-                $"A change of the ConfigMap '{settings.ConfigMap}' is not rolled out yet. These servers started before the change: {Phrases.List(servers)}.",
+                $"A change of the ConfigMap '{settings.ConfigMap}' is not rolled out yet. "
+                    + $"These servers started before the change: {Phrases.List(servers)}.",
                 new Suggestion.Update(),
                 servers
             );
@@ -35,7 +36,8 @@ internal static class UpdateChecks
         if (PodChecks.Failed(subject).FirstOrDefault(pod => !outdated.Contains(pod)) is { } failed)
         {
             return CheckVerdict.Warning(
-                $"{failed.Name} blocks the rollout{(failed.Phase == "Running" ? null : $": {failed.Phase}")}. {remaining}",
+                $"{failed.Name} blocks the rollout{(failed.Phase == "Running" ? null : $": {failed.Phase}")}. "
+                    + $"{remaining}",
                 null,
                 names
             );
@@ -58,8 +60,14 @@ internal static class UpdateChecks
             );
         }
 
-        return workload.Partition > 0 && outdated.All(pod => pod.OrdinalIn(workload) - workload.FirstOrdinal < workload.Partition)
-            ? CheckVerdict.Warning($"The rollout is paused by partition {workload.Partition}. {remaining}", finish, names)
+        return
+            workload.Partition > 0
+            && outdated.All(pod => pod.OrdinalIn(workload) - workload.FirstOrdinal < workload.Partition)
+            ? CheckVerdict.Warning(
+                $"The rollout is paused by partition {workload.Partition}. {remaining}",
+                finish,
+                names
+            )
             : CheckVerdict.Warning($"A rollout is in progress. {remaining}", subject.Wait(), names);
     }
 
@@ -69,20 +77,26 @@ internal static class UpdateChecks
         {
             _ when subject.Surroundings.Controller.Value is { } controller => Source(subject, controller),
             null when subject.Surroundings.Controller.Failure is { } failure => CheckVerdict.Skipped(
-                $"No label or annotation shows that another tool applies the set, but Argo CD might still apply it. {failure.Message}"
+                "No label or annotation shows that another tool applies the set, "
+                    + $"but Argo CD might still apply it. {failure.Message}"
             ),
             null => CheckVerdict.Skipped("No other tool applies the set."),
             _ when UnfinishedOperation.Describe(subject.Workload) is not null => CheckVerdict.Skipped(
                 "The set is not compared with its source while an operation is unfinished."
             ),
-            { Advice: { } advice } source => CheckVerdict.Warning($"The set {(source.IsRead ? "differs" : "may differ")} from its source. {advice}", null),
+            { Advice: { } advice } source => CheckVerdict.Warning(
+                $"The set {(source.IsRead ? "differs" : "may differ")} from its source. {advice}",
+                null
+            ),
             { HoldsFields: true } source => CheckVerdict.Warning(
-                $"ConsulPets still owns fields of the set, so the next update of {source.Tool} can fail with a conflict.",
+                $"ConsulPets still owns fields of the set, so the next update of {source.Tool} can "
+                    + "fail with a conflict.",
                 new Suggestion.Update()
             ),
             { IsRead: true } source => CheckVerdict.Passed($"The set has the values of {source.Tool}."),
             var source => CheckVerdict.Passed(
-                $"ConsulPets has changed neither the image nor the size of the set. The values of {source.Tool} cannot be read for a comparison."
+                "ConsulPets has changed neither the image nor the size of the set. "
+                    + $"The values of {source.Tool} cannot be read for a comparison."
             ),
         };
 
@@ -95,7 +109,9 @@ internal static class UpdateChecks
 
         ObservedMember[] servers =
         [
-            .. subject.Observation.Consul!.Members.Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive }),
+            .. subject.Observation.Consul!.Members.Where(static member =>
+                member is { IsServer: true, Status: ConsulMemberStatus.Alive }
+            ),
         ];
         IGrouping<string, ObservedMember>[] versions =
         [
@@ -113,7 +129,9 @@ internal static class UpdateChecks
 
         string detail = string.Join(
             "; ",
-            versions.Select(static version => $"{version.Key} on {Phrases.List([.. version.Select(static server => server.Name)])}")
+            versions.Select(static version =>
+                $"{version.Key} on {Phrases.List([.. version.Select(static server => server.Name)])}"
+            )
         );
         return CheckVerdict.Warning(
             $"Different versions: {detail}.",
@@ -146,19 +164,24 @@ internal static class UpdateChecks
         if (isOnDelete)
         {
             return CheckVerdict.Passed(
-                "All servers run the newest revision. With the update strategy OnDelete, a server gets the next change only when its Pod is replaced."
+                "All servers run the newest revision. With the update strategy OnDelete, "
+                    + "a server gets the next change only when its Pod is replaced."
             );
         }
 
         if (workload is { Tool: not null, IsRolledOut: true } && workload.Partition >= Math.Max(1, workload.Replicas))
         {
-            return CheckVerdict.Passed("All servers run the newest revision. The next change is rolled out only when you run Update-ConsulPetSet.");
+            return CheckVerdict.Passed(
+                "All servers run the newest revision. "
+                    + "The next change is rolled out only when you run Update-ConsulPetSet."
+            );
         }
 
         if (workload.Partition > 0)
         {
             return CheckVerdict.Warning(
-                $"The update strategy still has 'partition: {workload.Partition}', so the next rollout would skip the servers with a lower ordinal.",
+                $"The update strategy still has 'partition: {workload.Partition}', "
+                    + "so the next rollout would skip the servers with a lower ordinal.",
                 workload.Tool is null ? new Suggestion.Update() : null
             );
         }
@@ -184,7 +207,8 @@ internal static class UpdateChecks
             SyncMode.ByItself => "It reverts changes by itself.",
             SyncMode.AtNextSync => "It reverts changes at its next sync, but not by itself.",
             SyncMode.Paused => "It is paused.",
-            _ => $"Whether it reverts changes by itself is unknown. {subject.Surroundings.Controller.Failure?.Message}".TrimEnd(),
+            _ =>
+                $"Whether it reverts changes by itself is unknown. {subject.Surroundings.Controller.Failure?.Message}".TrimEnd(),
         };
         string detail = $"{controller.Title} applies the set. {mode}";
         if (
@@ -194,7 +218,8 @@ internal static class UpdateChecks
         )
         {
             return CheckVerdict.Warning(
-                $"{detail} These values of the set might be missing in Git, so a sync can revert them: {string.Join(", ", values)}.",
+                $"{detail} These values of the set might be missing in Git, so a sync can revert them: "
+                    + $"{string.Join(", ", values)}.",
                 null
             );
         }
@@ -202,7 +227,8 @@ internal static class UpdateChecks
         return CheckVerdict.Passed(
             subject.Surroundings.Update.IsOnDelete || subject.Workload.Partition > 0
                 ? detail
-                : $"{detail} Without the update strategy OnDelete, a commit replaces servers without regard to Raft. See {GitOpsRules.Runbook}."
+                : $"{detail} Without the update strategy OnDelete, a commit replaces servers without regard to "
+                    + $"Raft. See {GitOpsRules.Runbook}."
         );
     }
 

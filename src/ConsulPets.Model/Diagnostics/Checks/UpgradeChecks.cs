@@ -4,7 +4,9 @@ using static System.FormattableString;
 
 namespace ConsulPets.Diagnostics;
 
-/// <summary>What happened when an image was tried. The trial ends at the first obstacle, and later parts are null.</summary>
+/// <summary>
+/// What happened when an image was tried. The trial ends at the first obstacle, and later parts are null.
+/// </summary>
 internal sealed record UpgradeTrial(VersionChange Change)
 {
     public ObservedFailure? ImageFailure { get; init; }
@@ -49,25 +51,43 @@ internal static class UpgradeChecks
     ];
 
     public static IReadOnlyList<(string Name, CheckVerdict Verdict)> Judge(UpgradeTrial trial) =>
-        [("Steps", Steps(trial.Change)), ("Configuration", Configuration(trial)), ("Data", Data(trial)), ("Log", Log(trial)), ("Rollback", Rollback(trial))];
+        [
+            ("Steps", Steps(trial.Change)),
+            ("Configuration", Configuration(trial)),
+            ("Data", Data(trial)),
+            ("Log", Log(trial)),
+            ("Rollback", Rollback(trial)),
+        ];
 
     private static CheckVerdict Steps(VersionChange change)
     {
         if (
-            (UpgradeRules.Refusal(change) ?? DowngradeRule.Refusal(change.Workload.Name, [$"consul:{change.Servers[^1].Build}"], $"consul:{change.To}")) is
+            (
+                UpgradeRules.Refusal(change)
+                ?? DowngradeRule.Refusal(
+                    change.Workload.Name,
+                    [$"consul:{change.Servers[^1].Build}"],
+                    $"consul:{change.To}"
+                )
+            ) is
             { } refusal
         )
         {
             return CheckVerdict.Failed(
                 refusal.Message,
-                refusal.Suggestions is [Suggestion.Update next] ? new Suggestion.Show($"Test-ConsulUpgrade {change.Workload.Name} -Image {next.Image}") : null
+                refusal.Suggestions is [Suggestion.Update next]
+                    ? new Suggestion.Show($"Test-ConsulUpgrade {change.Workload.Name} -Image {next.Image}")
+                    : null
             );
         }
 
         return change.To is null ? CheckVerdict.Unknown($"The version in '{change.Image}' is unknown.")
-            : string.Join(' ', UpgradeRules.Warnings(change)) is { Length: > 0 } warnings ? CheckVerdict.Warning(warnings, null)
+            : string.Join(' ', UpgradeRules.Warnings(change)) is { Length: > 0 } warnings
+                ? CheckVerdict.Warning(warnings, null)
             : CheckVerdict.Passed(
-                change.IsPending ? $"Consul supports a direct upgrade from {change.From} to {change.To}." : $"Servers of the set already run {change.To}."
+                change.IsPending
+                    ? $"Consul supports a direct upgrade from {change.From} to {change.To}."
+                    : $"Servers of the set already run {change.To}."
             );
     }
 
@@ -84,11 +104,16 @@ internal static class UpgradeChecks
         trial.Forward switch
         {
             null => CheckVerdict.Unknown(trial.Obstacle),
-            { Problem: { } problem } => CheckVerdict.Failed($"The new version cannot load a copy of the data: {problem}.", null),
+            { Problem: { } problem } => CheckVerdict.Failed(
+                $"The new version cannot load a copy of the data: {problem}.",
+                null
+            ),
             _ => CheckVerdict.Passed(
                 $"The new version loaded {Phrases.Count(trial.Data!.Count(SnapshotRecordType.Key), "key")} and "
                     + $"{Phrases.Count(trial.Data.Services, "service instance")} "
-                    + Invariant($"in {trial.LoadTime.TotalSeconds:0.0} s. Each server needs about as long after its restart.")
+                    + Invariant(
+                        $"in {trial.LoadTime.TotalSeconds:0.0} s. Each server needs about as long after its restart."
+                    )
             ),
         };
 
@@ -111,7 +136,11 @@ internal static class UpgradeChecks
         ];
         return errors.Length == 0
             ? CheckVerdict.Passed("The new version logged no errors about the data.")
-            : CheckVerdict.Warning($"The new version logged {Phrases.Count(errors.Length, "error")}:\n{string.Join('\n', errors.Take(MostLines))}", null);
+            : CheckVerdict.Warning(
+                $"The new version logged {Phrases.Count(errors.Length, "error")}:\n"
+                    + $"{string.Join('\n', errors.Take(MostLines))}",
+                null
+            );
     }
 
     private static CheckVerdict Rollback(UpgradeTrial trial)
@@ -123,21 +152,31 @@ internal static class UpgradeChecks
                 : string.Empty;
 
         // The new version wrote this data, although its catalog can still list only the old servers.
-        SnapshotContent? written = trial.Forward?.Restored is { } restored ? restored with { ConsulVersion = trial.Change.To?.Number } : null;
+        SnapshotContent? written = trial.Forward?.Restored is { } restored
+            ? restored with
+            {
+                ConsulVersion = trial.Change.To?.Number,
+            }
+            : null;
         string? records = written?.UnreadableFor(from) is [_, ..] types
             ? $"it does not know the record {(types.Length == 1 ? "type" : "types")} {string.Join(", ", types)}"
             : null;
         return (records ?? trial.Back?.Problem) is { } problem
                 ? CheckVerdict.Warning(
-                    $"Consul {from} cannot read the data after the upgrade: {problem}. After the leader is updated, a rollback needs a snapshot.",
+                    $"Consul {from} cannot read the data after the upgrade: {problem}. "
+                        + "After the leader is updated, a rollback needs a snapshot.",
                     null
                 )
             : trial.Back is null ? CheckVerdict.Unknown(trial.Obstacle)
             : trial.Data?.CAProvider is { Length: > 0 } provider and not SnapshotContent.BuiltInCA
                 ? CheckVerdict.Passed(
-                    $"Consul {from} can read the data that the new version wrote without the service mesh. The mesh was off to protect its CA '{provider}'. "
+                    $"Consul {from} can read the data that the new version wrote without the service mesh. "
+                        + $"The mesh was off to protect its CA '{provider}'. "
                         + "With the mesh, the new version can write more, so a rollback might need a snapshot."
                 )
-            : CheckVerdict.Passed($"Consul {from} can read the data after the upgrade. Undo-ConsulPetSet works until you use new features{wal}.");
+            : CheckVerdict.Passed(
+                $"Consul {from} can read the data after the upgrade. "
+                    + $"Undo-ConsulPetSet works until you use new features{wal}."
+            );
     }
 }

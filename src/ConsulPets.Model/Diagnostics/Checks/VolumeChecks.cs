@@ -15,7 +15,11 @@ internal static class VolumeChecks
         }
 
         var bound = PodBoundData.Of(observation);
-        if (observation.Workload.ClaimTemplates.Count == 0 && bound.Pods.Count == 0 && observation.Pods.All(static pod => pod.DataClaim is null))
+        if (
+            observation.Workload.ClaimTemplates.Count == 0
+            && bound.Pods.Count == 0
+            && observation.Pods.All(static pod => pod.DataClaim is null)
+        )
         {
             return WithoutClaims(subject);
         }
@@ -33,8 +37,8 @@ internal static class VolumeChecks
         if (observation.Workload is { Replicas: 0, HasOperation: true } && LastCopy.HasLostVolumes(observation))
         {
             return CheckVerdict.Failed(
-                "The volumes of the suspended set are gone. Start empty servers with the suggested command, without -WhatIf. "
-                    + "Then restore a backup with Restore-ConsulSnapshot.",
+                "The volumes of the suspended set are gone. Start empty servers with the suggested command, "
+                    + "without -WhatIf. Then restore a backup with Restore-ConsulSnapshot.",
                 new Suggestion.Preview(new Suggestion.Resume())
             );
         }
@@ -53,7 +57,8 @@ internal static class VolumeChecks
         if (bound.Pods.Count > 0)
         {
             (string remedy, Suggestion? fix) = bound.Cure(observation.Workload);
-            string result = bound.Claims.Count >= observation.Workload.Replicas ? CheckResult.Failed : CheckResult.Warning;
+            string result =
+                bound.Claims.Count >= observation.Workload.Replicas ? CheckResult.Failed : CheckResult.Warning;
             return new(result, $"{bound.Detail} {remedy}", fix, bound.Claims);
         }
 
@@ -73,10 +78,16 @@ internal static class VolumeChecks
         }
 
         string? young = YoungData(observation);
-        string[] unused = [.. subject.Stale.Where(static stale => stale.Kind == StalePetKind.Volume).Select(static stale => stale.Name)];
+        string[] unused =
+        [
+            .. subject
+                .Stale.Where(static stale => stale.Kind == StalePetKind.Volume)
+                .Select(static stale => stale.Name),
+        ];
         return unused.Length > 0
             ? CheckVerdict.Warning(
-                $"Not used by any server: {Phrases.List(unused)}. To delete the data, pipe the list to Remove-StalePet -IncludeVolume.",
+                $"Not used by any server: {Phrases.List(unused)}. "
+                    + "To delete the data, pipe the list to Remove-StalePet -IncludeVolume.",
                 new Suggestion.Show($"Find-StalePet {subject.Name} | Where-Object Kind -eq Volume"),
                 unused
             ) with
@@ -91,24 +102,33 @@ internal static class VolumeChecks
             };
     }
 
-    /// <summary>Returns the note for a cluster in its first term, although all servers have restarted. Pods that never ran look the same.</summary>
+    /// <summary>
+    /// Returns the note for a cluster in its first term, although all servers have restarted. Pods that never ran look
+    /// the same.
+    /// </summary>
     public static string? YoungData(PetSetObservation set)
     {
         DateTimeOffset? volumes = set.Claims.Max(static claim => claim.Created);
-        bool hasRestarted = set.Pods.All(pod => (pod.Restarts > 0 ? pod.RunningSince : pod.Created) - volumes > LongestFirstStart);
+        bool hasRestarted = set.Pods.All(pod =>
+            (pod.Restarts > 0 ? pod.RunningSince : pod.Created) - volumes > LongestFirstStart
+        );
         return hasRestarted && set.Servers.Max(static server => server.Log?.Term) == RaftLog.FirstTerm
-            ? "The data is younger than the volumes. If Consul ran there before, something empties the data folder at each start."
+            ? "The data is younger than the volumes. If Consul ran there before, "
+                + "something empties the data folder at each start."
             : null;
     }
 
     private static CheckVerdict WithoutClaims(CheckSubject subject)
     {
-        bool isOnNodes = subject.Observation.Pods.Any(static pod => pod is { KeepsData: true, HasTemporaryFolder: false });
+        bool isOnNodes = subject.Observation.Pods.Any(static pod =>
+            pod is { KeepsData: true, HasTemporaryFolder: false }
+        );
         string risk = isOnNodes
             ? "The servers have no volume claims, so a server can lose its data when its Pod moves to another node."
             : "The servers have no volumes, so all data is lost if all Pods are replaced at once.";
         return CheckVerdict.Warning(
-            $"{risk} Save a snapshot. Then move the data to a set with volumes, as in docs/runbooks/replace-set.md in the module folder.",
+            $"{risk} Save a snapshot. Then move the data to a set with volumes, "
+                + "as in docs/runbooks/replace-set.md in the module folder.",
             subject.HasLeader ? new Suggestion.Configure($"Save-ConsulSnapshot {subject.Name}") : null
         );
     }

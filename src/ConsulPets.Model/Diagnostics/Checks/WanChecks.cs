@@ -5,11 +5,16 @@ namespace ConsulPets.Diagnostics;
 internal static partial class WanChecks
 {
     private const string Requirements =
-        "All servers need the same gossip key, and must reach each other with TCP and UDP on the WAN port (8302, unless 'ports.serf_wan' sets another port).";
+        "All servers need the same gossip key, and must reach each other with TCP and UDP on the WAN port "
+        + "(8302, unless 'ports.serf_wan' sets another port).";
 
-    private const string ReplicationCure = "Check 'retry_join_wan' or the mesh gateways, and the token in 'acl.tokens.replication'.";
+    private const string ReplicationCure =
+        "Check 'retry_join_wan' or the mesh gateways, and the token in 'acl.tokens.replication'.";
 
-    /// <summary>Returns whether the servers can be a secondary datacenter with ACLs. Without a valid token, their settings are unknown.</summary>
+    /// <summary>
+    /// Returns whether the servers can be a secondary datacenter with ACLs. Without a valid token, their settings are
+    /// unknown.
+    /// </summary>
     public static bool CanReplicate(PetSetObservation set) =>
         set.Consul is { HasLeader: true } consul
         && (
@@ -22,12 +27,17 @@ internal static partial class WanChecks
             )
         );
 
-    /// <summary>Consul 1.8 starts the replication only after it has reached the primary, so until then only the log shows the problem.</summary>
+    /// <summary>
+    /// Consul 1.8 starts the replication only after it has reached the primary, so until then only the log shows the
+    /// problem.
+    /// </summary>
     public static ObservedReplication? Replication(CheckSubject subject)
     {
         IEnumerable<ObservedReplication> logged =
             from line in subject.Surroundings.Serving.Logs.SelectMany(RepeatedLine.Current)
-            where subject.Observation.Taken - line.Time < LogEnd.Recent && subject.Observation.Consul is { FilteredByAcls: true } or { IsDenied: true }
+            where
+                subject.Observation.Taken - line.Time < LogEnd.Recent
+                && subject.Observation.Consul is { FilteredByAcls: true } or { IsDenied: true }
             let match = NoPath().Match(line.Text)
             where match.Success
             select new ObservedReplication(match.Groups["primary"].Value, "No path to datacenter");
@@ -37,7 +47,10 @@ internal static partial class WanChecks
     public static CheckVerdict Wan(CheckSubject subject)
     {
         CheckVerdict gossip = Gossip(subject);
-        if (gossip.Result == CheckResult.Failed || Replication(subject) is not { Error: { } error, Primary: var primary })
+        if (
+            gossip.Result == CheckResult.Failed
+            || Replication(subject) is not { Error: { } error, Primary: var primary }
+        )
         {
             return gossip;
         }
@@ -45,10 +58,15 @@ internal static partial class WanChecks
         string reason = error.Length > 0 ? $" The error is: {LogEnd.Quote(error)}" : string.Empty;
         return subject.Observation.Consul is { FilteredByAcls: true } or { IsDenied: true }
             ? CheckVerdict.Failed(
-                $"The servers cannot get the ACLs of the primary datacenter {primary}, so they cannot verify tokens.{reason} {ReplicationCure}",
+                $"The servers cannot get the ACLs of the primary datacenter {primary}, "
+                    + $"so they cannot verify tokens.{reason} {ReplicationCure}",
                 null
             )
-            : CheckVerdict.Warning($"New tokens and policies of the primary datacenter {primary} do not arrive here.{reason} {ReplicationCure}", null);
+            : CheckVerdict.Warning(
+                $"New tokens and policies of the primary datacenter {primary} do not arrive "
+                    + $"here.{reason} {ReplicationCure}",
+                null
+            );
     }
 
     private static CheckVerdict Gossip(CheckSubject subject)
@@ -69,10 +87,19 @@ internal static partial class WanChecks
         }
 
         var show = new Suggestion.Show($"Get-ConsulMember -Wan -PetSet {subject.Name}");
-        string[] lost = [.. With(WanStatus.Disconnected), .. With(WanStatus.NotJoined), .. With(WanStatus.Left).Where(name => name == wan.Primary)];
+        string[] lost =
+        [
+            .. With(WanStatus.Disconnected),
+            .. With(WanStatus.NotJoined),
+            .. With(WanStatus.Left).Where(name => name == wan.Primary),
+        ];
         if (lost.Length > 0)
         {
-            return CheckVerdict.Failed($"No server of {Phrases.List(lost)} is alive in the WAN pool. {Requirements}", show, lost);
+            return CheckVerdict.Failed(
+                $"No server of {Phrases.List(lost)} is alive in the WAN pool. {Requirements}",
+                show,
+                lost
+            );
         }
 
         if (wan.Others.Where(wan.Failures.ContainsKey).ToArray() is [var first, ..] silent)
@@ -87,22 +114,36 @@ internal static partial class WanChecks
 
         if (With(WanStatus.Degraded) is [_, ..] degraded)
         {
-            return CheckVerdict.Warning($"Some servers of {Phrases.List(degraded)} have failed in the WAN pool.", show, degraded);
+            return CheckVerdict.Warning(
+                $"Some servers of {Phrases.List(degraded)} have failed in the WAN pool.",
+                show,
+                degraded
+            );
         }
 
         if (With(WanStatus.Left) is [_, ..] left)
         {
-            return CheckVerdict.Warning($"All servers of {Phrases.List(left)} have left the WAN pool. Consul forgets them after 24 hours.", show, left);
+            return CheckVerdict.Warning(
+                $"All servers of {Phrases.List(left)} have left the WAN pool. Consul forgets them after 24 hours.",
+                show,
+                left
+            );
         }
 
         // The other datacenter may not exist yet.
         return wan.Others is []
-            ? CheckVerdict.Warning($"The servers have not joined another datacenter through {Phrases.List(wan.Joins)}. {Requirements}", show)
+            ? CheckVerdict.Warning(
+                $"The servers have not joined another datacenter through {Phrases.List(wan.Joins)}. {Requirements}",
+                show
+            )
             : CheckVerdict.Passed($"Connected to {Phrases.List(wan.Others)}.");
 
         string[] With(WanStatus status) => [.. wan.Others.Where(name => wan.StatusOf(name) == status)];
     }
 
-    [GeneratedRegex(@"no path was found: datacenter=(?<primary>[\w-]+) method=ACL\.(GetPolicy|TokenRead)", RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        @"no path was found: datacenter=(?<primary>[\w-]+) method=ACL\.(GetPolicy|TokenRead)",
+        RegexOptions.CultureInvariant
+    )]
     private static partial Regex NoPath();
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using static System.FormattableString;
 
 namespace ConsulPets.Diagnostics;
@@ -26,12 +27,17 @@ internal static class ApplicationsCheck
         Fact<ObservedApplications> fact = subject.Surroundings.Deep!.Applications;
         if (fact.Value is not { } seen)
         {
-            return CheckVerdict.Unknown($"The check did not run. {fact.Failure?.Message} {fact.Failure?.RecommendedAction}".TrimEnd());
+            return CheckVerdict.Unknown(
+                $"The check did not run. {fact.Failure?.Message} {fact.Failure?.RecommendedAction}".TrimEnd()
+            );
         }
 
-        // A user can have replaced the client Service with one of another name. Nothing replaces the chart's Service, which has the name of the set.
+        // A user can have replaced the client Service with one of another name. Nothing replaces the chart's Service,
+        // which has the name of the set.
         bool exists = seen.Services.Any(service => service.Name == seen.Published);
-        bool isReplaced = seen.Published != subject.Name && seen.Services.Any(static service => service is { IsHeadless: false, Servers.Count: > 0 });
+        bool isReplaced =
+            seen.Published != subject.Name
+            && seen.Services.Any(static service => service is { IsHeadless: false, Servers.Count: > 0 });
         if (seen.Published is { } published && !exists && !isReplaced)
         {
             return Missing(subject, published);
@@ -42,21 +48,39 @@ internal static class ApplicationsCheck
             return CheckVerdict.Unknown($"The check did not run, because {Phrases.Sentence(obstacle)}");
         }
 
-        if (exists && seen.Published is { } name && !seen.Results.Any(one => one.Entrance.Service.Name == name && one.Entrance.Kind != EntranceKind.Dns))
+        if (
+            exists
+            && seen.Published is { } name
+            && !seen.Results.Any(one => one.Entrance.Service.Name == name && one.Entrance.Kind != EntranceKind.Dns)
+        )
         {
-            return Failed(name, $"Applications cannot connect, because the Service '{name}' has no port for Consul's HTTP API. Add that port.");
+            return Failed(
+                name,
+                $"Applications cannot connect, because the Service '{name}' has no port for Consul's HTTP API. "
+                    + "Add that port."
+            );
         }
 
-        CheckVerdict? problem = seen.Results.Select(result => Problem(subject, seen, result)).FirstOrDefault(static verdict => verdict is not null);
+        CheckVerdict? problem = seen
+            .Results.Select(result => Problem(subject, seen, result))
+            .FirstOrDefault(static verdict => verdict is not null);
         return problem
-            ?? (seen.Results.Count == 0 ? CheckVerdict.Skipped("No Service leads to the HTTP API or the DNS port of the servers.") : Passed(subject, seen));
+            ?? (
+                seen.Results.Count == 0
+                    ? CheckVerdict.Skipped("No Service leads to the HTTP API or the DNS port of the servers.")
+                    : Passed(subject, seen)
+            );
     }
 
     private static CheckVerdict Missing(CheckSubject subject, string service)
     {
         string detail = $"Applications cannot resolve the Service '{service}', because it does not exist.";
         return subject.Workload is { Tool: null } && service != subject.Name
-            ? CheckVerdict.Failed($"{detail} Create it again, which restarts no server.", new Suggestion.Configure($"New-ConsulPetSet {subject.Name}"), service)
+            ? CheckVerdict.Failed(
+                $"{detail} Create it again, which restarts no server.",
+                new Suggestion.Configure($"New-ConsulPetSet {subject.Name}"),
+                service
+            )
             : CheckVerdict.Failed($"{detail} Apply {subject.Workload.Tool ?? "the manifest"} again.", null, service);
     }
 
@@ -68,8 +92,9 @@ internal static class ApplicationsCheck
         if (result.LacksName && service == seen.Published && PromisesName(subject.Workload))
         {
             return CheckVerdict.Failed(
-                $"Applications cannot verify {entrance}, because the certificate of the servers lacks the name {service}.{subject.Workload.Namespace}.svc. "
-                    + $"Put a certificate with this name into the Secret '{subject.Workload.Credentials.ServerCertificate!.Name}'.",
+                $"Applications cannot verify {entrance}, because the certificate of the servers lacks the name "
+                    + $"{service}.{subject.Workload.Namespace}.svc. Put a certificate with this name into the Secret "
+                    + $"'{subject.Workload.Credentials.ServerCertificate!.Name}'.",
                 new Suggestion.Show($"Get-ConsulServerCertificate {subject.Name}"),
                 service
             );
@@ -87,7 +112,8 @@ internal static class ApplicationsCheck
                 service
             ),
             EntranceOutcome.NoCA => CheckVerdict.Failed(
-                $"Applications cannot verify {entrance}, because {CA(subject)} is missing or is not a certificate. Restore the CA certificate there.",
+                $"Applications cannot verify {entrance}, because {CA(subject)} is missing or is not a "
+                    + "certificate. Restore the CA certificate there.",
                 null,
                 service
             ),
@@ -98,8 +124,9 @@ internal static class ApplicationsCheck
                 service
             ),
             EntranceOutcome.Throttled => CheckVerdict.Failed(
-                $"Consul refuses a read through {entrance} with {quote} "
-                    + "Raise 'limits.request_limits', 'limits.rpc_rate', or 'limits.http_max_conns_per_client', or find the client that uses up the limit.",
+                $"Consul refuses a read through {entrance} with {quote} Raise 'limits.request_limits', "
+                    + "'limits.rpc_rate', or 'limits.http_max_conns_per_client', "
+                    + "or find the client that uses up the limit.",
                 null,
                 service
             ),
@@ -114,7 +141,8 @@ internal static class ApplicationsCheck
         {
             return Failed(
                 service.Name,
-                $"{Step(result)}, because the Service selects no server, and so has no endpoints. Set its selector to {subject.Workload.Selector}."
+                $"{Step(result)}, because the Service selects no server, and so has no endpoints. "
+                    + $"Set its selector to {subject.Workload.Selector}."
             );
         }
 
@@ -125,26 +153,41 @@ internal static class ApplicationsCheck
             return Failed(
                 service.Name,
                 listening is null
-                    ? $"{Step(result)}, because the servers do not offer {protocol}. Remove this port from the Service, or turn on {protocol}."
-                    : Invariant($"{Step(result)}, because the Service leads to {target}, and {protocol} is at port {listening}. Correct its 'targetPort'.")
+                    ? $"{Step(result)}, because the servers do not offer {protocol}. "
+                        + $"Remove this port from the Service, or turn on {protocol}."
+                    : string.Create(
+                        CultureInfo.InvariantCulture,
+                        $"{Step(result)}, because the Service leads to {target}, "
+                            + $"and {protocol} is at port {listening}. Correct its 'targetPort'."
+                    )
             );
         }
 
-        return !service.IsHeadless && !subject.Observation.Pods.Any(pod => pod.Ready && service.Servers.Contains(pod.Name))
-            ? Failed(service.Name, $"{Step(result)}, because no server is ready, so the Service has no endpoints. Find out why the readiness probe fails.")
+        return
+            !service.IsHeadless && !subject.Observation.Pods.Any(pod => pod.Ready && service.Servers.Contains(pod.Name))
+            ? Failed(
+                service.Name,
+                $"{Step(result)}, because no server is ready, so the Service has no endpoints. "
+                    + "Find out why the readiness probe fails."
+            )
             : null;
     }
 
     private static CheckVerdict Unreached(CheckSubject subject, ObservedApplications seen, EntranceResult result)
     {
         string service = result.Entrance.Service.Name;
-        if (result.Outcome is EntranceOutcome.NotResolved or EntranceOutcome.NotConnected && seen.Policies is [_, ..] policies)
+        if (
+            result.Outcome is EntranceOutcome.NotResolved or EntranceOutcome.NotConnected
+            && seen.Policies is [_, ..] policies
+        )
         {
             // The policy can admit the applications, and keep out only this Pod.
             return new(
                 CheckResult.Unknown,
-                $"{Step(result)}, probably because of the NetworkPolicy {string.Join(" or ", policies.Select(static name => $"'{name}'"))}. "
-                    + "Allow this connection for your applications, and for this check's Pod, which has the label app.kubernetes.io/managed-by=consulpets.",
+                $"{Step(result)}, probably because of the NetworkPolicy "
+                    + $"{string.Join(" or ", policies.Select(static name => $"'{name}'"))}. "
+                    + "Allow this connection for your applications, and for this check's Pod, "
+                    + "which has the label app.kubernetes.io/managed-by=consulpets.",
                 new Suggestion.Show($"kubectl describe networkpolicy {policies[0]}"),
                 [service]
             );
@@ -153,24 +196,37 @@ internal static class ApplicationsCheck
         string advice = result.Outcome switch
         {
             EntranceOutcome.NotResolved => "The Service exists, so check the DNS of the cluster.",
-            EntranceOutcome.NotConnected =>
-                "The Service is correct. Check that 'client_addr' is 0.0.0.0, and that no firewall or network plugin blocks the port.",
-            _ => $"Read the servers' logs with Get-ConsulPetLog. If they show nothing, check that the Service selects only the Pods of '{subject.Name}'.",
+            EntranceOutcome.NotConnected => "The Service is correct. Check that 'client_addr' is 0.0.0.0, "
+                + "and that no firewall or network plugin blocks the port.",
+            _ => "Read the servers' logs with Get-ConsulPetLog. "
+                + $"If they show nothing, check that the Service selects only the Pods of '{subject.Name}'.",
         };
-        return Failed(service, result.Text.Length == 0 ? $"{Step(result)}. {advice}" : $"{Step(result)}: {LogEnd.Quote(result.Text)} {advice}");
+        return Failed(
+            service,
+            result.Text.Length == 0
+                ? $"{Step(result)}. {advice}"
+                : $"{Step(result)}: {LogEnd.Quote(result.Text)} {advice}"
+        );
     }
 
     private static CheckVerdict Passed(CheckSubject subject, ObservedApplications seen)
     {
-        ILookup<bool, EntranceResult> byDns = seen.Results.ToLookup(static result => result.Entrance.Kind == EntranceKind.Dns);
+        ILookup<bool, EntranceResult> byDns = seen.Results.ToLookup(static result =>
+            result.Entrance.Kind == EntranceKind.Dns
+        );
         bool hasCA = subject.Workload.Credentials.CACertificate is not null;
         string?[] sentences =
         [
-            Say(byDns[false], static result => result.Outcome == EntranceOutcome.Answered, static list => $"A Pod without a token reached Consul at {list}."),
+            Say(
+                byDns[false],
+                static result => result.Outcome == EntranceOutcome.Answered,
+                static list => $"A Pod without a token reached Consul at {list}."
+            ),
             Say(
                 byDns[false],
                 static result => result.Outcome == EntranceOutcome.Broken,
-                static list => $"A Pod connected to {list}, but did not read, because the servers require a client certificate."
+                static list =>
+                    $"A Pod connected to {list}, but did not read, because the servers require a client certificate."
             ),
             Say(
                 byDns[false],
@@ -182,28 +238,47 @@ internal static class ApplicationsCheck
                 static result => result.LacksName,
                 static list => $"The certificate lacks the name of {list}, so clients must expect another name."
             ),
-            Say(byDns[true], static result => result.Outcome == EntranceOutcome.Answered, static list => $"DNS answers at {list}."),
-            Say(byDns[true], static result => result.Outcome == EntranceOutcome.NotAsked, static _ => "DNS was not asked, because the image lacks nslookup."),
+            Say(
+                byDns[true],
+                static result => result.Outcome == EntranceOutcome.Answered,
+                static list => $"DNS answers at {list}."
+            ),
+            Say(
+                byDns[true],
+                static result => result.Outcome == EntranceOutcome.NotAsked,
+                static _ => "DNS was not asked, because the image lacks nslookup."
+            ),
             Say(
                 byDns[true],
                 static result => result.Outcome == EntranceOutcome.NotFound,
                 list =>
-                    $"DNS at {list} answers NXDOMAIN for {Entrances.Question(subject.Observation)}, because ACLs hide it. "
-                    + "To use DNS, let the anonymous token read nodes and services, as docs/runbooks/connect-applications.md shows."
+                    $"DNS at {list} answers NXDOMAIN for {Entrances.Question(subject.Observation)}, "
+                    + "because ACLs hide it. To use DNS, let the anonymous token read nodes and services, "
+                    + "as docs/runbooks/connect-applications.md shows."
             ),
         ];
         bool isDenied = seen.Results.Any(static result => result.Outcome == EntranceOutcome.NotFound);
         string[] notes = [.. subject.Surroundings.Deep!.Discovery.Describe(subject.Observation)];
-        return CheckVerdict.Passed(string.Join(' ', notes.Concat(sentences.OfType<string>()))) with { IsNotable = isDenied || notes.Length > 0 };
+        return CheckVerdict.Passed(string.Join(' ', notes.Concat(sentences.OfType<string>()))) with
+        {
+            IsNotable = isDenied || notes.Length > 0,
+        };
 
-        static string? Say(IEnumerable<EntranceResult> results, Func<EntranceResult, bool> applies, Func<string, string> sentence) =>
-            results.Where(applies).Select(static result => $"{result.Entrance}").ToArray() is [_, ..] list ? sentence(Phrases.List(list)) : null;
+        static string? Say(
+            IEnumerable<EntranceResult> results,
+            Func<EntranceResult, bool> applies,
+            Func<string, string> sentence
+        ) =>
+            results.Where(applies).Select(static result => $"{result.Entrance}").ToArray() is [_, ..] list
+                ? sentence(Phrases.List(list))
+                : null;
     }
 
     private static string Step(EntranceResult result) =>
         result switch
         {
-            { Outcome: EntranceOutcome.NotResolved } => $"A Pod cannot resolve the Service '{result.Entrance.Service.Name}'",
+            { Outcome: EntranceOutcome.NotResolved } =>
+                $"A Pod cannot resolve the Service '{result.Entrance.Service.Name}'",
             { Entrance.Kind: EntranceKind.Dns } => $"A DNS query to {result.Entrance} (UDP) fails",
             { Outcome: EntranceOutcome.NotConnected } => $"A Pod cannot connect to {result.Entrance}",
             _ => $"A Pod cannot read from {result.Entrance}",
@@ -211,7 +286,8 @@ internal static class ApplicationsCheck
 
     // With a certificate from elsewhere, clients often expect the name server.<datacenter>.consul.
     private static bool PromisesName(ObservedWorkload workload) =>
-        workload.Credentials is { ServerCertificate: not null } credentials && (credentials.IsIssuedByChart || workload.CAConfigMap is not null);
+        workload.Credentials is { ServerCertificate: not null } credentials
+        && (credentials.IsIssuedByChart || workload.CAConfigMap is not null);
 
     private static bool NeedsClientCertificate(CheckSubject subject, EntranceResult result) =>
         result.Entrance is { Kind: EntranceKind.Https } entrance
@@ -219,7 +295,9 @@ internal static class ApplicationsCheck
         && subject.Surroundings.Certificates.Value?.Any(static certificate => certificate.AsksForClient) == true;
 
     private static string CA(CheckSubject subject) =>
-        subject.Workload.Credentials.CACertificate is { } ca ? $"the entry '{ca.Key}' of the {ca.Kind} '{ca.Name}'" : "the CA";
+        subject.Workload.Credentials.CACertificate is { } ca
+            ? $"the entry '{ca.Key}' of the {ca.Kind} '{ca.Name}'"
+            : "the CA";
 
     private static CheckVerdict Failed(string service, string detail) =>
         CheckVerdict.Failed(detail, new Suggestion.Show($"kubectl describe service {service}"), service);

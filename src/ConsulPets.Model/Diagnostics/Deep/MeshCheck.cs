@@ -20,7 +20,9 @@ internal static class MeshCheck
         bool canHaveMesh = faults?.View.Pods.Count > 0 || subject.Workload.IsOfChart;
         if (
             canHaveMesh
-            && faults?.View.Unread.FirstOrDefault(static one => one.Failure is { IsDenied: false, ErrorId: not ErrorId.ServerLacksMemory })
+            && faults?.View.Unread.FirstOrDefault(static one =>
+                one.Failure is { IsDenied: false, ErrorId: not ErrorId.ServerLacksMemory }
+            )
                 is (var part, { } failure)
         )
         {
@@ -29,11 +31,16 @@ internal static class MeshCheck
 
         if (faults is null || !faults.View.Injectors.Any())
         {
-            return CheckVerdict.Skipped($"No injector of consul-k8s {(faults?.View.HasAllPods == false ? "in this namespace " : null)}uses these servers.");
+            return CheckVerdict.Skipped(
+                "No injector of consul-k8s "
+                    + $"{(faults?.View.HasAllPods == false ? "in this namespace " : null)}uses these servers."
+            );
         }
 
         string[] notes = [.. faults.Notes()];
-        string resources = faults.View is { Resources: { } all, Entries: not null } ? $" and {Phrases.Count(all.Count, "custom resource")}" : string.Empty;
+        string resources = faults.View is { Resources: { } all, Entries: not null }
+            ? $" and {Phrases.Count(all.Count, "custom resource")}"
+            : string.Empty;
         string found = $"Found no fault of the mesh in {Phrases.Count(faults.View.Pods.Count, "Pod")}{resources}.";
         return CheckVerdict.Passed(string.Join(' ', [found, .. notes])) with { IsNotable = notes.Length > 0 };
     }
@@ -42,8 +49,17 @@ internal static class MeshCheck
     {
         (string? advice, Suggestion? fix) = NextStep(faults, set);
         string?[] sentences = [.. faults.Sentences(), advice, .. MeshCure.Unrestartable(faults), .. faults.Notes()];
-        string[] workloads = MeshFaults.Workloads([.. faults.Crashing, .. faults.WithoutToken, .. faults.Unregistered, .. faults.WithoutCA]);
-        return CheckVerdict.Failed(string.Join(' ', sentences.OfType<string>()), fix, [.. workloads, .. faults.Differing.Select(static one => $"{one}")]);
+        string[] workloads = MeshFaults.Workloads([
+            .. faults.Crashing,
+            .. faults.WithoutToken,
+            .. faults.Unregistered,
+            .. faults.WithoutCA,
+        ]);
+        return CheckVerdict.Failed(
+            string.Join(' ', sentences.OfType<string>()),
+            fix,
+            [.. workloads, .. faults.Differing.Select(static one => $"{one}")]
+        );
     }
 
     private static (string? Advice, Suggestion? Fix) NextStep(MeshFaults faults, ObservedWorkload set)
@@ -72,14 +88,20 @@ internal static class MeshCheck
         }
 
         // Another restart would begin the wait again.
-        if (faults is { NeedsSync: true, IsInjectorBroken: false } && view.Injectors.All(injector => view.Taken - injector.Started < LongestTakeover))
+        if (
+            faults is { NeedsSync: true, IsInjectorBroken: false }
+            && view.Injectors.All(injector => view.Taken - injector.Started < LongestTakeover)
+        )
         {
             return ($"{MeshCure.LeaseNote} Check again after that time.", null);
         }
 
         bool withInjector = faults.IsInjectorBroken || faults.NeedsSync;
         return MeshCure.Restarts(faults, withInjector).FirstOrDefault() is { } command
-            ? ($"Restart {(withInjector ? "the injector" : "these workloads")}, and check again.", new Suggestion.Configure(command))
+            ? (
+                $"Restart {(withInjector ? "the injector" : "these workloads")}, and check again.",
+                new Suggestion.Configure(command)
+            )
             : (null, null);
     }
 }

@@ -4,7 +4,9 @@ namespace ConsulPets.Diagnostics;
 /// <param name="Services">All Services of the namespace.</param>
 internal sealed record ObservedApplications(IReadOnlyList<ListedService> Services)
 {
-    /// <summary>The Service that the set's creator publishes for applications. Null for a set from another manifest.</summary>
+    /// <summary>
+    /// The Service that the set's creator publishes for applications. Null for a set from another manifest.
+    /// </summary>
     public string? Published { get; init; }
 
     /// <summary>Why the Pod did not run to its end. Null if it did, or if there was nothing to try.</summary>

@@ -1,7 +1,8 @@
 namespace ConsulPets.Diagnostics;
 
 /// <summary>
-/// Why an application that reaches Consul can still fail to find another one, or to get a lock. The servers are not at fault, so no check warns about it.
+/// Why an application that reaches Consul can still fail to find another one, or to get a lock. The servers are not at
+/// fault, so no check warns about it.
 /// </summary>
 internal sealed record ObservedDiscovery
 {
@@ -27,14 +28,21 @@ internal sealed record ObservedDiscovery
         {
             string names = Phrases.List([.. Unavailable.Select(static service => $"'{service.Name}'")]);
             string reason = first.Output.Length == 0 ? "is critical." : $"reports: {LogEnd.Quote(first.Output)}";
-            Advice test = Advice.Run("To find the cause", $"Test-ConsulService {first.Name} -PetSet {set.Workload.Name}");
-            yield return $"No instance of {names} is healthy. The check '{first.Check}' {reason} {test.In(set.Workload.Scope)}.";
+            Advice test = Advice.Run(
+                "To find the cause",
+                $"Test-ConsulService {first.Name} -PetSet {set.Workload.Name}"
+            );
+            yield return $"No instance of {names} is healthy. "
+                + $"The check '{first.Check}' {reason} {test.In(set.Workload.Scope)}.";
         }
 
         if (DeadInstances.Count > 0)
         {
             string names = Phrases.List([.. DeadInstances.Select(static instance => $"'{instance.Name}'")]);
-            Advice find = Advice.Run("To list such instances", $"Find-StalePet {set.Workload.Name} -Kind Service -SingleCluster");
+            Advice find = Advice.Run(
+                "To list such instances",
+                $"Find-StalePet {set.Workload.Name} -Kind Service -SingleCluster"
+            );
             yield return $"The catalog has instances whose Pods this Kubernetes cluster does not have: {names}. "
                 + $"Test-ConsulService shows whether they receive traffic. {find.In(set.Workload.Scope)}.";
         }
@@ -42,12 +50,15 @@ internal sealed record ObservedDiscovery
         // The check of a server's node passes as long as the server runs.
         ObservedSession[] endless =
         [
-            .. Sessions.Where(session => !session.EndsByItself && set.Consul!.Members.Any(member => member.IsServer && member.Name == session.Node)),
+            .. Sessions.Where(session =>
+                !session.EndsByItself
+                && set.Consul!.Members.Any(member => member.IsServer && member.Name == session.Node)
+            ),
         ];
         if (endless.Length > 0)
         {
-            yield return $"The locks of {ObservedSession.Describe(endless)} outlive their owner, because such a session has no TTL, and belongs to a server. "
-                + "If the owner is gone, destroy the session.";
+            yield return $"The locks of {ObservedSession.Describe(endless)} outlive their owner, because such a session "
+                + "has no TTL, and belongs to a server. If the owner is gone, destroy the session.";
         }
     }
 }

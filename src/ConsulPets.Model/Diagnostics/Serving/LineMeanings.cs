@@ -2,56 +2,89 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Diagnostics;
 
-/// <param name="IsHarm">Whether the line shows that something is broken. Otherwise, it belongs in the detail of a check that passes.</param>
-/// <param name="Text">What it means and what helps, in full sentences. Null if the finding only quotes the line.</param>
+/// <param name="IsHarm">
+/// Whether the line shows that something is broken. Otherwise, it belongs in the detail of a check that passes.
+/// </param>
+/// <param name="Text">
+/// What it means and what helps, in full sentences. Null if the finding only quotes the line.
+/// </param>
 /// <param name="IsRoutine">Whether normal work causes the line, so that no finding quotes it.</param>
 internal sealed record LineMeaning(bool IsHarm, string? Text = null, bool IsRoutine = false);
 
 /// <summary>
-/// Decides whether a line that keeps repeating shows that something is broken. Any client can make a server log errors, so those count only if they are
-/// listed here. An error in a server's own work counts unless it is listed.
+/// Decides whether a line that keeps repeating shows that something is broken. Any client can make a server log errors,
+/// so those count only if they are listed here. An error in a server's own work counts unless it is listed.
 /// </summary>
 internal static class LineMeanings
 {
     // The first row that matches decides.
     private static readonly (string Pattern, LineMeaning Meaning)[] Rows =
     [
-        Harm("too many open files", "The servers refuse new connections. Raise the limit for open files, or find the client that leaks connections."),
-        Harm("recurse failed|all resolvers failed", "DNS queries for names outside of Consul fail. Correct the setting 'recursors'."),
+        Harm(
+            "too many open files",
+            "The servers refuse new connections. Raise the limit for open files, "
+                + "or find the client that leaks connections."
+        ),
+        Harm(
+            "recurse failed|all resolvers failed",
+            "DNS queries for names outside of Consul fail. Correct the setting 'recursors'."
+        ),
         Harm(
             "is reserved by node|conflicting node ID|duplicate node ID|Conflicting address for",
-            "An agent cannot register, because another node has its name or its ID. Deregister the old node, and let the agent keep its ID."
+            "An agent cannot register, because another node has its name or its ID. "
+                + "Deregister the old node, and let the agent keep its ID."
         ),
         Harm(
             "x509: |tls: (bad|expired|unknown) certificate|tls: client didn't provide a certificate",
-            "A client cannot connect with TLS. Give the client the servers' CA, and a valid certificate if the servers require one."
+            "A client cannot connect with TLS. Give the client the servers' CA, "
+                + "and a valid certificate if the servers require one."
         ),
-        Harm("Non-TLS connection attempted", "An agent connects without TLS, which the servers require. Give it the CA, and a certificate or 'auto_encrypt'."),
+        Harm(
+            "Non-TLS connection attempted",
+            "An agent connects without TLS, which the servers require. "
+                + "Give it the CA, and a certificate or 'auto_encrypt'."
+        ),
         Harm(
             "url=/v1/acl/login .*(Unauthorized|tokenreviews)",
-            "Pods cannot log in, because Kubernetes rejects the auth method. Correct its 'ServiceAccountJWT', and the permission to create TokenReviews."
+            "Pods cannot log in, because Kubernetes rejects the auth method. Correct its 'ServiceAccountJWT', "
+                + "and the permission to create TokenReviews."
         ),
         Harm(
             "too large|exceeds .* byte limit|too many operations",
-            "An application cannot write. Split its data, or raise 'limits.kv_max_value_size' or 'limits.txn_max_req_len'."
+            "An application cannot write. "
+                + "Split its data, or raise 'limits.kv_max_value_size' or 'limits.txn_max_req_len'."
         ),
         Harm(
             "url=/v1/agent/check/.*(Unknown check|does not have associated TTL)",
-            "An application sends heartbeats to a server that lacks its check. A Service spreads requests over all servers, so use a client agent."
+            "An application sends heartbeats to a server that lacks its check. "
+                + "A Service spreads requests over all servers, so use a client agent."
         ),
         Harm(
             "method=(PUT|DELETE) .*token with AccessorID '(?!00000000-)[0-9a-f-]{36}' lacks permission",
-            "An application cannot write. If you intend to allow this write, add the permission to a policy of its token."
+            "An application cannot write. If you intend to allow this write, "
+                + "add the permission to a policy of its token."
         ),
         // The injector looks for optional entries, and each reload repeats Consul's remarks on the settings.
         (@"method=GET url=/v1/config/.*Config entry not found|^agent\.auto_config:", new(false, IsRoutine: true)),
         // The members of another cluster cause these lines too, if one of them had the address of a server.
         (
             "No installed keys could decrypt|encryption is not configured|remote state is not encrypted",
-            new(false, "If the sender is an agent of this cluster, it cannot join until it has the servers' gossip key.")
+            new(
+                false,
+                "If the sender is an agent of this cluster, it cannot join until it has the servers' gossip key."
+            )
         ),
-        ("part of wrong datacenter", new(false, "If the sender is an agent of this cluster, it cannot join until you correct its setting 'datacenter'.")),
-        (@"^(agent\.)?(http|dns|grpc|envoy|cache|proxycfg|leaf-certs|rpcclient|hcp)|^agent\.server\.(rpc|memberlist|serf|grpc|cert-manager)", new(false)),
+        (
+            "part of wrong datacenter",
+            new(
+                false,
+                "If the sender is an agent of this cluster, it cannot join until you correct its setting 'datacenter'."
+            )
+        ),
+        (
+            @"^(agent\.)?(http|dns|grpc|envoy|cache|proxycfg|leaf-certs|rpcclient|hcp)|^agent\.server\.(rpc|memberlist|serf|grpc|cert-manager)",
+            new(false)
+        ),
         ("yamux|memberlist:|serf:|check for updates|statsd|statsite", new(false)),
         // Other checks report these.
         (@"ACL not found|blocked by ACLs|^connect\.ca|^agent\.server\.(connect|replication)", new(false)),
@@ -67,7 +100,9 @@ internal static class LineMeanings
             }
         }
 
-        return line.Last.Level >= ConsulLogLevel.Error ? new(true, "Consul keeps failing at a part of its own work.") : new(false);
+        return line.Last.Level >= ConsulLogLevel.Error
+            ? new(true, "Consul keeps failing at a part of its own work.")
+            : new(false);
     }
 
     private static (string, LineMeaning) Harm(string pattern, string text) => (pattern, new(true, text));

@@ -34,7 +34,12 @@ internal sealed record ObservedServing
 }
 
 /// <param name="Servers">The servers whose Pods it selects.</param>
-internal sealed record ListedService(string Name, bool IsHeadless, IReadOnlyList<string> Servers, IReadOnlyList<ListedPort> Ports)
+internal sealed record ListedService(
+    string Name,
+    bool IsHeadless,
+    IReadOnlyList<string> Servers,
+    IReadOnlyList<ListedPort> Ports
+)
 {
     /// <summary>False if the Service has no selector, so that Kubernetes does not manage its endpoints.</summary>
     public bool HasSelector { get; init; } = true;
@@ -49,14 +54,17 @@ internal sealed record ListedPort(string Name, int Number, bool IsUdp, int? Targ
     /// <summary>Whether another container than Consul declares the port of the Pods.</summary>
     public bool IsOfSidecar { get; init; }
 
-    public string DescribeTarget() => Target is { } number ? FormattableString.Invariant($"port {number}") : "a port name that the Pods do not have";
+    public string DescribeTarget() =>
+        Target is { } number ? FormattableString.Invariant($"port {number}") : "a port name that the Pods do not have";
 }
 
 /// <summary>The connections from one address to one port of a server.</summary>
 /// <param name="Server">The name of the server's Pod.</param>
 internal sealed record ObservedClient(string Server, int Port, string Address, int Connections);
 
-/// <summary>In how many periods of 100 ms a server wanted the CPU, and in how many of those it reached its limit.</summary>
+/// <summary>
+/// In how many periods of 100 ms a server wanted the CPU, and in how many of those it reached its limit.
+/// </summary>
 internal sealed record ObservedThrottling(string Pod, long Periods, long Throttled)
 {
     public double Share => Periods == 0 ? 0 : (double)Throttled / Periods;

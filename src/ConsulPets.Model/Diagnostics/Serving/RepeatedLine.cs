@@ -17,7 +17,12 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
     private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(10);
 
     // After one of these lines, the earlier errors are about a state that has ended.
-    private static readonly string[] NewBeginnings = ["New leader elected", "Updated agent's ACL token", "Consul agent running"];
+    private static readonly string[] NewBeginnings =
+    [
+        "New leader elected",
+        "Updated agent's ACL token",
+        "Consul agent running",
+    ];
 
     public string Text => $"{Last.Component}{(Last.Component.Length > 0 ? ": " : null)}{Last.Text}";
 
@@ -27,21 +32,26 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
     public string? Sender => NetworkAddress.Parse(From().Match(Last.Text).Groups["address"].Value)?.Value.ToString();
 
     /// <summary>Returns whether a line of a log is worth parsing.</summary>
-    public static bool Matters(string line) => !Routine().IsMatch(line) || NewBeginnings.Any(text => line.Contains(text, StringComparison.Ordinal));
+    public static bool Matters(string line) =>
+        !Routine().IsMatch(line) || NewBeginnings.Any(text => line.Contains(text, StringComparison.Ordinal));
 
     /// <summary>Returns the warnings and errors that are about the present state of a server.</summary>
     public static LogLine[] Current(LogEnd log) =>
         [
             .. log
                 .Lines.Reverse()
-                .TakeWhile(static line => !NewBeginnings.Any(text => line.Text.Contains(text, StringComparison.Ordinal)))
+                .TakeWhile(static line =>
+                    !NewBeginnings.Any(text => line.Text.Contains(text, StringComparison.Ordinal))
+                )
                 .Where(static line => line.Level >= ConsulLogLevel.Warning)
                 // Consul logs the trial write of a rollout if the ACLs deny it.
                 .Where(static line => !line.Text.Contains(WriteTrial.Key, StringComparison.Ordinal))
                 .Reverse(),
         ];
 
-    /// <summary>Returns the lines that repeat: those that show harm, then errors, then warnings, and the most frequent first.</summary>
+    /// <summary>
+    /// Returns the lines that repeat: those that show harm, then errors, then warnings, and the most frequent first.
+    /// </summary>
     public static IReadOnlyList<RepeatedLine> In(IEnumerable<LogEnd> logs, DateTimeOffset now) =>
         [
             .. from log in logs
@@ -64,15 +74,22 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
     public string Describe(IReadOnlyDictionary<string, string> pods)
     {
         string rate = FormattableString.Invariant($"{Math.Max(2, Math.Round(PerMinute))} times a minute");
-        string? sender = Sender is { } address && pods.TryGetValue(address, out string? pod) ? $" The sender is the Pod '{pod}'." : null;
+        string? sender =
+            Sender is { } address && pods.TryGetValue(address, out string? pod)
+                ? $" The sender is the Pod '{pod}'."
+                : null;
         return $"{Phrases.List(Servers)} {(Servers.Count == 1 ? "logs" : "log")} {rate}: {LogEnd.Quote(Text)}{sender} {Meaning.Text}".TrimEnd();
     }
 
-    // The shape consists of the message and its error. The other fields, and all numbers and names in quotes, differ from line to line.
+    // The shape consists of the message and its error. The other fields, and all numbers and names in quotes, differ
+    // from line to line.
     private static string ShapeOf(LogLine line)
     {
         string message = Fields().Replace(line.Text, string.Empty);
-        string error = Error().Match(line.Text).Groups["text"].Value.Replace("rpc error making call: ", string.Empty, StringComparison.Ordinal);
+        string error = Error()
+            .Match(line.Text)
+            .Groups["text"]
+            .Value.Replace("rpc error making call: ", string.Empty, StringComparison.Ordinal);
         return $"{line.Component} {Values().Replace($"{message} {error}", string.Empty)}";
     }
 
@@ -91,9 +108,13 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
         return pause < ShortestPause || (isRegular && pause < 1.5 * longestGap);
     }
 
-    private static double RateOf(LogLine[] lines) => (lines.Length - 1) / Math.Max((lines[^1].Time - lines[0].Time).TotalMinutes, 0.01);
+    private static double RateOf(LogLine[] lines) =>
+        (lines.Length - 1) / Math.Max((lines[^1].Time - lines[0].Time).TotalMinutes, 0.01);
 
-    [GeneratedRegex("""\[(INFO|DEBUG|TRACE)\]|"@level":"(info|debug|trace)" """, RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace)]
+    [GeneratedRegex(
+        """\[(INFO|DEBUG|TRACE)\]|"@level":"(info|debug|trace)" """,
+        RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace
+    )]
     private static partial Regex Routine();
 
     [GeneratedRegex(@"\bfrom=(?<address>[0-9a-fA-F.:\[\]]{7,})", RegexOptions.CultureInvariant)]

@@ -42,14 +42,21 @@ internal static class ServingCheck
 
     private static CheckVerdict? Cpu(CheckSubject subject)
     {
-        Cause? cause = LimitRules.Cpu(subject.Observation, subject.Surroundings.Serving.Throttling, subject.Surroundings.Limits);
+        Cause? cause = LimitRules.Cpu(
+            subject.Observation,
+            subject.Surroundings.Serving.Throttling,
+            subject.Surroundings.Limits
+        );
         string result = Causes.NeedsEvidence(subject.Observation) ? CheckResult.Failed : CheckResult.Warning;
         return cause is null ? null : CheckVerdict.Of(cause) with { Result = result };
     }
 
     private static CheckVerdict? Refusals(CheckSubject subject)
     {
-        KeyValuePair<string, ObservedReads>[] all = [.. subject.Surroundings.Serving.Reads.Where(static one => one.Value.Result != ReadResult.Answered)];
+        KeyValuePair<string, ObservedReads>[] all =
+        [
+            .. subject.Surroundings.Serving.Reads.Where(static one => one.Value.Result != ReadResult.Answered),
+        ];
         if (all.Length == 0)
         {
             return null;
@@ -65,21 +72,33 @@ internal static class ServingCheck
                 null,
                 servers
             ),
-            ReadResult.Failed => CheckVerdict.Failed($"{problem} Applications get the same error.", Logs(subject.Observation), servers),
+            ReadResult.Failed => CheckVerdict.Failed(
+                $"{problem} Applications get the same error.",
+                Logs(subject.Observation),
+                servers
+            ),
 
             // The reason can also be this machine's connection to the Pod.
-            _ => CheckVerdict.Warning($"{problem} The Pods are ready, so the Services send applications there.", Logs(subject.Observation), servers),
+            _ => CheckVerdict.Warning(
+                $"{problem} The Pods are ready, so the Services send applications there.",
+                Logs(subject.Observation),
+                servers
+            ),
         };
     }
 
-    // If all servers block the same endpoints and answer the others, the user has probably chosen that. The setting does not affect client agents.
+    // If all servers block the same endpoints and answer the others, the user has probably chosen that. The setting
+    // does not affect client agents.
     private static CheckVerdict? Blocks(PetSetObservation set, ObservedServing serving)
     {
         bool hasClients = set.Consul?.Members.Any(static member => !member.IsServer) == true;
         ObservedReads[] answers = [.. serving.Reads.Values.Where(static reads => reads.Result == ReadResult.Answered)];
-        return answers.Any(reads => (reads.BlocksAll && !hasClients) || !reads.Blocked.SequenceEqual(answers[0].Blocked))
+        return answers.Any(reads =>
+            (reads.BlocksAll && !hasClients) || !reads.Blocked.SequenceEqual(answers[0].Blocked)
+        )
             ? CheckVerdict.Warning(
-                $"{string.Join(' ', DescribeBlocks(serving))} Applications get status 403 there with any token. Unless you intend this, correct the setting.",
+                $"{string.Join(' ', DescribeBlocks(serving))} Applications get status 403 there with any token. "
+                    + "Unless you intend this, correct the setting.",
                 null,
                 [.. serving.Reads.Where(static one => one.Value.Blocked.Count > 0).Select(static one => one.Key)]
             )
@@ -92,14 +111,22 @@ internal static class ServingCheck
         group one.Key by Phrases.List([.. one.Value.Blocked]) into servers
         select $"The setting 'http_config.block_endpoints' blocks {servers.Key} on {Phrases.List([.. servers])}.";
 
-    // While a server is not healthy, the others log errors about it. So a line counts only if it has appeared since all of them have recovered.
-    private static CheckVerdict? Broken(PetSetObservation set, ObservedServing serving, IReadOnlyList<RepeatedLine> lines)
+    // While a server is not healthy, the others log errors about it. So a line counts only if it has appeared since all
+    // of them have recovered.
+    private static CheckVerdict? Broken(
+        PetSetObservation set,
+        ObservedServing serving,
+        IReadOnlyList<RepeatedLine> lines
+    )
     {
         DateTimeOffset? recovered = set
             .Pods.Select(static pod => pod.ReadyChanged)
             .Concat((set.Consul?.Health ?? []).Select(static one => one.StableSince))
             .Max();
-        return !Causes.NeedsEvidence(set) && lines.FirstOrDefault(line => line.Meaning.IsHarm && !(line.Last.Time < recovered + LastErrors)) is { } found
+        return
+            !Causes.NeedsEvidence(set)
+            && lines.FirstOrDefault(line => line.Meaning.IsHarm && !(line.Last.Time < recovered + LastErrors))
+                is { } found
             ? CheckVerdict.Warning(found.Describe(serving.Pods), Logs(set), [.. found.Servers])
             : null;
     }
@@ -111,11 +138,15 @@ internal static class ServingCheck
             return CheckVerdict.Skipped("No server is healthy and can be asked.");
         }
 
-        string answers = $"{Phrases.Count(serving.Reads.Count, "server")} {(serving.Reads.Count == 1 ? "answers" : "answer")} ordinary reads.";
+        string answers =
+            $"{Phrases.Count(serving.Reads.Count, "server")} "
+            + $"{(serving.Reads.Count == 1 ? "answers" : "answer")} ordinary reads.";
         string services = serving switch
         {
             { Services: null } => "The Services cannot be read.",
-            { Selector: { } selector } => $"Until the operation continues, the Service '{selector.Service}' has the temporary selector {selector}.",
+            { Selector: { } selector } =>
+                $"Until the operation continues, the Service '{selector.Service}' has the temporary "
+                    + $"selector {selector}.",
             _ => "The Services have no fault.",
         };
         string?[] sentences =

@@ -24,7 +24,9 @@ internal static class ColdStartCheck
 
         if (start.TemporaryData is not null && AcceptsDataLoss(subject))
         {
-            const string Empty = "A trial Pod started. A DaemonSet has no persistent volumes, so after the loss of all Pods, you must restore a snapshot.";
+            const string Empty =
+                "A trial Pod started. A DaemonSet has no persistent volumes, so after the loss of all Pods, "
+                + "you must restore a snapshot.";
             return CheckVerdict.Passed(Empty) with { IsNotable = true };
         }
 
@@ -36,7 +38,8 @@ internal static class ColdStartCheck
         // A role that is bound to a namespace never reads nodes.
         return CheckVerdict.Passed(
             subject.Surroundings.Nodes.Value is null
-                ? "A trial Pod started, and the settings, addresses, and volumes are sound. The nodes cannot be read, so they might not accept all servers."
+                ? "A trial Pod started, and the settings, addresses, and volumes are sound. "
+                    + "The nodes cannot be read, so they might not accept all servers."
                 : "New Pods would start, find each other, and have their data."
         );
     }
@@ -45,7 +48,8 @@ internal static class ColdStartCheck
     {
         PetSetObservation set = subject.Observation;
         StartTrial trial = start.Trial!;
-        bool waitsForOthers = set.Workload is { StartsInOrder: true, Replicas: > 1 } && StartRules.IsReadyOnlyWithLeader(start);
+        bool waitsForOthers =
+            set.Workload is { StartsInOrder: true, Replicas: > 1 } && StartRules.IsReadyOnlyWithLeader(start);
         return
         [
             AcceptsDataLoss(subject) ? null : StartRules.Data(start),
@@ -55,21 +59,26 @@ internal static class ColdStartCheck
             Nodes(subject),
             .. StartRules.Entries(start),
             Consul(set.Workload, trial),
-            .. trial.MissingImages.Select(static image => new StartProblem($"A node cannot get the image {image}.", "Correct the image or its pull Secret.")),
+            .. trial.MissingImages.Select(static image => new StartProblem(
+                $"A node cannot get the image {image}.",
+                "Correct the image or its pull Secret."
+            )),
             waitsForOthers ? StartRules.Order(set.Workload) : null,
             StartRules.Probe(start),
             new JoinRules(set, start, trial.Unresolved ?? [], isColdStart: true).Problem(JoinRules.Next(set, start)),
         ];
     }
 
-    // A DaemonSet of this module has no volumes by design. Without -Deep, the check still warns about its data, because released scripts rely on that.
+    // A DaemonSet of this module has no volumes by design. Without -Deep, the check still warns about its data, because
+    // released scripts rely on that.
     private static bool AcceptsDataLoss(CheckSubject subject) =>
         subject is { Surroundings.Deep: not null, Workload: { IsOurs: true, Kind: PetSetKind.DaemonSet } };
 
     private static string? NotChecked(CheckSubject subject, ObservedStart start) =>
         start switch
         {
-            { Trial.Consul: { IsForbidden: true } } => "Your account cannot create the Pod that tries the image and the settings. Use the operator role.",
+            { Trial.Consul: { IsForbidden: true } } =>
+                "Your account cannot create the Pod that tries the image and the settings. Use the operator role.",
             { Trial.Consul: null or { Version: null } } => Phrases.Sentence(
                 $"No Pod could try the image and the settings: {start.Trial.Consul?.Problem ?? "the reason is unknown"}"
             ),
@@ -77,7 +86,8 @@ internal static class ColdStartCheck
                 $"Unless the command of the Pod completes the settings, Consul refuses them: {LogEnd.Quote(complaint)}",
             _ when subject.Workload.Replicas <= 1 => null,
             { Services: null } => "The Services in 'retry_join' cannot be read. For the reason, use -Verbose.",
-            { Trial.Unresolved: null } => "No Pod could look up the names in 'retry_join'. For the reason, use -Verbose.",
+            { Trial.Unresolved: null } =>
+                "No Pod could look up the names in 'retry_join'. For the reason, use -Verbose.",
             _ => null,
         };
 
@@ -113,11 +123,17 @@ internal static class ColdStartCheck
         ImageCheck? check = trial.Consul;
         if (check is { Version: null, IsConclusive: true })
         {
-            return new($"A new Pod cannot use the image {workload.Image}, because {Phrases.Sentence(check.Problem)}", "Correct the image or its pull Secret.");
+            return new(
+                $"A new Pod cannot use the image {workload.Image}, because {Phrases.Sentence(check.Problem)}",
+                "Correct the image or its pull Secret."
+            );
         }
 
         return check is not null && ImageRules.RefusesFiles(check, trial.IsStartKnown)
-            ? new($"Consul refuses the present settings: {LogEnd.Quote(check.Complaint!)}", $"Correct the setting in {workload.Tool ?? "its ConfigMap"}.")
+            ? new(
+                $"Consul refuses the present settings: {LogEnd.Quote(check.Complaint!)}",
+                $"Correct the setting in {workload.Tool ?? "its ConfigMap"}."
+            )
             : null;
     }
 }

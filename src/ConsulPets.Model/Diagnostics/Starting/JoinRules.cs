@@ -1,9 +1,16 @@
 namespace ConsulPets.Diagnostics;
 
-/// <summary>Decides whether servers that start find each other. One address in <c>retry_join</c> that works is enough.</summary>
+/// <summary>
+/// Decides whether servers that start find each other. One address in <c>retry_join</c> that works is enough.
+/// </summary>
 /// <param name="unresolved">The names that are known not to resolve.</param>
 /// <param name="isColdStart">Whether to judge new Pods instead of the present ones.</param>
-internal sealed class JoinRules(PetSetObservation set, ObservedStart start, IReadOnlyCollection<string> unresolved, bool isColdStart)
+internal sealed class JoinRules(
+    PetSetObservation set,
+    ObservedStart start,
+    IReadOnlyCollection<string> unresolved,
+    bool isColdStart
+)
 {
     private readonly ObservedWorkload workload = set.Workload;
 
@@ -28,7 +35,9 @@ internal sealed class JoinRules(PetSetObservation set, ObservedStart start, IRea
         {
             // Servers remember the addresses of the others, which stay the same only on the host's network.
             bool isKnown = set.Servers.Any(static server => server.Settings.Count > 0);
-            return isKnown && !workload.HostNetwork ? new("The servers have no 'retry_join', so new Pods do not find each other.", UseService) : null;
+            return isKnown && !workload.HostNetwork
+                ? new("The servers have no 'retry_join', so new Pods do not find each other.", UseService)
+                : null;
         }
 
         StartProblem?[] problems = [.. addresses.Select(Of)];
@@ -40,19 +49,29 @@ internal sealed class JoinRules(PetSetObservation set, ObservedStart start, IRea
         if (JoinName.Of(address, workload) is not { } name)
         {
             return isColdStart && !workload.HostNetwork && set.Pods.Any(pod => pod.HasAddress(address))
-                ? new($"'retry_join' names {address}, which is the address of a Pod. A new Pod gets a different address.", UseService)
+                ? new(
+                    $"'retry_join' names {address}, which is the address of a Pod. A new Pod gets a different address.",
+                    UseService
+                )
                 : null;
         }
 
         ObservedService? service = start.Services?.FirstOrDefault(one => one.Name == name.Service);
-        bool isForServers = name.Service is not null && start.Services is not null && (name.IsOwn || service is { SelectsServers: true });
+        bool isForServers =
+            name.Service is not null
+            && start.Services is not null
+            && (name.IsOwn || service is { SelectsServers: true });
         if (isForServers && OfService(service, name) is { } problem)
         {
             return problem;
         }
 
-        string other = name.IsOwn ? "If the name is correct, check DNS." : "But if the servers are meant to join another cluster, check that cluster and DNS.";
-        return unresolved.Contains(name.Host) ? new($"The name '{name.Host}' in 'retry_join' does not resolve.", $"{UseService} {other}") : null;
+        string other = name.IsOwn
+            ? "If the name is correct, check DNS."
+            : "But if the servers are meant to join another cluster, check that cluster and DNS.";
+        return unresolved.Contains(name.Host)
+            ? new($"The name '{name.Host}' in 'retry_join' does not resolve.", $"{UseService} {other}")
+            : null;
     }
 
     private StartProblem? OfService(ObservedService? service, JoinName name)

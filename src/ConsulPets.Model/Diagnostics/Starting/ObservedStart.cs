@@ -7,7 +7,10 @@ internal sealed record ObservedStart
 {
     public IReadOnlyList<ObservedProbe> Probes { get; init; } = [];
 
-    /// <summary>The values of <c>retry_join</c> in the template and its files. Null if a script or an unreadable file can add one.</summary>
+    /// <summary>
+    /// The values of <c>retry_join</c> in the template and its files. Null if a script or an unreadable file can add
+    /// one.
+    /// </summary>
     public IReadOnlyList<string>? Joins { get; init; }
 
     /// <summary>The Services of the namespace. Null if they cannot be read.</summary>
@@ -19,7 +22,9 @@ internal sealed record ObservedStart
     /// <summary>The entries of Secrets and ConfigMaps with which Consul does not start.</summary>
     public IReadOnlyList<BrokenEntry> BrokenEntries { get; init; } = [];
 
-    /// <summary>The data folder if it disappears with the Pod. Empty for a server that keeps its data in memory.</summary>
+    /// <summary>
+    /// The data folder if it disappears with the Pod. Empty for a server that keeps its data in memory.
+    /// </summary>
     public string? TemporaryData { get; init; }
 
     /// <summary>Only for the check 'ColdStart'.</summary>
@@ -55,7 +60,9 @@ internal sealed record StartTrial
     /// <summary>Why Kubernetes would reject a new Pod, or would not start it.</summary>
     public PlanRefusal? Refusal { get; init; }
 
-    /// <summary>The result of the Pod with Consul's image and the files of the servers. Null if it did not run.</summary>
+    /// <summary>
+    /// The result of the Pod with Consul's image and the files of the servers. Null if it did not run.
+    /// </summary>
     public ImageCheck? Consul { get; init; }
 
     /// <summary>Whether no unknown script completes the files before Consul reads them.</summary>

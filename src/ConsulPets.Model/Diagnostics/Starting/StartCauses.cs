@@ -19,7 +19,11 @@ internal static partial class StartCauses
         }
 
         StartProblem problem = StartRules.Order(clues.Workload);
-        return new(CauseKind.OrderedStart, "Pods", problem.Detail, []) { Remedy = problem.Remedy, Occurrence = clues.Now };
+        return new(CauseKind.OrderedStart, "Pods", problem.Detail, [])
+        {
+            Remedy = problem.Remedy,
+            Occurrence = clues.Now,
+        };
     }
 
     public static Cause? Join(Clues clues)
@@ -48,10 +52,18 @@ internal static partial class StartCauses
         }
 
         Suggestion? connect = Cures.Connect(clues);
-        string detail = $"{Clues.List(pods)} {(pods.Length == 1 ? "runs" : "run")}, but cannot join the other servers. {problem.Detail}";
+        string detail =
+            $"{Clues.List(pods)} {(pods.Length == 1 ? "runs" : "run")}, but cannot join the other servers. "
+            + $"{problem.Detail}";
         return new(CauseKind.JoinFails, "Members", detail, clues.HasLeader ? Clues.Names(pods) : [])
         {
-            Remedy = problem.Remedy + (connect is null ? null : " Repair-ConsulQuorum connects the servers now, but each new Pod has the same problem."),
+            Remedy =
+                problem.Remedy
+                + (
+                    connect is null
+                        ? null
+                        : " Repair-ConsulQuorum connects the servers now, but each new Pod has the same problem."
+                ),
             Fix = connect,
             CanFollowChange = true,
         };
@@ -87,6 +99,9 @@ internal static partial class StartCauses
     }
 
     // After another error, such as a timeout, the name can be correct.
-    [GeneratedRegex(@"(?<=failed to resolve )[^\s:]+(?=:[^*]*no such host)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    [GeneratedRegex(
+        @"(?<=failed to resolve )[^\s:]+(?=:[^*]*no such host)",
+        RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
+    )]
     private static partial Regex Unresolved();
 }

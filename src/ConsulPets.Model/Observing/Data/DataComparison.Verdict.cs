@@ -3,17 +3,24 @@ namespace ConsulPets.Observing;
 /// <content>Whose data is right. Rollouts, the check 'Data', and Move-ConsulLeader all follow this verdict.</content>
 internal sealed partial record DataComparison
 {
-    /// <summary>The servers that hold the same data, if they are more than half of those that were compared. Otherwise empty.</summary>
+    /// <summary>
+    /// The servers that hold the same data, if they are more than half of those that were compared. Otherwise empty.
+    /// </summary>
     public IReadOnlyList<string> Majority =>
         Compared
             .Select(server => (IReadOnlyList<string>)[.. Compared.Where(other => AreSame(server, other))])
             .FirstOrDefault(group => group.Count * 2 > Compared.Count, []);
 
-    /// <summary>Whether most servers hold the same data, and no other server has more. Then only the others can be wrong.</summary>
+    /// <summary>
+    /// Whether most servers hold the same data, and no other server has more. Then only the others can be wrong.
+    /// </summary>
     public bool HasWholeMajority => Majority is [var first, ..] && !Gaps.Any(gap => gap.Server == first);
 
-    /// <summary>The servers that lack data. A server that has only assigned other virtual IP addresses is not among them.</summary>
-    public IReadOnlyList<string> Incomplete => [.. Losses.Select(static gap => gap.Server).Distinct().Order(PetNameOrder.Instance)];
+    /// <summary>
+    /// The servers that lack data. A server that has only assigned other virtual IP addresses is not among them.
+    /// </summary>
+    public IReadOnlyList<string> Incomplete =>
+        [.. Losses.Select(static gap => gap.Server).Distinct().Order(PetNameOrder.Instance)];
 
     /// <summary>The servers that are certainly right: they lack nothing, and cannot have missed a deletion.</summary>
     public IEnumerable<string> Whole => Compared.Except(Incomplete).Where(server => !IsOutvoted(server));
@@ -23,13 +30,22 @@ internal sealed partial record DataComparison
     /// <summary>Returns whether a server lacks data, has other virtual IP addresses, or is outvoted.</summary>
     public bool Differs(string server) => Gaps.Any(gap => gap.Server == server) || IsOutvoted(server);
 
-    /// <summary>Returns whether a server has an item that most servers lack. They can all have dropped it, or this server has missed its deletion.</summary>
+    /// <summary>
+    /// Returns whether a server has an item that most servers lack. They can all have dropped it, or this server has
+    /// missed its deletion.
+    /// </summary>
     public bool IsOutvoted(string server) => Extras(server).Any();
 
-    /// <summary>Returns whether a server lacks data that another server has. That is unknown for a server that was not compared.</summary>
-    public bool IsBehind(string server, string other) => (Compared.Contains(other) || LacksMemory) && LostItems(server).Except(LostItems(other)).Any();
+    /// <summary>
+    /// Returns whether a server lacks data that another server has. That is unknown for a server that was not compared.
+    /// </summary>
+    public bool IsBehind(string server, string other) =>
+        (Compared.Contains(other) || LacksMemory) && LostItems(server).Except(LostItems(other)).Any();
 
-    /// <summary>Returns a number that is lowest for the best successors: those with all that the leader has, and among them those of the majority.</summary>
+    /// <summary>
+    /// Returns a number that is lowest for the best successors: those with all that the leader has, and among them
+    /// those of the majority.
+    /// </summary>
     public int RankAsSuccessor(string server, string leader)
     {
         if (IsBehind(server, leader))
@@ -46,7 +62,9 @@ internal sealed partial record DataComparison
         return Compared.Contains(server) && !Incomplete.Contains(server) ? 1 : 2;
     }
 
-    /// <summary>Returns how a server differs: <c>consul-2 lacks the current version of service-intentions 'db'</c>.</summary>
+    /// <summary>
+    /// Returns how a server differs: <c>consul-2 lacks the current version of service-intentions 'db'</c>.
+    /// </summary>
     public string Describe(string server)
     {
         if (!Incomplete.Contains(server) && IsOutvoted(server))
@@ -55,22 +73,29 @@ internal sealed partial record DataComparison
         }
 
         IEnumerable<DataGap> gaps = Incomplete.Contains(server) ? Losses : Gaps;
-        return $"{server} lacks the current version of {Names(gaps.Where(gap => gap.Server == server).Select(static gap => gap.Item))}";
+        return $"{server} lacks the current version of "
+            + $"{Names(gaps.Where(gap => gap.Server == server).Select(static gap => gap.Item))}";
     }
 
     private static string Names(IEnumerable<DataItem> items) =>
-        Phrases.List([.. items.OrderByDescending(static item => item.IsConfigEntry).Select(static item => item.ToString())]);
+        Phrases.List([
+            .. items.OrderByDescending(static item => item.IsConfigEntry).Select(static item => item.ToString()),
+        ]);
 
-    private IEnumerable<DataItem> LostItems(string server) => Losses.Where(gap => gap.Server == server).Select(static gap => gap.Item);
+    private IEnumerable<DataItem> LostItems(string server) =>
+        Losses.Where(gap => gap.Server == server).Select(static gap => gap.Item);
 
     private bool AreSame(string server, string other)
     {
-        Dictionary<DataItem, DataVersion?> own = Gaps.Where(gap => gap.Server == server).ToDictionary(static gap => gap.Item, static gap => gap.Own);
+        Dictionary<DataItem, DataVersion?> own = Gaps.Where(gap => gap.Server == server)
+            .ToDictionary(static gap => gap.Item, static gap => gap.Own);
         DataGap[] others = [.. Gaps.Where(gap => gap.Server == other)];
-        return own.Count == others.Length && others.All(gap => own.TryGetValue(gap.Item, out DataVersion? version) && AreSame(version, gap.Own));
+        return own.Count == others.Length
+            && others.All(gap => own.TryGetValue(gap.Item, out DataVersion? version) && AreSame(version, gap.Own));
     }
 
-    private static bool AreSame(DataVersion? one, DataVersion? other) => one is { } first && other is { } second ? first.IsSameAs(second) : one == other;
+    private static bool AreSame(DataVersion? one, DataVersion? other) =>
+        one is { } first && other is { } second ? first.IsSameAs(second) : one == other;
 
     private IEnumerable<DataItem> Extras(string server) =>
         from gap in Losses

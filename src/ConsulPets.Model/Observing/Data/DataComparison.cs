@@ -11,16 +11,25 @@ internal sealed partial record DataComparison
     /// <summary>The servers that report a guarded start.</summary>
     public IReadOnlyCollection<string> Guarded { get; init; } = [];
 
-    /// <summary>Whether the servers have mesh data, and clients were changing the catalog or the config entries at the first comparison.</summary>
+    /// <summary>
+    /// Whether the servers have mesh data, and clients were changing the catalog or the config entries at the first
+    /// comparison.
+    /// </summary>
     public bool MeshIsChanging { get; init; }
 
     /// <summary>Why the other healthy servers are not compared yet. Null if there are none.</summary>
     public string? Waiting { get; init; }
 
-    /// <summary>Why the other servers cannot be compared, for example a missing permission or too little memory. Null if they can.</summary>
+    /// <summary>
+    /// Why the other servers cannot be compared, for example a missing permission or too little memory. Null if they
+    /// can.
+    /// </summary>
     public string? Obstacle { get; init; }
 
-    /// <summary>Whether the obstacle is that a server has no room for the reads. The gaps are then those of the pieces that were read.</summary>
+    /// <summary>
+    /// Whether the obstacle is that a server has no room for the reads. The gaps are then those of the pieces that were
+    /// read.
+    /// </summary>
     public bool LacksMemory { get; init; }
 
     public IReadOnlyList<DataGap> Gaps { get; init; } = [];
@@ -28,6 +37,8 @@ internal sealed partial record DataComparison
     /// <inheritdoc cref="ServerData.HasMeshData"/>
     public bool HasMeshData { get; init; }
 
-    /// <summary>The index of the last change to a config entry that the only server of a set has. Null for several servers.</summary>
+    /// <summary>
+    /// The index of the last change to a config entry that the only server of a set has. Null for several servers.
+    /// </summary>
     public long? EntriesIndex { get; init; }
 }

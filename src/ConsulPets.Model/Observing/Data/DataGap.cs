@@ -2,10 +2,15 @@ namespace ConsulPets.Observing;
 
 /// <summary>An item that a server lacks, or has in another version than a second server.</summary>
 /// <param name="Own">Null if the server lacks the item.</param>
-/// <remarks>The newer write is right, because several servers can drop the same write. The majority decides only between equal indexes.</remarks>
+/// <remarks>
+/// The newer write is right, because several servers can drop the same write. The majority decides only between equal
+/// indexes.
+/// </remarks>
 internal sealed record DataGap(string Server, DataItem Item, DataVersion? Own, DataVersion Expected)
 {
-    /// <summary>Returns the gaps in one reading of all servers. A write during that reading looks like a gap too.</summary>
+    /// <summary>
+    /// Returns the gaps in one reading of all servers. A write during that reading looks like a gap too.
+    /// </summary>
     /// <param name="leader">The server that is taken to be right if neither the index nor a majority decides.</param>
     public static IReadOnlyList<DataGap> In(IReadOnlyList<ServerData> copies, string? leader)
     {
@@ -13,7 +18,12 @@ internal sealed record DataGap(string Server, DataItem Item, DataVersion? Own, D
         var gaps = new List<DataGap>();
         foreach (DataItem item in ordered.SelectMany(static copy => copy.Items.Keys).Distinct())
         {
-            DataVersion?[] versions = [.. ordered.Select(copy => copy.Items.TryGetValue(item, out DataVersion version) ? version : (DataVersion?)null)];
+            DataVersion?[] versions =
+            [
+                .. ordered.Select(copy =>
+                    copy.Items.TryGetValue(item, out DataVersion version) ? version : (DataVersion?)null
+                ),
+            ];
             DataVersion[] present = [.. versions.OfType<DataVersion>()];
             DataVersion expected = present.MaxBy(version => (version.Index, present.Count(version.IsSameAs)));
             for (int place = 0; place < ordered.Length; place++)
@@ -29,18 +39,28 @@ internal sealed record DataGap(string Server, DataItem Item, DataVersion? Own, D
     }
 
     /// <summary>
-    /// Returns what a server has certainly lost since an earlier reading. Only the index of the config entries shows that no client deleted one.
+    /// Returns what a server has certainly lost since an earlier reading. Only the index of the config entries shows
+    /// that no client deleted one.
     /// </summary>
     public static IReadOnlyList<DataGap> Since(ServerData earlier, ServerData later)
     {
-        IEnumerable<DataGap> gaps = In([earlier with { Server = string.Empty }, later], string.Empty).Where(gap => gap.Server == later.Server);
+        IEnumerable<DataGap> gaps = In([earlier with { Server = string.Empty }, later], string.Empty)
+            .Where(gap => gap.Server == later.Server);
         return later.ConfigIndex <= earlier.ConfigIndex ? [.. gaps.Where(static gap => gap.Item.IsConfigEntry)] : [];
     }
 
-    /// <summary>Compares the gaps of two readings. Before the later one, each server has applied every write that the earlier one can have seen.</summary>
+    /// <summary>
+    /// Compares the gaps of two readings. Before the later one, each server has applied every write that the earlier
+    /// one can have seen.
+    /// </summary>
     /// <param name="earlier">Null for the first reading.</param>
-    /// <returns>The gaps of items that have differed in each reading, and those among them that no write can explain.</returns>
-    public static (IReadOnlyList<DataGap> Remaining, IReadOnlyList<DataGap> Certain) Confirm(IReadOnlyList<DataGap>? earlier, IReadOnlyList<DataGap> later)
+    /// <returns>
+    /// The gaps of items that have differed in each reading, and those among them that no write can explain.
+    /// </returns>
+    public static (IReadOnlyList<DataGap> Remaining, IReadOnlyList<DataGap> Certain) Confirm(
+        IReadOnlyList<DataGap>? earlier,
+        IReadOnlyList<DataGap> later
+    )
     {
         HashSet<DataGap> known = [.. earlier ?? []];
         HashSet<DataItem> suspected = [.. (earlier ?? later).Select(static gap => gap.Item)];

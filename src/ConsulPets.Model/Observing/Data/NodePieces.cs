@@ -2,10 +2,16 @@ using System.Text;
 
 namespace ConsulPets.Observing;
 
-/// <summary>Divides the catalog into pieces of whole nodes. The first piece is small, and the others follow the sizes so far.</summary>
-/// <param name="Names">All nodes, in random order, so that large nodes with similar names are in different pieces.</param>
+/// <summary>
+/// Divides the catalog into pieces of whole nodes. The first piece is small, and the others follow the sizes so far.
+/// </summary>
+/// <param name="Names">
+/// All nodes, in random order, so that large nodes with similar names are in different pieces.
+/// </param>
 /// <param name="Expected">The estimated bytes of the whole catalog.</param>
-/// <remarks>A request for each node would create less garbage, but needs thousands of round trips for a fleet of client agents.</remarks>
+/// <remarks>
+/// A request for each node would create less garbage, but needs thousands of round trips for a fleet of client agents.
+/// </remarks>
 internal sealed record NodePieces(string[] Names, long Expected)
 {
     public const long FirstPiece = 512 << 10;
@@ -21,7 +27,8 @@ internal sealed record NodePieces(string[] Names, long Expected)
     private long BytesPerNode => Math.Max(Expected / Names.Length, Received / Math.Max(Done, 1)) + 1;
 
     /// <summary>Returns the filter that selects nodes, in Consul's language.</summary>
-    public static string Filter(IEnumerable<string> nodes) => $"Node matches `^({string.Join('|', nodes.Select(Pattern))})$`";
+    public static string Filter(IEnumerable<string> nodes) =>
+        $"Node matches `^({string.Join('|', nodes.Select(Pattern))})$`";
 
     /// <summary>Returns the nodes of the next piece.</summary>
     public IReadOnlyList<string> Next()
@@ -38,14 +45,21 @@ internal sealed record NodePieces(string[] Names, long Expected)
         return nodes;
     }
 
-    /// <summary>Returns the most that the next nodes can cost. One node can have all remaining instances, as that of catalog sync does.</summary>
-    public ReadSize SizeOf(int nodes) => new(Math.Max(Expected - Received, nodes * BytesPerNode), Scanned: Expected / 2);
+    /// <summary>
+    /// Returns the most that the next nodes can cost. One node can have all remaining instances, as that of catalog
+    /// sync does.
+    /// </summary>
+    public ReadSize SizeOf(int nodes) =>
+        new(Math.Max(Expected - Received, nodes * BytesPerNode), Scanned: Expected / 2);
 
     /// <param name="bytes">The size of the response for these nodes.</param>
     public NodePieces After(int nodes, long bytes) => this with { Done = Done + nodes, Received = Received + bytes };
 
     private static string Pattern(string node) =>
         string.Concat(
-            node.EnumerateRunes().Select(static letter => Rune.IsLetterOrDigit(letter) || letter.Value == '-' ? $"{letter}" : $@"\x{{{letter.Value:x}}}")
+            node.EnumerateRunes()
+                .Select(static letter =>
+                    Rune.IsLetterOrDigit(letter) || letter.Value == '-' ? $"{letter}" : $@"\x{{{letter.Value:x}}}"
+                )
         );
 }

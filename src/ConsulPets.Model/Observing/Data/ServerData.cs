@@ -8,8 +8,11 @@ internal sealed record ServerData(string Server, IReadOnlyDictionary<DataItem, D
     /// <summary>The Raft index of the last change to any config entry, including a deletion. Null if unknown.</summary>
     public long? ConfigIndex { get; init; }
 
-    /// <summary>Whether it has something with a virtual IP address: an intention, a proxy, or a config entry of a service.</summary>
-    public bool HasMeshData => Items.Keys.Any(static item => item.Kind is not (DataItem.Service or DataItem.Check or "proxy-defaults"));
+    /// <summary>
+    /// Whether it has something with a virtual IP address: an intention, a proxy, or a config entry of a service.
+    /// </summary>
+    public bool HasMeshData =>
+        Items.Keys.Any(static item => item.Kind is not (DataItem.Service or DataItem.Check or "proxy-defaults"));
 }
 
 /// <param name="Kind">The kind of a config entry, or words such as the constants.</param>
@@ -23,7 +26,10 @@ internal readonly partial record struct DataItem(string Kind, string Name)
     /// <summary>Whether an item of the lists that a rollout compares is a config entry.</summary>
     public bool IsConfigEntry => Kind is not (Service or Check or VirtualAddress);
 
-    /// <summary>Returns the kind and the name. It hides IDs in the name of a key, because a semaphore names its keys after sessions.</summary>
+    /// <summary>
+    /// Returns the kind and the name. It hides IDs in the name of a key, because a semaphore names its keys after
+    /// sessions.
+    /// </summary>
     public override string ToString()
     {
         string name = new KeyEntry(Kind == Key ? Id().Replace(Name, "<ID>") : Name, []).ToString();
@@ -35,13 +41,18 @@ internal readonly partial record struct DataItem(string Kind, string Name)
 }
 
 /// <param name="Index">The Raft index of the last change.</param>
-/// <param name="Content">A fingerprint of all fields. Another version of Consul can return other fields for the same item.</param>
+/// <param name="Content">
+/// A fingerprint of all fields. Another version of Consul can return other fields for the same item.
+/// </param>
 /// <param name="Computed">
-/// A fingerprint of the fields that each server computes from its earlier data. Only these can differ after the same write, for example after one of several
-/// sources of an intention was changed.
+/// A fingerprint of the fields that each server computes from its earlier data. Only these can differ after the same
+/// write, for example after one of several sources of an intention was changed.
 /// </param>
 internal readonly record struct DataVersion(long Index, int Content, int Computed = 0)
 {
-    /// <summary>Returns whether two servers have the same item. Their indexes alone can differ (hashicorp/consul#7939).</summary>
-    public bool IsSameAs(DataVersion other) => Computed == other.Computed && (Index == other.Index || Content == other.Content);
+    /// <summary>
+    /// Returns whether two servers have the same item. Their indexes alone can differ (hashicorp/consul#7939).
+    /// </summary>
+    public bool IsSameAs(DataVersion other) =>
+        Computed == other.Computed && (Index == other.Index || Content == other.Content);
 }

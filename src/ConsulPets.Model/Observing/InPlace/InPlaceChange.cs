@@ -17,15 +17,23 @@ internal enum ChangeWay
     NewPod,
 }
 
-/// <summary>The last change inside a Pod. It is an annotation of the Pod, which the first and the last request of the change write.</summary>
+/// <summary>
+/// The last change inside a Pod. It is an annotation of the Pod, which the first and the last request of the change
+/// write.
+/// </summary>
 /// <param name="Run">The command run that started the operation.</param>
 /// <param name="By">The command run that changed the Pod.</param>
-/// <param name="Ways">What the change needs. If it is interrupted, the next change needs the same, because nobody knows how far it got.</param>
+/// <param name="Ways">
+/// What the change needs. If it is interrupted, the next change needs the same, because nobody knows how far it got.
+/// </param>
 internal sealed record InPlaceChange(string Run, string By, IReadOnlyList<ChangeWay> Ways)
 {
     public const string AnnotationName = "consulpets.io/changed-in-place";
 
-    /// <summary>The revision label of a Pod during the change. So the Pod is outdated for each template, also for the one that an undo returns to.</summary>
+    /// <summary>
+    /// The revision label of a Pod during the change. So the Pod is outdated for each template, also for the one that
+    /// an undo returns to.
+    /// </summary>
     public const string Revision = "changing";
 
     [JsonIgnore]
@@ -45,6 +53,8 @@ internal sealed record InPlaceChange(string Run, string By, IReadOnlyList<Change
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Reminders { get; init; }
 
-    /// <summary>The last change of the Pod's ConfigMaps that has taken effect. The time comes from the API server.</summary>
+    /// <summary>
+    /// The last change of the Pod's ConfigMaps that has taken effect. The time comes from the API server.
+    /// </summary>
     public DateTimeOffset? FilesOf { get; init; }
 }

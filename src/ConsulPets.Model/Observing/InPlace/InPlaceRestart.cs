@@ -1,6 +1,9 @@
 namespace ConsulPets.Observing;
 
-/// <summary>The last restart of Consul inside a Pod. It is an annotation of the Pod, and the request that changes the image also writes it.</summary>
+/// <summary>
+/// The last restart of Consul inside a Pod. It is an annotation of the Pod, and the request that changes the image also
+/// writes it.
+/// </summary>
 /// <param name="Run">The command run that started the operation.</param>
 /// <param name="Container">The ID of the container that was stopped.</param>
 /// <param name="Image">The image that it ran, as the kubelet names it. Null if the image stays.</param>
@@ -11,6 +14,8 @@ internal sealed record InPlaceRestart(string Run, DateTimeOffset Time, string Co
 
     public static readonly TimeSpan Longest = TimeSpan.FromMinutes(1);
 
-    /// <summary>Returns whether it happened lately. Another machine can have written the time, so it can lie in the future.</summary>
+    /// <summary>
+    /// Returns whether it happened lately. Another machine can have written the time, so it can lie in the future.
+    /// </summary>
     public bool IsWithin(TimeSpan age, DateTimeOffset now) => (now - Time).Duration() < age;
 }

@@ -27,7 +27,10 @@ internal enum TurnPhase
     Skipped,
 }
 
-/// <summary>One server's part of an operation. A phase is recorded before its write, so it does not prove that the write has happened.</summary>
+/// <summary>
+/// One server's part of an operation. A phase is recorded before its write, so it does not prove that the write has
+/// happened.
+/// </summary>
 /// <param name="Server">The name of the Pod. In a DaemonSet, its node.</param>
 /// <param name="Pod">The UID of the Pod.</param>
 internal sealed record ServerTurn(string Server, string Pod, ChangeWay Way, TurnPhase Phase)
@@ -41,7 +44,10 @@ internal sealed record ServerTurn(string Server, string Pod, ChangeWay Way, Turn
     public bool HasChange => Phase is TurnPhase.Verifying or TurnPhase.Rejoining or TurnPhase.Done;
 }
 
-/// <summary>A server that was healthy until it got a change while it ran, and that had not proven the change when another operation took over.</summary>
+/// <summary>
+/// A server that was healthy until it got a change while it ran, and that had not proven the change when another
+/// operation took over.
+/// </summary>
 /// <param name="Pod">The UID of the Pod.</param>
 /// <param name="TemplateHash">The template with that change.</param>
 internal sealed record HarmedServer(string Pod, string TemplateHash);

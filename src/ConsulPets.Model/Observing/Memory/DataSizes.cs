@@ -1,12 +1,25 @@
 namespace ConsulPets.Observing;
 
-/// <summary>The numbers of items in a server's metrics. Each is null if this version of Consul does not report it.</summary>
-internal sealed record DataCounts(long? Nodes = null, long? Instances = null, long? Entries = null, long? Keys = null, long? Peerings = null);
+/// <summary>
+/// The numbers of items in a server's metrics. Each is null if this version of Consul does not report it.
+/// </summary>
+internal sealed record DataCounts(
+    long? Nodes = null,
+    long? Instances = null,
+    long? Entries = null,
+    long? Keys = null,
+    long? Peerings = null
+);
 
-/// <summary>Estimates the bytes of a server's lists before they are read. An item is taken to be as large as consul-k8s or Vault writes it.</summary>
+/// <summary>
+/// Estimates the bytes of a server's lists before they are read. An item is taken to be as large as consul-k8s or Vault
+/// writes it.
+/// </summary>
 internal sealed record DataSizes(long Heap, DataCounts Counts)
 {
-    /// <summary>A list without a metric, such as tokens or sessions. With its indexes, an item needs far more heap than JSON.</summary>
+    /// <summary>
+    /// A list without a metric, such as tokens or sessions. With its indexes, an item needs far more heap than JSON.
+    /// </summary>
     public long Uncounted => Math.Min(Heap / 20, 32 << 20);
 
     public long Nodes => Counts.Nodes * 500 ?? Uncounted;
@@ -22,5 +35,6 @@ internal sealed record DataSizes(long Heap, DataCounts Counts)
     public long KeyNames => Indivisible(Counts.Keys, usual: 100, large: 2000);
 
     // No first piece shows the size of these items, so they count as large if the heap is large enough for that.
-    private long Indivisible(long? count, long usual, long large) => count is { } items ? Math.Clamp(Uncounted, items * usual, items * large) : Uncounted;
+    private long Indivisible(long? count, long usual, long large) =>
+        count is { } items ? Math.Clamp(Uncounted, items * usual, items * large) : Uncounted;
 }

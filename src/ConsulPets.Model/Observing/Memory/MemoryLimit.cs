@@ -3,7 +3,9 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Observing;
 
-/// <summary>The memory limit of a Consul container, and the settings of Go's garbage collector, which does not know that limit.</summary>
+/// <summary>
+/// The memory limit of a Consul container, and the settings of Go's garbage collector, which does not know that limit.
+/// </summary>
 internal sealed partial record MemoryLimit(long Bytes)
 {
     /// <summary>The share of the limit from which a server is near it.</summary>
@@ -20,7 +22,12 @@ internal sealed partial record MemoryLimit(long Bytes)
     {
         var limit = new MemoryLimit(bytes) { Soft = SoftOf(variable("GOMEMLIMIT")) };
         string percent = variable("GOGC") == "off" ? "-1" : variable("GOGC");
-        return int.TryParse(percent, CultureInfo.InvariantCulture, out int number) ? limit with { GarbagePercent = number < 0 ? int.MaxValue : number } : limit;
+        return int.TryParse(percent, CultureInfo.InvariantCulture, out int number)
+            ? limit with
+            {
+                GarbagePercent = number < 0 ? int.MaxValue : number,
+            }
+            : limit;
     }
 
     /// <summary>Returns the bytes for a value of <c>GOMEMLIMIT</c>. Null if it sets no limit.</summary>
@@ -32,18 +39,23 @@ internal sealed partial record MemoryLimit(long Bytes)
         }
 
         double unit = Math.Pow(1024, Array.IndexOf(["", "Ki", "Mi", "Gi", "Ti"], size.Groups["unit"].Value));
-        return (long)Math.Min(double.Parse(size.Groups["number"].Value, CultureInfo.InvariantCulture) * unit, long.MaxValue / 4);
+        return (long)
+            Math.Min(double.Parse(size.Groups["number"].Value, CultureInfo.InvariantCulture) * unit, long.MaxValue / 4);
     }
 
     /// <summary>Adds the soft limit with which a server has started.</summary>
     public MemoryLimit With(ServerStart start) => this with { Soft = start.SoftLimit ?? Soft };
 
-    /// <summary>Returns the memory of a server with a heap of this size. The rest is stacks, fragments, and the collector's own tables.</summary>
+    /// <summary>
+    /// Returns the memory of a server with a heap of this size. The rest is stacks, fragments, and the collector's own
+    /// tables.
+    /// </summary>
     public static long Process(double heap) => (long)Math.Min((heap * 1.1) + (16 << 20), long.MaxValue / 4);
 
     /// <summary>Returns the memory that a server reaches after enough reads, however small each of them is.</summary>
     /// <param name="data">The heap without garbage.</param>
-    public long Peak(long data) => Math.Clamp(Soft ?? long.MaxValue, Process(data), Process(data * (1 + (GarbagePercent / 100.0))));
+    public long Peak(long data) =>
+        Math.Clamp(Soft ?? long.MaxValue, Process(data), Process(data * (1 + (GarbagePercent / 100.0))));
 
     [GeneratedRegex("^(?<number>[0-9]{1,19})((?<unit>[KMGT]i)?B)?$")]
     private static partial Regex GoSize();

@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace ConsulPets.Observing;
 
 /// <summary>How much a command can read from one Consul process without taking it to its memory limit.</summary>
@@ -31,7 +33,13 @@ internal sealed record ServerRoom(ObservedLoad First)
     public ServerRoom With(ObservedLoad load)
     {
         ServerRoom room = this with { Last = load, LowestHeap = Math.Min(LowestHeap, load.Heap) };
-        return load.Collections > Last.Collections ? room with { Garbage = Garbage - OlderGarbage, OlderGarbage = Garbage - OlderGarbage } : room;
+        return load.Collections > Last.Collections
+            ? room with
+            {
+                Garbage = Garbage - OlderGarbage,
+                OlderGarbage = Garbage - OlderGarbage,
+            }
+            : room;
     }
 
     /// <summary>Returns the estimate for another server, which has the same data but may have no soft limit.</summary>
@@ -42,25 +50,35 @@ internal sealed record ServerRoom(ObservedLoad First)
     /// <summary>Returns the memory that the next read may use.</summary>
     public long Spare(MemoryLimit limit)
     {
-        // The reserved memory shows how much the server needs for its clients between two collections. This command's garbage adds to that.
-        long withoutCollection = (long)(MemoryLimit.Near * limit.Bytes) - Math.Max(First.Reserved + Garbage, Last.Reserved);
+        // The reserved memory shows how much the server needs for its clients between two collections. This command's
+        // garbage adds to that.
+        long withoutCollection =
+            (long)(MemoryLimit.Near * limit.Bytes) - Math.Max(First.Reserved + Garbage, Last.Reserved);
         long negligible = (long)(Negligible * limit.Bytes) - Garbage;
         return Math.Max(SpareAtPeak(limit, MostData(limit)), Math.Max(withoutCollection, negligible));
     }
 
-    /// <summary>Returns whether a read would fit if the heap has as much garbage as Go allows. Then a collection can show that there is room.</summary>
+    /// <summary>
+    /// Returns whether a read would fit if the heap has as much garbage as Go allows. Then a collection can show that
+    /// there is room.
+    /// </summary>
     public bool CanFitLater(MemoryLimit limit, ReadSize read) => SpareAtPeak(limit, LeastData(limit)) >= read.Memory;
 
-    /// <summary>Returns the refusal of a read, with a limit that is also enough for the largest list of such a server.</summary>
+    /// <summary>
+    /// Returns the refusal of a read, with a limit that is also enough for the largest list of such a server.
+    /// </summary>
     public PlanRefusal Refusal(string server, MemoryLimit limit, ReadSize read)
     {
         long data = MostData(limit);
         long enough = (long)((limit.Peak(data) + Math.Max(read.Memory, data)) / Usable);
         return new(
             ErrorId.ServerLacksMemory,
-            $"{server} has too little free memory for a large read: its heap is {Phrases.Memory(data)}, and its limit is {Phrases.Memory(limit.Bytes)}.",
-            FormattableString.Invariant(
-                $"Use Update-ConsulPetSet -Resources to raise the memory limit to at least {((enough / Step) + 1) * (Step >> 20)}Mi, then retry."
+            $"{server} has too little free memory for a large read: its heap is {Phrases.Memory(data)}, "
+                + $"and its limit is {Phrases.Memory(limit.Bytes)}.",
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"Use Update-ConsulPetSet -Resources to raise the memory limit to at least "
+                    + $"{((enough / Step) + 1) * (Step >> 20)}Mi, then retry."
             )
         );
     }
@@ -73,7 +91,8 @@ internal sealed record ServerRoom(ObservedLoad First)
         return usable - (limit.Soft <= usable ? MemoryLimit.Process(data) : limit.Peak(data));
     }
 
-    // Consul reports its heap only together with the garbage. The second figure is the larger one if clients add much data.
+    // Consul reports its heap only together with the garbage. The second figure is the larger one if clients add much
+    // data.
     private long MostData(MemoryLimit limit) => Math.Max(LowestHeap, LeastData(limit));
 
     private long LeastData(MemoryLimit limit) => (long)(Last.Heap / (1 + (limit.GarbagePercent / 100.0)));

@@ -5,7 +5,11 @@ namespace ConsulPets.Observing;
 internal static class AutopilotProjection
 {
     /// <param name="observation">Null with -Address.</param>
-    public static ConsulAutopilot ToAutopilot(AutopilotConfiguration settings, AutopilotVerdict? verdict, PetSetObservation? observation)
+    public static ConsulAutopilot ToAutopilot(
+        AutopilotConfiguration settings,
+        AutopilotVerdict? verdict,
+        PetSetObservation? observation
+    )
     {
         using var document = JsonDocument.Parse(settings.Document);
         JsonElement root = document.RootElement;
@@ -43,7 +47,9 @@ internal static class AutopilotProjection
         };
 
         string? Text(string name) =>
-            root.TryGetProperty(name, out JsonElement value) && value.ValueKind == JsonValueKind.String && value.GetString() is { Length: > 0 } text
+            root.TryGetProperty(name, out JsonElement value)
+            && value.ValueKind == JsonValueKind.String
+            && value.GetString() is { Length: > 0 } text
                 ? text
                 : null;
     }

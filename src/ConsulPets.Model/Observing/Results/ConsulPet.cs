@@ -15,10 +15,15 @@ public sealed record ConsulPet : ClusterObject
     /// <summary>The ordinal in the StatefulSet: 2 for <c>consul-2</c>. Null in a DaemonSet.</summary>
     public int? Ordinal { get; init; }
 
-    /// <summary>The phase of the Pod, or what prevents it from running: Terminating, ImagePullBackOff, CrashLoopBackOff.</summary>
+    /// <summary>
+    /// The phase of the Pod, or what prevents it from running: Terminating, ImagePullBackOff, CrashLoopBackOff.
+    /// </summary>
     public required string Phase { get; init; }
 
-    /// <summary>The status as <c>kubectl get pods</c> shows it. Unlike <see cref="Phase"/>, it covers all containers: Init:0/1, OOMKilled, Evicted.</summary>
+    /// <summary>
+    /// The status as <c>kubectl get pods</c> shows it. Unlike <see cref="Phase"/>, it covers all containers: Init:0/1,
+    /// OOMKilled, Evicted.
+    /// </summary>
     public string? Status { get; init; }
 
     /// <summary>Why the Pod is not ready. Null if it is ready, or if Kubernetes reports only the status.</summary>
@@ -33,16 +38,23 @@ public sealed record ConsulPet : ClusterObject
     /// <summary>The Kubernetes node. Null until the Pod is scheduled.</summary>
     public string? Node { get; init; }
 
-    /// <summary>The IP address of the Pod. It changes when the Pod is replaced, and Consul can advertise another one.</summary>
+    /// <summary>
+    /// The IP address of the Pod. It changes when the Pod is replaced, and Consul can advertise another one.
+    /// </summary>
     public string? PodIP { get; init; }
 
     /// <summary>The node ID in Consul, which is also the Raft ID. Null if the server is not a member yet.</summary>
     public string? NodeId { get; init; }
 
-    /// <summary>The status in gossip: Alive, Leaving, Left, or Failed. None if the server is not a member yet. Unknown if no server responds.</summary>
+    /// <summary>
+    /// The status in gossip: Alive, Leaving, Left, or Failed. None if the server is not a member yet. Unknown if no
+    /// server responds.
+    /// </summary>
     public required string MemberStatus { get; init; }
 
-    /// <summary>The role in Raft: Leader, Voter, or NonVoter. None if the server is not a Raft peer, or if Raft is unknown.</summary>
+    /// <summary>
+    /// The role in Raft: Leader, Voter, or NonVoter. None if the server is not a Raft peer, or if Raft is unknown.
+    /// </summary>
     public required string RaftRole { get; init; }
 
     /// <summary>When Autopilot last changed its opinion of the server's health. Null if unknown.</summary>

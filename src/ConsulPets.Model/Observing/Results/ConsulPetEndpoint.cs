@@ -12,7 +12,9 @@ public sealed record ConsulPetEndpoint : ClusterObject
     /// <summary>The name of the headless Service.</summary>
     public required string Service { get; init; }
 
-    /// <summary>The DNS name inside the cluster, without the cluster domain. Null if the Pod has no host name.</summary>
+    /// <summary>
+    /// The DNS name inside the cluster, without the cluster domain. Null if the Pod has no host name.
+    /// </summary>
     public string? DnsName { get; init; }
 
     /// <summary>The IP address.</summary>
@@ -21,7 +23,9 @@ public sealed record ConsulPetEndpoint : ClusterObject
     /// <summary>The ports of the Service, as <c>name:number</c>.</summary>
     public required TextList Ports { get; init; }
 
-    /// <summary>Whether the Pod is ready. Services of pet sets usually publish addresses that are not ready too.</summary>
+    /// <summary>
+    /// Whether the Pod is ready. Services of pet sets usually publish addresses that are not ready too.
+    /// </summary>
     public required bool Ready { get; init; }
 
     /// <summary>The Kubernetes node.</summary>

@@ -33,10 +33,14 @@ public sealed record ConsulPetSet : ClusterObject
     /// <summary>The number of healthy voters. Null if unknown.</summary>
     public int? HealthyVoters { get; init; }
 
-    /// <summary>How many healthy voters can fail without losing quorum. Negative if quorum is lost, null if unknown.</summary>
+    /// <summary>
+    /// How many healthy voters can fail without losing quorum. Negative if quorum is lost, null if unknown.
+    /// </summary>
     public int? FailureTolerance { get; init; }
 
-    /// <summary>The number of members, peers, and volumes that no server uses. To list them, run Find-StalePet.</summary>
+    /// <summary>
+    /// The number of members, peers, and volumes that no server uses. To list them, run Find-StalePet.
+    /// </summary>
     public int? Stale { get; init; }
 
     /// <summary>The state, for example Healthy or Degraded. <see cref="PetSetStatus"/> lists the values.</summary>
@@ -45,13 +49,17 @@ public sealed record ConsulPetSet : ClusterObject
     /// <summary>The reason for <see cref="Status"/>. Empty if the pet set is healthy.</summary>
     public required string Message { get; init; }
 
-    /// <summary>The operation that is in progress or was interrupted, for example <c>Resize from 3 to 5</c>. Null if there is none.</summary>
+    /// <summary>
+    /// The operation that is in progress or was interrupted, for example <c>Resize from 3 to 5</c>. Null if there is
+    /// none.
+    /// </summary>
     public string? Operation { get; init; }
 
     /// <summary>When the StatefulSet or DaemonSet was created.</summary>
     public required DateTime Created { get; init; }
 
-    // PowerShell lists inherited properties last. These three are repeated so that they keep their columns in a CSV file.
+    // PowerShell lists inherited properties last. These three are repeated so that they keep their columns in a CSV
+    // file.
 
     /// <inheritdoc cref="ClusterObject.Namespace"/>
     public new string? Namespace
@@ -80,8 +88,8 @@ public sealed record ConsulPetSet : ClusterObject
     public string Resources { get; init; } = "{}";
 
     /// <summary>
-    /// The settings of the servers without secrets, as JSON for -ServerConfig. The first use reads them from the cluster. Null if they cannot be read, or if
-    /// the module does not manage them.
+    /// The settings of the servers without secrets, as JSON for -ServerConfig. The first use reads them from the
+    /// cluster. Null if they cannot be read, or if the module does not manage them.
     /// </summary>
     public string? ServerConfig => Settings?.Text;
 

@@ -24,11 +24,15 @@ internal static class PetSetProjection
             // The count in the status of the workload is updated later than the Pods.
             Ready = observation.Pods.Count(static pod => pod.Ready),
             Image = workload.Image,
-            Version = consul?.Members.FirstOrDefault(member => member.NodeId is not null && member.NodeId == leader?.Id)?.Build
+            Version = consul
+                ?.Members.FirstOrDefault(member => member.NodeId is not null && member.NodeId == leader?.Id)
+                ?.Build
                 ?? consul
                     ?.Members.Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive })
                     .Select(static member => member.Build)
-                    .OrderBy(static build => Version.TryParse(build.Split('-', '+')[0], out Version? version) ? version : null)
+                    .OrderBy(static build =>
+                        Version.TryParse(build.Split('-', '+')[0], out Version? version) ? version : null
+                    )
                     .FirstOrDefault(),
             Datacenter = consul?.Datacenter,
             Leader = observation.LeaderName(),
@@ -46,10 +50,16 @@ internal static class PetSetProjection
         };
     }
 
-    /// <summary>Returns the name of the leader's Pod, or else its name in Consul. On the host's network, Consul uses the name of the node.</summary>
+    /// <summary>
+    /// Returns the name of the leader's Pod, or else its name in Consul. On the host's network, Consul uses the name of
+    /// the node.
+    /// </summary>
     public static string? LeaderName(this PetSetObservation observation) =>
         observation.Consul is { Leader: { } leader } consul
-            ? observation.Pods.FirstOrDefault(pod => ServerMatcher.MemberFor(pod, consul.Members)?.NodeId == leader.Id)?.Name ?? leader.Name
+            ? observation
+                .Pods.FirstOrDefault(pod => ServerMatcher.MemberFor(pod, consul.Members)?.NodeId == leader.Id)
+                ?.Name
+                ?? leader.Name
             : null;
 
     public static IReadOnlyList<ConsulPet> ToPets(this PetSetObservation observation)
@@ -77,7 +87,10 @@ internal static class PetSetProjection
                         Context = observation.Context,
                         KubeConfig = observation.KubeConfig,
                         PetSet = observation.Workload.Name,
-                        Pod = consul.Members.FirstOrDefault(lan => lan.Name == member.Name || (wan && lan.NodeId == member.NodeId)) is { } known
+                        Pod = consul.Members.FirstOrDefault(lan =>
+                            lan.Name == member.Name || (wan && lan.NodeId == member.NodeId)
+                        )
+                            is { } known
                             ? matcher.Pod(known)?.Name
                             : null,
                     }
@@ -87,7 +100,10 @@ internal static class PetSetProjection
 
     public static IReadOnlyList<ConsulMember> ToMembers(ObservedConsul consul, bool wan = false)
     {
-        Dictionary<string, ObservedPeer>? peers = consul.Peers?.ToDictionary(static peer => peer.Id, StringComparer.Ordinal);
+        Dictionary<string, ObservedPeer>? peers = consul.Peers?.ToDictionary(
+            static peer => peer.Id,
+            StringComparer.Ordinal
+        );
         string? datacenter = consul.Members.Count > 0 ? consul.Members[0].Datacenter : null;
         return
         [
@@ -136,7 +152,9 @@ internal static class PetSetProjection
                         Context = observation.Context,
                         KubeConfig = observation.KubeConfig,
                         PetSet = observation.Workload.Name,
-                        Pod = consul.Members.FirstOrDefault(member => member.NodeId == peer.NodeId) is { } member ? matcher.Pod(member)?.Name : null,
+                        Pod = consul.Members.FirstOrDefault(member => member.NodeId == peer.NodeId) is { } member
+                            ? matcher.Pod(member)?.Name
+                            : null,
                     }
                 ),
         ];
@@ -178,13 +196,19 @@ internal static class PetSetProjection
             Ordinal = pod.OrdinalIn(workload),
             Phase = pod.Phase,
             Status = pod.Problem?.Status ?? pod.Phase,
-            Message = pod.Ready || pod.Deleting ? null : pod.Problem?.Message ?? pod.PhaseDetail ?? (pod.Running ? NotReady : null),
+            Message =
+                pod.Ready || pod.Deleting
+                    ? null
+                    : pod.Problem?.Message ?? pod.PhaseDetail ?? (pod.Running ? NotReady : null),
             Ready = pod.Ready,
             Restarts = pod.Restarts,
             Node = pod.Node,
             PodIP = pod.PodIP,
             NodeId = member?.NodeId,
-            MemberStatus = observation.Consul is null && pod.Running ? "Unknown" : (member?.Status ?? ConsulMemberStatus.None).ToString(),
+            MemberStatus =
+                observation.Consul is null && pod.Running
+                    ? "Unknown"
+                    : (member?.Status ?? ConsulMemberStatus.None).ToString(),
             RaftRole = matcher.Role(matcher.IdOf(pod)),
             StableSince = matcher.Health(matcher.IdOf(pod))?.StableSince?.LocalDateTime,
             Version = member?.Build,
@@ -199,6 +223,7 @@ internal static class PetSetProjection
 
     // A Pod can mount other claims too.
     private static string? DataClaim(ObservedWorkload workload, ObservedPod pod) =>
-        pod.Claims.FirstOrDefault(claim => workload.ClaimTemplates.Any(template => PetName.ClaimOrdinal(claim, template, workload.Name) is not null))
-        ?? pod.Claims.FirstOrDefault();
+        pod.Claims.FirstOrDefault(claim =>
+            workload.ClaimTemplates.Any(template => PetName.ClaimOrdinal(claim, template, workload.Name) is not null)
+        ) ?? pod.Claims.FirstOrDefault();
 }

@@ -15,7 +15,9 @@ public static class StalePetKind
     /// <summary>A PersistentVolumeClaim that no server uses.</summary>
     public const string Volume = nameof(Volume);
 
-    /// <summary>A service instance that consul-k8s registered for a Pod that no longer exists, with its sidecar.</summary>
+    /// <summary>
+    /// A service instance that consul-k8s registered for a Pod that no longer exists, with its sidecar.
+    /// </summary>
     public const string Service = nameof(Service);
 
     /// <summary>A node that consul-k8s registered for a Kubernetes node that no longer exists.</summary>
@@ -31,7 +33,10 @@ public static class StalePetKind
 /// <summary>What a server or another Pod has left behind.</summary>
 public sealed record StalePet : ClusterObject
 {
-    /// <summary>The name of the member, volume, or node. The ID of a service instance or of a peer without a member, or the accessor ID of a token.</summary>
+    /// <summary>
+    /// The name of the member, volume, or node. The ID of a service instance or of a peer without a member, or the
+    /// accessor ID of a token.
+    /// </summary>
     public required string Name { get; init; }
 
     /// <summary>The name of the pet set.</summary>

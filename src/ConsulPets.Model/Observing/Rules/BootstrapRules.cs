@@ -6,8 +6,8 @@ internal static class BootstrapRules
     private static readonly TimeSpan FirstPods = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Returns whether a set has never held data: its Raft configuration is empty, or none of its Pods has ever run. An unknown state counts as data, because a
-    /// set that is down is not a new one.
+    /// Returns whether a set has never held data: its Raft configuration is empty, or none of its Pods has ever run. An
+    /// unknown state counts as data, because a set that is down is not a new one.
     /// </summary>
     public static bool HasNothingToLose(PetSetObservation observation)
     {
@@ -27,13 +27,19 @@ internal static class BootstrapRules
             return consul.Peers is { Count: 0 } && !consul.HasLeader;
         }
 
-        return observation.Pods.All(pod => NeverRan(pod) && (workload.ClaimTemplates.Count == 0 || pod.Created - workload.Created < FirstPods))
-            && (observation.Pods.Count > 0 || observation.Taken - workload.Created < FirstPods || HasOnlyNewClaims(observation));
+        return observation.Pods.All(pod =>
+                NeverRan(pod) && (workload.ClaimTemplates.Count == 0 || pod.Created - workload.Created < FirstPods)
+            )
+            && (
+                observation.Pods.Count > 0
+                || observation.Taken - workload.Created < FirstPods
+                || HasOnlyNewClaims(observation)
+            );
     }
 
     /// <summary>
-    /// Returns whether all servers of a new set run, but have not found each other. Servers that are meant to join another cluster do not count, because they
-    /// would start a second one.
+    /// Returns whether all servers of a new set run, but have not found each other. Servers that are meant to join
+    /// another cluster do not count, because they would start a second one.
     /// </summary>
     public static bool CanBeConnected(PetSetObservation set) =>
         HasNothingToLose(set)
@@ -46,11 +52,14 @@ internal static class BootstrapRules
 
     /// <summary>Returns whether no address in <c>retry_join</c> can lead to another cluster.</summary>
     public static bool JoinsOnlyItself(PetSetObservation set) =>
-        set.Servers.SelectMany(static server => server.Joins).All(address => JoinName.Of(address, set.Workload) is { IsOwn: true });
+        set
+            .Servers.SelectMany(static server => server.Joins)
+            .All(address => JoinName.Of(address, set.Workload) is { IsOwn: true });
 
     // Kubernetes creates the claims before it rejects the Pods, for example because of a quota.
     private static bool HasOnlyNewClaims(PetSetObservation observation) =>
-        observation is { ClaimsRefusal: null, Claims.Count: > 0 } && observation.Claims.All(static claim => claim.Phase == "Pending");
+        observation is { ClaimsRefusal: null, Claims.Count: > 0 }
+        && observation.Claims.All(static claim => claim.Phase == "Pending");
 
     private static bool NeverRan(ObservedPod pod) => pod is { Running: false, Ready: false, Restarts: 0 };
 }

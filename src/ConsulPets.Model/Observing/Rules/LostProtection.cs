@@ -8,7 +8,14 @@ namespace ConsulPets.Observing;
 /// <param name="From">The stage of the feature from which the setting has its safe value.</param>
 /// <param name="IsDefault">Whether Consul has the safe value if the setting is missing.</param>
 /// <param name="Effect">The consequence, as a clause.</param>
-internal sealed record LostProtection(SecurityFeature Feature, ProtectionStage From, string Setting, string Safe, bool IsDefault, string Effect)
+internal sealed record LostProtection(
+    SecurityFeature Feature,
+    ProtectionStage From,
+    string Setting,
+    string Safe,
+    bool IsDefault,
+    string Effect
+)
 {
     // Of several settings, the first one that is set counts. The block "tls" exists since Consul 1.12.
     private static readonly LostProtection[] All =
@@ -49,16 +56,32 @@ internal sealed record LostProtection(SecurityFeature Feature, ProtectionStage F
     /// <summary>Returns what a set had with one setup, and lacks with another.</summary>
     /// <param name="hasGossipKey">Whether the servers encrypt gossip. The key is not part of a setup.</param>
     public static IEnumerable<LostProtection> Between(ServerSetup before, ServerSetup after, bool hasGossipKey) =>
-        All.Where(row => (row.Feature != Gossip || hasGossipKey) && row.IsDue(before) && row.Holds(before) && after.HasConfiguration && !row.Holds(after))
+        All.Where(row =>
+                (row.Feature != Gossip || hasGossipKey)
+                && row.IsDue(before)
+                && row.Holds(before)
+                && after.HasConfiguration
+                && !row.Holds(after)
+            )
             .Select(row => row with { Setting = (row.KeyIn(after) ?? row.KeyIn(before))!.Name });
 
-    /// <summary>Returns what a set had in an earlier revision, and lacks now. A set with a token has had ACLs, even if that revision is gone.</summary>
-    public static IEnumerable<LostProtection> Of(ObservedWorkload workload, IEnumerable<ServerSetup> earlier, ServerSetup now, bool hasGossipKey) =>
+    /// <summary>
+    /// Returns what a set had in an earlier revision, and lacks now. A set with a token has had ACLs, even if that
+    /// revision is gone.
+    /// </summary>
+    public static IEnumerable<LostProtection> Of(
+        ObservedWorkload workload,
+        IEnumerable<ServerSetup> earlier,
+        ServerSetup now,
+        bool hasGossipKey
+    ) =>
         earlier
             .Append(now.With(new SetupKey(SetupKey.Configuration, All[0].Setting), All[0].Safe))
             .SelectMany(before => Between(before, now, hasGossipKey))
             .Where(row =>
-                row.IsDue(now) && (row.Feature != Acl || workload.TokenSecret is not null) && (row.Feature != Tls || workload.CAConfigMap is not null)
+                row.IsDue(now)
+                && (row.Feature != Acl || workload.TokenSecret is not null)
+                && (row.Feature != Tls || workload.CAConfigMap is not null)
             )
             .Distinct();
 
@@ -67,5 +90,8 @@ internal sealed record LostProtection(SecurityFeature Feature, ProtectionStage F
     private bool Holds(ServerSetup setup) => KeyIn(setup) is { } key ? setup[key] == Safe : IsDefault;
 
     private SetupKey? KeyIn(ServerSetup setup) =>
-        Setting.Split(' ').Select(static path => new SetupKey(SetupKey.Configuration, path)).FirstOrDefault(setup.Values.ContainsKey);
+        Setting
+            .Split(' ')
+            .Select(static path => new SetupKey(SetupKey.Configuration, path))
+            .FirstOrDefault(setup.Values.ContainsKey);
 }

@@ -8,12 +8,14 @@ internal sealed record Registration(string Node, long Index);
 internal sealed record CatalogCopy(string? Set, IReadOnlyList<Registration> Servers);
 
 /// <summary>
-/// Two clusters with the same datacenter name and gossip key become one as soon as a member reaches the other pool. Raft then has one leader and reports
-/// healthy voters, but each side keeps its own data (hashicorp/consul#4074).
+/// Two clusters with the same datacenter name and gossip key become one as soon as a member reaches the other pool.
+/// Raft then has one leader and reports healthy voters, but each side keeps its own data (hashicorp/consul#4074).
 /// </summary>
 internal static class MergedClusters
 {
-    /// <summary>Returns whether servers are alive that are not Pods of the set. If not, no catalogs are compared.</summary>
+    /// <summary>
+    /// Returns whether servers are alive that are not Pods of the set. If not, no catalogs are compared.
+    /// </summary>
     public static bool HasOutsiders(IReadOnlyList<ObservedPod> pods, IReadOnlyList<ObservedMember> members) =>
         members.Any(member =>
             member is { IsServer: true, Status: ConsulMemberStatus.Alive }
@@ -32,13 +34,22 @@ internal static class MergedClusters
 
         string[] sets =
         [
-            .. others.Select(static copy => copy.Set).OfType<string>().Where(set => set != workload.FullName).Distinct().Select(static set => $"'{set}'"),
+            .. others
+                .Select(static copy => copy.Set)
+                .OfType<string>()
+                .Where(set => set != workload.FullName)
+                .Distinct()
+                .Select(static set => $"'{set}'"),
         ];
-        string other = sets.Length > 0 ? Phrases.List(sets) : $"the cluster of {others[^1].Servers.MinBy(static server => server.Index)!.Node}";
+        string other =
+            sets.Length > 0
+                ? Phrases.List(sets)
+                : $"the cluster of {others[^1].Servers.MinBy(static server => server.Index)!.Node}";
         return new(
             CauseKind.MergedClusters,
             "Members",
-            $"Two clusters with different data have merged: '{workload.FullName}' and {other}. Requests get the data of the side that has the leader.",
+            $"Two clusters with different data have merged: '{workload.FullName}' and {other}. "
+                + "Requests get the data of the side that has the leader.",
             []
         )
         {

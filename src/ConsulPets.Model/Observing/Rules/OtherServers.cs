@@ -1,6 +1,9 @@
 namespace ConsulPets.Observing;
 
-/// <summary>The servers that share the keys and the CA of a set without belonging to it. One that has failed can return, so it counts too.</summary>
+/// <summary>
+/// The servers that share the keys and the CA of a set without belonging to it. One that has failed can return, so it
+/// counts too.
+/// </summary>
 internal static class OtherServers
 {
     /// <summary>Returns the servers of other sets, or of virtual machines, in the set's datacenter.</summary>
@@ -9,16 +12,24 @@ internal static class OtherServers
         var matcher = new ServerMatcher(set);
         return
         [
-            .. (set.Consul?.Members ?? []).Where(member => member.IsServer && Counts(member) && matcher.Pod(member) is null && !WasOwn(member, set.Workload)),
+            .. (set.Consul?.Members ?? []).Where(member =>
+                member.IsServer && Counts(member) && matcher.Pod(member) is null && !WasOwn(member, set.Workload)
+            ),
         ];
     }
 
     /// <summary>Returns the servers of other datacenters. The observation must include the WAN pool.</summary>
     public static IReadOnlyList<ObservedMember> InOtherDatacenters(PetSetObservation set) =>
-        [.. (set.Consul?.WanMembers ?? []).Where(member => member.Datacenter != set.Consul!.Datacenter && Counts(member))];
+        [
+            .. (set.Consul?.WanMembers ?? []).Where(member =>
+                member.Datacenter != set.Consul!.Datacenter && Counts(member)
+            ),
+        ];
 
-    private static bool Counts(ObservedMember member) => member.Status is ConsulMemberStatus.Alive or ConsulMemberStatus.Failed;
+    private static bool Counts(ObservedMember member) =>
+        member.Status is ConsulMemberStatus.Alive or ConsulMemberStatus.Failed;
 
     private static bool WasOwn(ObservedMember member, ObservedWorkload workload) =>
-        member.Status == ConsulMemberStatus.Failed && (PetName.Ordinal(member.Name, workload.Name) is not null || PetName.CanBelongTo(member.Name, workload));
+        member.Status == ConsulMemberStatus.Failed
+        && (PetName.Ordinal(member.Name, workload.Name) is not null || PetName.CanBelongTo(member.Name, workload));
 }

@@ -3,7 +3,9 @@ namespace ConsulPets.Observing;
 /// <summary>The values of <see cref="ConsulPetSet.Status"/> and <see cref="ConsulPetSet.Message"/>.</summary>
 internal static class PetSetHealth
 {
-    /// <summary>A Pod can take this long to start, and a server to join. Consul needs a minute to refuse old data.</summary>
+    /// <summary>
+    /// A Pod can take this long to start, and a server to join. Consul needs a minute to refuse old data.
+    /// </summary>
     public static readonly TimeSpan LongestStart = TimeSpan.FromSeconds(75);
 
     public static (string Status, string Message) Of(PetSetObservation observation, ServerMatcher matcher)
@@ -34,18 +36,30 @@ internal static class PetSetHealth
 
         if (!consul.HasLeader)
         {
-            int alive = consul.Members.Count(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive });
+            int alive = consul.Members.Count(static member =>
+                member is { IsServer: true, Status: ConsulMemberStatus.Alive }
+            );
             return isNew
                 ? (PetSetStatus.Bootstrapping, Sentences($"{alive} of {workload.Replicas} servers have joined", pods))
-                : (PetSetStatus.NoLeader, Sentences(LeaderDiagnosis.Of(observation)?.Detail ?? LeaderProblem(consul.Quorum), pods));
+                : (
+                    PetSetStatus.NoLeader,
+                    Sentences(LeaderDiagnosis.Of(observation)?.Detail ?? LeaderProblem(consul.Quorum), pods)
+                );
         }
 
-        string voters = consul.Quorum is null ? $"Cannot read the Raft configuration: {consul.Problem}" : VoterProblem(observation, matcher, consul.Quorum);
+        string voters = consul.Quorum is null
+            ? $"Cannot read the Raft configuration: {consul.Problem}"
+            : VoterProblem(observation, matcher, consul.Quorum);
         if (IsUpdating(observation))
         {
             int updated = workload.UpdatedPods ?? observation.Pods.Count(pod => IsUpToDate(workload, pod) == true);
-            string pause = workload.Operation?.PausedAfter is { } canary ? $"The rollout is paused after {canary}" : string.Empty;
-            return (PetSetStatus.Updating, Sentences(pause, $"{updated} of {workload.Replicas} servers run the newest revision", voters, pods));
+            string pause = workload.Operation?.PausedAfter is { } canary
+                ? $"The rollout is paused after {canary}"
+                : string.Empty;
+            return (
+                PetSetStatus.Updating,
+                Sentences(pause, $"{updated} of {workload.Replicas} servers run the newest revision", voters, pods)
+            );
         }
 
         string problems = Sentences(voters, pods);
@@ -57,7 +71,9 @@ internal static class PetSetHealth
         return (consul.Quorum is null && pods.Length == 0 ? PetSetStatus.Unknown : PetSetStatus.Degraded, problems);
     }
 
-    /// <summary>Returns null if the status of the workload does not name the newest revision, as in a DaemonSet.</summary>
+    /// <summary>
+    /// Returns null if the status of the workload does not name the newest revision, as in a DaemonSet.
+    /// </summary>
     public static bool? IsUpToDate(ObservedWorkload workload, ObservedPod pod)
     {
         if (workload.Kind == PetSetKind.DaemonSet)
@@ -65,7 +81,12 @@ internal static class PetSetHealth
             return workload.ControllerIsCurrent && workload.UpdatedPods >= workload.Replicas ? true : null;
         }
 
-        return workload.ControllerIsCurrent && workload.UpdateRevision is { Length: > 0 } newest && pod.Revision is { } revision ? revision == newest : null;
+        return
+            workload.ControllerIsCurrent
+            && workload.UpdateRevision is { Length: > 0 } newest
+            && pod.Revision is { } revision
+            ? revision == newest
+            : null;
     }
 
     public static bool IsUpdating(PetSetObservation observation)
@@ -81,7 +102,10 @@ internal static class PetSetHealth
             : observation.Pods.Any(pod => IsUpToDate(workload, pod) == false);
     }
 
-    /// <summary>Returns a clause about the first Pod that cannot start, or about the number of ready Pods. Empty if all are ready.</summary>
+    /// <summary>
+    /// Returns a clause about the first Pod that cannot start, or about the number of ready Pods. Empty if all are
+    /// ready.
+    /// </summary>
     public static string PodProblem(PetSetObservation observation)
     {
         if (observation.Pods.FirstOrDefault(static pod => pod is { Ready: false, PhaseDetail: not null }) is { } failed)
@@ -90,14 +114,23 @@ internal static class PetSetHealth
         }
 
         int ready = observation.Pods.Count(static pod => pod is { Ready: true, Deleting: false });
-        return ready >= observation.Workload.Replicas ? string.Empty : $"{ready} of {observation.Workload.Replicas} Pods are ready";
+        return ready >= observation.Workload.Replicas
+            ? string.Empty
+            : $"{ready} of {observation.Workload.Replicas} Pods are ready";
     }
 
-    /// <summary>Returns whether a server has just started or follows the leader, so that it is expected to get its vote without help.</summary>
+    /// <summary>
+    /// Returns whether a server has just started or follows the leader, so that it is expected to get its vote without
+    /// help.
+    /// </summary>
     public static bool IsJoining(PetSetObservation observation, ObservedPod pod) =>
         pod is { Deleting: false, PhaseDetail: null }
         && !pod.Containers.Any(container => pod.IsFailing(container, observation.Taken))
-        && (pod.Ready || LacksOnlyVote(observation, pod) || observation.Taken - (pod.RunningSince ?? pod.Started) < LongestStart);
+        && (
+            pod.Ready
+            || LacksOnlyVote(observation, pod)
+            || observation.Taken - (pod.RunningSince ?? pod.Started) < LongestStart
+        );
 
     /// <summary>Returns whether a server runs, but the contacted agent or the leader reports it as leaving.</summary>
     public static bool IsReportedAsLeaving(ObservedPod pod, PetSetObservation observation, ServerMatcher matcher) =>
@@ -149,5 +182,8 @@ internal static class PetSetHealth
             : "The servers have not elected a leader";
 
     private static string Sentences(params string[] clauses) =>
-        string.Join(' ', clauses.Where(static clause => clause.Length > 0).Select(static clause => clause.TrimEnd('.') + "."));
+        string.Join(
+            ' ',
+            clauses.Where(static clause => clause.Length > 0).Select(static clause => clause.TrimEnd('.') + ".")
+        );
 }

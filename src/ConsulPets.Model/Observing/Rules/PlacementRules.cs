@@ -14,10 +14,13 @@ internal static class PlacementRules
         placement.NodeSelector.All(label => node.Labels.GetValueOrDefault(label.Key) == label.Value)
         && (placement.NodeAffinity.Count == 0 || placement.NodeAffinity.Any(term => term.Fits(node.Labels)))
         && node.Taints.All(taint =>
-            IsTemporary(taint) || taint.Effect == "PreferNoSchedule" || placement.Tolerations.Any(toleration => Tolerates(toleration, taint))
+            IsTemporary(taint)
+            || taint.Effect == "PreferNoSchedule"
+            || placement.Tolerations.Any(toleration => Tolerates(toleration, taint))
         );
 
-    public static bool IsOpen(ObservedNode node, ObservedPlacement placement) => node is { Ready: true, Cordoned: false } && Suits(node, placement);
+    public static bool IsOpen(ObservedNode node, ObservedPlacement placement) =>
+        node is { Ready: true, Cordoned: false } && Suits(node, placement);
 
     /// <summary>Returns the number of different values of the rule's topology key.</summary>
     public static int Places(SpreadingRule rule, IEnumerable<ObservedNode> nodes) =>
@@ -25,7 +28,10 @@ internal static class PlacementRules
 
     // Kubernetes adds these taints to nodes that are not ready or cordoned.
     private static bool IsTemporary(ObservedTaint taint) =>
-        taint.Key is "node.kubernetes.io/unschedulable" or "node.kubernetes.io/not-ready" or "node.kubernetes.io/unreachable";
+        taint.Key
+            is "node.kubernetes.io/unschedulable"
+                or "node.kubernetes.io/not-ready"
+                or "node.kubernetes.io/unreachable";
 
     private static bool Tolerates(ObservedToleration toleration, ObservedTaint taint) =>
         (toleration.Effect.Length == 0 || toleration.Effect == taint.Effect)

@@ -1,7 +1,13 @@
 namespace ConsulPets.Observing;
 
-/// <summary>The servers whose data does not outlive their Pods, although they have claims. A server that was created without a volume does not count.</summary>
-/// <remarks>A PersistentVolume that is marked for deletion is no such case, because Kubernetes keeps it as long as its claim exists.</remarks>
+/// <summary>
+/// The servers whose data does not outlive their Pods, although they have claims. A server that was created without a
+/// volume does not count.
+/// </summary>
+/// <remarks>
+/// A PersistentVolume that is marked for deletion is no such case, because Kubernetes keeps it as long as its claim
+/// exists.
+/// </remarks>
 internal sealed class PodBoundData
 {
     // With fewer servers, the others have no quorum while one gets a new volume.
@@ -18,8 +24,18 @@ internal sealed class PodBoundData
         ObservedPod[] sorted = [.. pods.OrderBy(static pod => pod.Name, PetNameOrder.Instance)];
         ObservedPod[] mounted = [.. sorted.Where(static pod => pod is { KeepsData: true, HasTemporaryFolder: false })];
         marked = [.. mounted.Where(pod => claims.Any(claim => claim.Name == pod.DataClaim && claim.Deleting))];
-        owners = [.. mounted.Except(marked).Where(pod => claims.Any(claim => claim.Name == pod.DataClaim && claim.IsOwnedByPod))];
-        unmounted = [.. sorted.Except(mounted).Where(pod => claims.Any(claim => claim.Ordinal is not null && pod.Claims.Contains(claim.Name)))];
+        owners =
+        [
+            .. mounted
+                .Except(marked)
+                .Where(pod => claims.Any(claim => claim.Name == pod.DataClaim && claim.IsOwnedByPod)),
+        ];
+        unmounted =
+        [
+            .. sorted
+                .Except(mounted)
+                .Where(pod => claims.Any(claim => claim.Ordinal is not null && pod.Claims.Contains(claim.Name))),
+        ];
         Pods = [.. marked, .. owners, .. unmounted];
     }
 
@@ -36,17 +52,26 @@ internal sealed class PodBoundData
             var sentences = new List<string>();
             if (marked.Length > 0)
             {
-                sentences.Add($"Marked for deletion: {Phrases.List(ClaimsOf(marked))}. Kubernetes deletes such a claim together with its Pod.");
+                sentences.Add(
+                    $"Marked for deletion: {Phrases.List(ClaimsOf(marked))}. "
+                        + "Kubernetes deletes such a claim together with its Pod."
+                );
             }
 
             if (owners.Length > 0)
             {
-                sentences.Add($"Owned by a Pod: {Phrases.List(ClaimsOf(owners))}. Kubernetes deletes such a claim together with its owner.");
+                sentences.Add(
+                    $"Owned by a Pod: {Phrases.List(ClaimsOf(owners))}. "
+                        + "Kubernetes deletes such a claim together with its owner."
+                );
             }
 
             if (unmounted.Length > 0)
             {
-                sentences.Add($"The data folder of {Phrases.List(NamesOf(unmounted))} is not on a claim, so the data is lost with the Pod.");
+                sentences.Add(
+                    $"The data folder of {Phrases.List(NamesOf(unmounted))} is not on a claim, "
+                        + "so the data is lost with the Pod."
+                );
             }
 
             return string.Join(' ', sentences);
@@ -55,16 +80,25 @@ internal sealed class PodBoundData
 
     /// <summary>Returns the result for the servers that belong to the present size of a set.</summary>
     public static PodBoundData Of(PetSetObservation set) =>
-        new([.. set.Pods.Where(pod => pod.OrdinalIn(set.Workload) is not { } ordinal || set.Workload.Wants(ordinal))], set.Claims);
+        new(
+            [.. set.Pods.Where(pod => pod.OrdinalIn(set.Workload) is not { } ordinal || set.Workload.Wants(ordinal))],
+            set.Claims
+        );
 
-    /// <summary>Returns what makes the data last, in full sentences, and the next command for that. The command is null if none helps.</summary>
+    /// <summary>
+    /// Returns what makes the data last, in full sentences, and the next command for that. The command is null if none
+    /// helps.
+    /// </summary>
     public (string Remedy, Suggestion? Fix) Cure(ObservedWorkload workload)
     {
         const string Save = "Save a snapshot with Save-ConsulSnapshot.";
         if (owners.Length > 0)
         {
             IEnumerable<ShellCommand> claims = ClaimsOf(owners).Select(static claim => ShellCommand.Of($" {claim}"));
-            return ($"{Save} Then remove the owner from the claims.", new Suggestion.Configure($"kubectl patch pvc{claims} --type=merge --patch {NoOwners}"));
+            return (
+                $"{Save} Then remove the owner from the claims.",
+                new Suggestion.Configure($"kubectl patch pvc{claims} --type=merge --patch {NoOwners}")
+            );
         }
 
         if (marked.Length == 0)
@@ -79,13 +113,20 @@ internal sealed class PodBoundData
 
         if (workload.Operation?.Kind == OperationKind.Suspend)
         {
-            return ($"{Save} Then resume the set, and give each of these servers a new volume with Reset-ConsulPet.", new Suggestion.Resume());
+            return (
+                $"{Save} Then resume the set, and give each of these servers a new volume with Reset-ConsulPet.",
+                new Suggestion.Resume()
+            );
         }
 
         return workload.Replicas < SizeForReset
-            ? ($"{Save} Then add servers, which copy the data, and replace each marked volume with Reset-ConsulPet.", new Suggestion.Resize(SizeForReset))
+            ? (
+                $"{Save} Then add servers, which copy the data, and replace each marked volume with Reset-ConsulPet.",
+                new Suggestion.Resize(SizeForReset)
+            )
             : (
-                $"{Save} Then give one server at a time an empty volume with Reset-ConsulPet. It copies the data from the others.",
+                $"{Save} Then give one server at a time an empty volume with Reset-ConsulPet. "
+                    + "It copies the data from the others.",
                 new Suggestion.Reset(NamesOf(marked))
             );
     }
@@ -94,7 +135,9 @@ internal sealed class PodBoundData
     public PlanRefusal Refusal(ObservedWorkload workload, string action)
     {
         (string remedy, Suggestion? fix) = Cure(workload);
-        Advice advice = fix is null ? new Advice(remedy) : Advice.Run($"{remedy} When the snapshot is saved", fix.For(workload));
+        Advice advice = fix is null
+            ? new Advice(remedy)
+            : Advice.Run($"{remedy} When the snapshot is saved", fix.For(workload));
         return new(ErrorId.DataWouldBeLost, $"{action} would delete data. {Detail}", advice);
     }
 

@@ -1,8 +1,8 @@
 namespace ConsulPets.Observing;
 
 /// <summary>
-/// Finds the member, the Raft peer, and the health report of a Pod. Never compares IP addresses of peers: with a host port, a server advertises the address of
-/// the node.
+/// Finds the member, the Raft peer, and the health report of a Pod. Never compares IP addresses of peers: with a host
+/// port, a server advertises the address of the node.
 /// </summary>
 internal sealed class ServerMatcher
 {
@@ -38,7 +38,10 @@ internal sealed class ServerMatcher
 
     public ObservedMember? Member(ObservedPod pod) => memberByPod.GetValueOrDefault(NotNull(pod).Name);
 
-    /// <summary>Returns the ID under which Raft knows the server of a Pod. Null for a copy, because the ID is that of another server.</summary>
+    /// <summary>
+    /// Returns the ID under which Raft knows the server of a Pod. Null for a copy, because the ID is that of another
+    /// server.
+    /// </summary>
     public string? IdOf(ObservedPod pod) => Member(pod) is { } member && !IsCopy(member) ? member.NodeId : null;
 
     public ObservedPod? Pod(ObservedMember member) => podByMember.GetValueOrDefault(NotNull(member).Name);
@@ -48,19 +51,25 @@ internal sealed class ServerMatcher
     public ObservedServerHealth? Health(string? nodeId) => nodeId is null ? null : healthById.GetValueOrDefault(nodeId);
 
     /// <summary>
-    /// Returns whether a server has the data and the node ID of another one, which is the server that Raft knows under this ID. So it has no vote.
+    /// Returns whether a server has the data and the node ID of another one, which is the server that Raft knows under
+    /// this ID. So it has no vote.
     /// </summary>
     public bool IsCopy(ObservedMember member) =>
         Peer(NotNull(member).NodeId) is { } peer
         && !HasAddress(member, peer)
         && members.Any(other => other.NodeId == member.NodeId && other.Name != member.Name && HasAddress(other, peer));
 
-    /// <summary>Returns whether a server has the node ID of another one, and only that one follows the leader. So it has no vote.</summary>
+    /// <summary>
+    /// Returns whether a server has the node ID of another one, and only that one follows the leader. So it has no
+    /// vote.
+    /// </summary>
     public static bool HasCopiedId(PetSetObservation set, string pod) =>
         set.Servers.FirstOrDefault(server => server.Pod == pod) is { Member: { NodeId: { } id } own }
         && set.Consul?.Peers?.FirstOrDefault(peer => peer.Id == id) is { } peer
         && !HasAddress(own, peer)
-        && set.Servers.Any(other => other is { Leader: not null, Member: { } original } && original.NodeId == id && HasAddress(original, peer));
+        && set.Servers.Any(other =>
+            other is { Leader: not null, Member: { } original } && original.NodeId == id && HasAddress(original, peer)
+        );
 
     /// <summary>Returns a value of <see cref="RaftRole"/>.</summary>
     public string Role(string? nodeId) =>
@@ -73,29 +82,39 @@ internal sealed class ServerMatcher
         };
 
     /// <summary>
-    /// Returns the member with the node ID that the Pod's agent reported, with the Pod's name, or with the Pod's address, in this order. Returns null for the
-    /// member of the previous Pod, which gossip reports as alive for some seconds.
+    /// Returns the member with the node ID that the Pod's agent reported, with the Pod's name, or with the Pod's
+    /// address, in this order. Returns null for the member of the previous Pod, which gossip reports as alive for some
+    /// seconds.
     /// </summary>
     public static ObservedMember? MemberFor(ObservedPod pod, IReadOnlyList<ObservedMember> members)
     {
-        ObservedMember? member = (pod.AgentNodeId is null ? null : members.FirstOrDefault(member => member.NodeId == pod.AgentNodeId))
+        ObservedMember? member = (
+            pod.AgentNodeId is null ? null : members.FirstOrDefault(member => member.NodeId == pod.AgentNodeId)
+        )
             ?? members.FirstOrDefault(member => member.Name == pod.Name)
-            ?? members.FirstOrDefault(member => member.Status == ConsulMemberStatus.Alive && pod.HasAddress(member.Address) && !IsPodName(member.Name));
+            ?? members.FirstOrDefault(member =>
+                member.Status == ConsulMemberStatus.Alive && pod.HasAddress(member.Address) && !IsPodName(member.Name)
+            );
         return member is not null && IsPrevious(pod, member) ? null : member;
 
         // A member with the name of another Pod had this address before.
-        bool IsPodName(string name) => pod.Name.LastIndexOf('-') is var hyphen and > 0 && name.StartsWith(pod.Name[..(hyphen + 1)], StringComparison.Ordinal);
+        bool IsPodName(string name) =>
+            pod.Name.LastIndexOf('-') is var hyphen and > 0
+            && name.StartsWith(pod.Name[..(hyphen + 1)], StringComparison.Ordinal);
     }
 
     /// <summary>
-    /// Returns whether only the Pod's own agent can confirm the member, because the addresses differ. Either Consul advertises another address, or the Pod
-    /// was replaced and gossip has not noticed yet.
+    /// Returns whether only the Pod's own agent can confirm the member, because the addresses differ. Either Consul
+    /// advertises another address, or the Pod was replaced and gossip has not noticed yet.
     /// </summary>
     public static bool NeedsConfirmation(ObservedPod pod, ObservedMember member) =>
-        NotNull(member).Status == ConsulMemberStatus.Alive && NotNull(pod).PodIP is not null && !pod.HasAddress(member.Address);
+        NotNull(member).Status == ConsulMemberStatus.Alive
+        && NotNull(pod).PodIP is not null
+        && !pod.HasAddress(member.Address);
 
     private static bool HasAddress(ObservedMember member, ObservedPeer peer) =>
-        peer.Address.StartsWith($"{member.Address}:", StringComparison.Ordinal) || peer.Address.StartsWith($"[{member.Address}]:", StringComparison.Ordinal);
+        peer.Address.StartsWith($"{member.Address}:", StringComparison.Ordinal)
+        || peer.Address.StartsWith($"[{member.Address}]:", StringComparison.Ordinal);
 
     private static bool IsPrevious(ObservedPod pod, ObservedMember member) =>
         pod.AgentNodeId is not null

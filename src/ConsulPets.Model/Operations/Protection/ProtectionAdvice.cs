@@ -3,14 +3,30 @@ namespace ConsulPets.Operations;
 /// <summary>What the user must know or do to protect a set.</summary>
 internal static class ProtectionAdvice
 {
-    public const string IsFinal = "This cannot be undone: Undo-ConsulPetSet does not turn a feature off. If the command is interrupted, run it again.";
+    public const string IsFinal =
+        "This cannot be undone: Undo-ConsulPetSet does not turn a feature off. "
+        + "If the command is interrupted, run it again.";
 
     private static readonly (int Upgrade, SecurityFeature Feature, string Values)[] ChartValues =
     [
         (1, SecurityFeature.Gossip, "global.gossipEncryption.autoGenerate=true"),
-        (1, SecurityFeature.Gossip, "server.extraConfig: \"encrypt_verify_incoming\": false, \"encrypt_verify_outgoing\": false"),
-        (1, SecurityFeature.Tls, "global.tls.enabled=true, global.tls.verify=false, global.tls.httpsOnly=false (roll out soon: old Pods cannot restart)"),
-        (1, SecurityFeature.Acl, "global.acls.manageSystemACLs=true (after the rollout, upgrade once with server.updatePartition=0 to create the tokens)"),
+        (
+            1,
+            SecurityFeature.Gossip,
+            "server.extraConfig: \"encrypt_verify_incoming\": false, \"encrypt_verify_outgoing\": false"
+        ),
+        (
+            1,
+            SecurityFeature.Tls,
+            "global.tls.enabled=true, global.tls.verify=false, global.tls.httpsOnly=false (roll out soon: "
+                + "old Pods cannot restart)"
+        ),
+        (
+            1,
+            SecurityFeature.Acl,
+            "global.acls.manageSystemACLs=true (after the rollout, upgrade once with server.updatePartition=0 "
+                + "to create the tokens)"
+        ),
         (1, SecurityFeature.Acl, "server.extraConfig: \"acl\": { \"default_policy\": \"allow\" }"),
         (2, SecurityFeature.Gossip, "server.extraConfig: remove \"encrypt_verify_outgoing\""),
         (2, SecurityFeature.Tls, "server.extraConfig: \"verify_outgoing\": true"),
@@ -26,9 +42,12 @@ internal static class ProtectionAdvice
         IEnumerable<string> upgrades = ChartValues
             .Where(value => features.Contains(value.Feature))
             .GroupBy(static value => value.Upgrade, static value => value.Values)
-            .Select(static (values, index) => FormattableString.Invariant($"\n{index + 1}. {string.Join("\n   ", values)}"));
+            .Select(
+                static (values, index) => FormattableString.Invariant($"\n{index + 1}. {string.Join("\n   ", values)}")
+            );
         string? gossip = features.Contains(SecurityFeature.Gossip)
-            ? " Before step 2, all client agents need the gossip key, with 'encrypt_verify_incoming' and 'encrypt_verify_outgoing' set to false."
+            ? " Before step 2, all client agents need the gossip key, "
+                + "with 'encrypt_verify_incoming' and 'encrypt_verify_outgoing' set to false."
             : null;
         string? tls = features.Contains(SecurityFeature.Tls)
             ? " Step 1 closes the plain gRPC port. Sidecars cannot reach the servers until you replace their Pods."
@@ -37,10 +56,12 @@ internal static class ProtectionAdvice
             workload,
             $"its configuration comes from {workload.Tool ?? "a manifest"}",
             workload.IsOfChart
-                ? "For each step, set the values, run 'helm upgrade' with server.updatePartition=99, and roll it out with Update-ConsulPetSet. "
-                    + "Skip features that are already on. If the chart runs client agents, set client.extraConfig too. "
+                ? "For each step, set the values, run 'helm upgrade' with server.updatePartition=99, "
+                    + "and roll it out with Update-ConsulPetSet. Skip features that are already on. "
+                    + "If the chart runs client agents, set client.extraConfig too. "
                     + $"Prepare all other clients after step 1.{gossip}{tls}{string.Concat(upgrades)}"
-                : "Change the configuration there, with one rollout for each stage. For the settings, run: Get-Help Protect-ConsulPetSet"
+                : "Change the configuration there, with one rollout for each stage. "
+                    + "For the settings, run: Get-Help Protect-ConsulPetSet"
         );
     }
 
@@ -49,15 +70,23 @@ internal static class ProtectionAdvice
     {
         if (request.Features.Contains(SecurityFeature.Acl) && stages.Acl == ProtectionStage.Off)
         {
-            yield return "As soon as the first server restarts, snapshots need a token, and Consul rejects unknown tokens. "
-                + "In old versions such as 1.8, restarted servers also fail DNS queries and stale reads until one of them is the leader.";
+            yield return "As soon as the first server restarts, snapshots need a token, "
+                + "and Consul rejects unknown tokens. In old versions such as 1.8, "
+                + "restarted servers also fail DNS queries and stale reads until one of them is the leader.";
         }
 
-        SecurityFeature[] enforced = [.. request.Features.Where(feature => request.Enforce && stages[feature] != ProtectionStage.Required)];
+        SecurityFeature[] enforced =
+        [
+            .. request.Features.Where(feature => request.Enforce && stages[feature] != ProtectionStage.Required),
+        ];
         if (enforced.Length > 0)
         {
             yield return $"Clients that do not use {ProtectionStages.Describe(enforced)} lose access."
-                + (enforced.Contains(SecurityFeature.Acl) ? " DNS needs a policy for the anonymous token, and a service mesh needs intentions." : string.Empty);
+                + (
+                    enforced.Contains(SecurityFeature.Acl)
+                        ? " DNS needs a policy for the anonymous token, and a service mesh needs intentions."
+                        : string.Empty
+                );
         }
     }
 }

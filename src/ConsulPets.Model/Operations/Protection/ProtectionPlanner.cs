@@ -19,23 +19,36 @@ internal sealed record ProtectionObservation(PetSetObservation Set, ProtectionSt
     public IReadOnlyList<string> Conflicts { get; init; } = [];
 }
 
-/// <summary>Decides the rollouts that turn on security features in a running set. Each is an update, with all its gates.</summary>
+/// <summary>
+/// Decides the rollouts that turn on security features in a running set. Each is an update, with all its gates.
+/// </summary>
 internal static class ProtectionPlanner
 {
     public const int FewestServers = 3;
 
-    /// <summary>Returns the stages of each remaining rollout. An interrupted one comes first, because no server may skip a stage.</summary>
+    /// <summary>
+    /// Returns the stages of each remaining rollout. An interrupted one comes first, because no server may skip a
+    /// stage.
+    /// </summary>
     public static IReadOnlyList<ProtectionStages> Rollouts(ProtectionRequest request, ProtectionObservation observation)
     {
         var rollouts = new List<ProtectionStages>();
-        for (ProtectionStages stages = observation.Stages; Next(request, stages) is var next && next != stages; stages = next)
+        for (
+            ProtectionStages stages = observation.Stages;
+            Next(request, stages) is var next && next != stages;
+            stages = next
+        )
         {
             rollouts.Add(next);
         }
 
         bool isInterrupted =
             OwnOperation(observation.Set.Workload) is { } state
-            && (state.Written.TemplateHash == state.TemplateHash || rollouts.Count == 0 || HasOutdatedPod(observation.Set));
+            && (
+                state.Written.TemplateHash == state.TemplateHash
+                || rollouts.Count == 0
+                || HasOutdatedPod(observation.Set)
+            );
         return isInterrupted ? [observation.Stages, .. rollouts] : rollouts;
     }
 
@@ -66,19 +79,30 @@ internal static class ProtectionPlanner
     /// <summary>Refuses a rollback to other stages, except from an unfinished rollout that enforces features.</summary>
     /// <param name="revisions">The stages of the requested revision, followed by those of all later ones.</param>
     /// <param name="isInUse">Whether a server still has the requested revision.</param>
-    public static PlanRefusal? UndoRefusal(ObservedWorkload workload, IReadOnlyList<ProtectionStages?> revisions, bool isInUse)
+    public static PlanRefusal? UndoRefusal(
+        ObservedWorkload workload,
+        IReadOnlyList<ProtectionStages?> revisions,
+        bool isInUse
+    )
     {
-        // A volume keeps the gossip key. Without the settings of its stage, the server would reject the plain gossip of the others.
+        // A volume keeps the gossip key. Without the settings of its stage, the server would reject the plain gossip of
+        // the others.
         ProtectionStages? now = workload.Protection;
         bool keepsFeatures =
-            revisions[0] is { } earlier && (now is null || ProtectionStages.Features.All(one => earlier[one] >= Accepted || earlier[one] == now[one]));
+            revisions[0] is { } earlier
+            && (
+                now is null
+                || ProtectionStages.Features.All(one => earlier[one] >= Accepted || earlier[one] == now[one])
+            );
         return revisions.All(stages => stages == now) || (isInUse && keepsFeatures)
             ? null
             : new PlanRefusal(
                 ErrorId.ProtectionNotSupported,
-                $"Cannot roll back '{workload.Name}' across a change of Protect-ConsulPetSet, because its servers could lose contact with each other.",
+                $"Cannot roll back '{workload.Name}' across a change of Protect-ConsulPetSet, "
+                    + "because its servers could lose contact with each other.",
                 workload is { Protecting: not null } or { Operation.Purpose: RunPurpose.Protection }
-                    ? $"To complete the interrupted command, run: {new Suggestion.Protect(ProtectionGoal.Of(workload)).Text(workload)}"
+                    ? "To complete the interrupted command, run: "
+                        + $"{new Suggestion.Protect(ProtectionGoal.Of(workload)).Text(workload)}"
                     : "To change an image or a setting, use Update-ConsulPetSet."
             );
     }
@@ -105,7 +129,10 @@ internal static class ProtectionPlanner
     {
         IEnumerable<string> changes = ProtectionStages
             .Features.Where(feature => from[feature] != to[feature])
-            .GroupBy(feature => to[feature], static (stage, features) => $"{Verb(stage)} {ProtectionStages.Describe(features)}");
+            .GroupBy(
+                feature => to[feature],
+                static (stage, features) => $"{Verb(stage)} {ProtectionStages.Describe(features)}"
+            );
         return from == to ? "complete an interrupted rollout" : string.Join(", and ", changes);
 
         static string Verb(ProtectionStage stage) =>
@@ -128,7 +155,8 @@ internal static class ProtectionPlanner
         ProtectionStage limit = request.Enforce && earliest > Accepted ? earliest : Accepted;
         return new(Advance(SecurityFeature.Gossip), Advance(SecurityFeature.Tls), Advance(SecurityFeature.Acl));
 
-        ProtectionStage Advance(SecurityFeature feature) => request.Features.Contains(feature) && After(feature) <= limit ? After(feature) : stages[feature];
+        ProtectionStage Advance(SecurityFeature feature) =>
+            request.Features.Contains(feature) && After(feature) <= limit ? After(feature) : stages[feature];
 
         ProtectionStage After(SecurityFeature feature) =>
             (feature, stages[feature]) switch
@@ -157,11 +185,19 @@ internal static class ProtectionPlanner
 
         if (request.HasToken && added.Contains(SecurityFeature.Acl))
         {
-            return Unsupported(workload, "servers with new ACLs would reject your token", "Omit -Token, and close sessions with Disconnect-ConsulPetSet.");
+            return Unsupported(
+                workload,
+                "servers with new ACLs would reject your token",
+                "Omit -Token, and close sessions with Disconnect-ConsulPetSet."
+            );
         }
 
         return observation.HasGossipKey && stages.Gossip == Off && !added.Contains(SecurityFeature.Gossip)
-            ? Unsupported(workload, "its Secret already contains a gossip key, which restarted servers would require", "Run the command again with -Gossip.")
+            ? Unsupported(
+                workload,
+                "its Secret already contains a gossip key, which restarted servers would require",
+                "Run the command again with -Gossip."
+            )
             : null;
     }
 
@@ -170,12 +206,16 @@ internal static class ProtectionPlanner
         ObservedWorkload workload = set.Workload;
         return workload switch
         {
-            { Restore: not null } or { Repaired: not null } or { HasOperation: true, Operation: null } => new PlanRefusal(
-                ErrorId.OperationInProgress,
-                $"Another operation on '{workload.Name}' is not complete: {UnfinishedOperation.Describe(workload)}.",
-                Advice.Run("To see how to complete it", $"Test-ConsulPetSet {workload.Name}").In(workload.Scope)
-            ),
-            { Operation: { } state } => OwnOperation(workload) is null ? OperationPlanner.RefuseOther(workload, state) : null,
+            { Restore: not null } or { Repaired: not null } or { HasOperation: true, Operation: null } =>
+                new PlanRefusal(
+                    ErrorId.OperationInProgress,
+                    $"Another operation on '{workload.Name}' is not complete: "
+                        + $"{UnfinishedOperation.Describe(workload)}.",
+                    Advice.Run("To see how to complete it", $"Test-ConsulPetSet {workload.Name}").In(workload.Scope)
+                ),
+            { Operation: { } state } => OwnOperation(workload) is null
+                ? OperationPlanner.RefuseOther(workload, state)
+                : null,
             _ when HasOutdatedPod(set) => PlanRefusal.Suggest(
                 workload,
                 ErrorId.PetSetIsUpdating,
@@ -193,7 +233,9 @@ internal static class ProtectionPlanner
             return unknown;
         }
 
-        IEnumerable<ObservedMember> alive = OtherServers.InDatacenter(set).Where(static member => member.Status == ConsulMemberStatus.Alive);
+        IEnumerable<ObservedMember> alive = OtherServers
+            .InDatacenter(set)
+            .Where(static member => member.Status == ConsulMemberStatus.Alive);
         string[] others = [.. alive.Concat(OtherServers.InOtherDatacenters(set)).Select(static member => member.Name)];
         if (others.Length > 0)
         {
@@ -215,7 +257,9 @@ internal static class ProtectionPlanner
             );
     }
 
-    private static bool HasOutdatedPod(PetSetObservation set) => set.Pods.Any(pod => PetSetHealth.IsUpToDate(set.Workload, pod) != true);
+    private static bool HasOutdatedPod(PetSetObservation set) =>
+        set.Pods.Any(pod => PetSetHealth.IsUpToDate(set.Workload, pod) != true);
 
-    private static OperationState? OwnOperation(ObservedWorkload workload) => workload.Operation is { Purpose: RunPurpose.Protection } state ? state : null;
+    private static OperationState? OwnOperation(ObservedWorkload workload) =>
+        workload.Operation is { Purpose: RunPurpose.Protection } state ? state : null;
 }

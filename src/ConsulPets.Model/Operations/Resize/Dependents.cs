@@ -11,11 +11,17 @@ internal static class Dependents
     {
         IEnumerable<string> stranded =
             from other in others
-            where other.Addresses.Count > 0 && other.Addresses.All(address => IsOf(set, address, other.Workload.Namespace))
+            where
+                other.Addresses.Count > 0
+                && other.Addresses.All(address => IsOf(set, address, other.Workload.Namespace))
             select Stranded(set, other.Workload);
-        string[] secondaries = wan is not null && wan.Primary == wan.Datacenter ? [.. wan.Others.Where(name => wan.StatusOf(name) != WanStatus.Left)] : [];
+        string[] secondaries =
+            wan is not null && wan.Primary == wan.Datacenter
+                ? [.. wan.Others.Where(name => wan.StatusOf(name) != WanStatus.Left)]
+                : [];
         string primary =
-            $"'{set.Name}' has servers of the primary datacenter. Without that datacenter, {Phrases.List(secondaries)} cannot change ACLs or intentions, "
+            $"'{set.Name}' has servers of the primary datacenter. "
+            + $"Without that datacenter, {Phrases.List(secondaries)} cannot change ACLs or intentions, "
             + "or renew the certificates of the service mesh.";
         return new() { Notes = secondaries.Length == 0 ? [.. stranded] : [.. stranded, primary] };
     }
@@ -26,7 +32,8 @@ internal static class Dependents
         string action = other is { IsOurs: true, Tool: null }
             ? $"To change that first, run: {new Suggestion.Change($" -ServerConfig {settings}").Text(other)}"
             : "Change the setting 'retry_join' of these servers first.";
-        return $"The servers of '{other.Name}' join only through '{set.Name}', so they cannot rejoin the cluster if they restart afterwards. {action}";
+        return $"The servers of '{other.Name}' join only through '{set.Name}', so they cannot rejoin the cluster if "
+            + $"they restart afterwards. {action}";
     }
 
     // For example "blue", "blue-client.shop.svc:8301", or "blue-0.blue.$(POD_NAMESPACE).svc".

@@ -1,7 +1,10 @@
 namespace ConsulPets.Operations;
 
 /// <summary>The goal of a resize, a suspend, or a resume, including what an unfinished operation knew.</summary>
-/// <param name="From">The previous size. A suspend returns to it later. A resize removes servers up to it, and includes an unfinished resize before it.</param>
+/// <param name="From">
+/// The previous size. A suspend returns to it later. A resize removes servers up to it, and includes an unfinished
+/// resize before it.
+/// </param>
 /// <param name="LeavesOnTerminate">Whether the servers leave Raft when they stop. Null if unknown.</param>
 internal sealed record ResizeGoal(int Target, int From, bool? LeavesOnTerminate)
 {
@@ -10,7 +13,10 @@ internal sealed record ResizeGoal(int Target, int From, bool? LeavesOnTerminate)
     {
         int now = view.Workload.Replicas;
         OperationRequest operation = view.Operation;
-        OperationState? suspended = view.Observation.State is { Kind: OperationKind.Suspend or OperationKind.Resume } state ? state : null;
+        OperationState? suspended = view.Observation.State
+            is { Kind: OperationKind.Suspend or OperationKind.Resume } state
+            ? state
+            : null;
         int? previous = suspended?.Kind == OperationKind.Suspend ? suspended.FromReplicas : suspended?.TargetReplicas;
 
         // A stopped server cannot be asked, and only some may have started again.
@@ -24,9 +30,13 @@ internal sealed record ResizeGoal(int Target, int From, bool? LeavesOnTerminate)
                 return new ResizeGoal(now, now, leaves);
             case OperationKind.Resume:
                 // A resume never stops a server, even if another client started more.
-                return (operation.Replicas ?? previous) is { } size ? new ResizeGoal(Math.Max(now, size), now, leaves) : null;
+                return (operation.Replicas ?? previous) is { } size
+                    ? new ResizeGoal(Math.Max(now, size), now, leaves)
+                    : null;
             default:
-                int unfinished = view.Observation.State is { Kind: OperationKind.Resize } resize ? resize.FromReplicas : 0;
+                int unfinished = view.Observation.State is { Kind: OperationKind.Resize } resize
+                    ? resize.FromReplicas
+                    : 0;
                 return new ResizeGoal(operation.Replicas ?? now, Math.Max(now, unfinished), leaves);
         }
     }
@@ -45,7 +55,9 @@ internal sealed record ResizeGoal(int Target, int From, bool? LeavesOnTerminate)
             : null;
     }
 
-    /// <summary>Returns the claims whose data an operation deletes: those of removed servers, and only if the user asked for it.</summary>
+    /// <summary>
+    /// Returns the claims whose data an operation deletes: those of removed servers, and only if the user asked for it.
+    /// </summary>
     public static IReadOnlyList<string> ClaimsToDelete(OperationRequest operation, OperationObservation observation)
     {
         var view = new OperationView(operation, observation);
@@ -59,7 +71,9 @@ internal sealed record ResizeGoal(int Target, int From, bool? LeavesOnTerminate)
             ?
             [
                 .. view
-                    .Set.Claims.Where(claim => !claim.Deleting && claim.Ordinal >= first + Target && claim.Ordinal < first + From)
+                    .Set.Claims.Where(claim =>
+                        !claim.Deleting && claim.Ordinal >= first + Target && claim.Ordinal < first + From
+                    )
                     .Select(static claim => claim.Name),
             ]
             : [];

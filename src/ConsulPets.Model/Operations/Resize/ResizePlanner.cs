@@ -2,11 +2,15 @@ using static System.FormattableString;
 
 namespace ConsulPets.Operations;
 
-/// <summary>Decides the next step of a resize, a suspend, or a resume that has started. Servers are added and removed one at a time.</summary>
+/// <summary>
+/// Decides the next step of a resize, a suspend, or a resume that has started. Servers are added and removed one at a
+/// time.
+/// </summary>
 /// <remarks>
-/// Servers that leave Raft when they stop (<c>leave_on_terminate</c>) are suspended one at a time. The first server stops last. Its Raft configuration then
-/// contains only itself, so it can lead at once when it returns, and the others join it. If all stopped together, each disk would hold another configuration.
-/// Other servers keep the full configuration on every disk, and are stopped and started together. One by one, they would lose quorum on the way.
+/// Servers that leave Raft when they stop (<c>leave_on_terminate</c>) are suspended one at a time. The first server
+/// stops last. Its Raft configuration then contains only itself, so it can lead at once when it returns, and the others
+/// join it. If all stopped together, each disk would hold another configuration. Other servers keep the full
+/// configuration on every disk, and are stopped and started together. One by one, they would lose quorum on the way.
 /// </remarks>
 internal static class ResizePlanner
 {
@@ -46,18 +50,26 @@ internal static class ResizePlanner
 
     private static OperationDecision? WaitForStoppingPod(OperationView view)
     {
-        if (!view.Guards(OperationGate.DeadServer) || view.Set.Pods.FirstOrDefault(pod => !view.Pets.Contains(pod)) is not { } pod)
+        if (
+            !view.Guards(OperationGate.DeadServer)
+            || view.Set.Pods.FirstOrDefault(pod => !view.Pets.Contains(pod)) is not { } pod
+        )
         {
             return null;
         }
 
         // With OrderedReady, Kubernetes removes no Pod while one before it is not ready.
-        string reason = view.Pets.LastOrDefault(static other => !other.Ready) is { } unready ? $": {unready.Name} is not ready" : string.Empty;
-        return OperationDecision.Hold(OperationGate.Pods, pod.Deleting ? $"{pod.Name} is stopping" : $"Kubernetes has not stopped {pod.Name} yet{reason}");
+        string reason = view.Pets.LastOrDefault(static other => !other.Ready) is { } unready
+            ? $": {unready.Name} is not ready"
+            : string.Empty;
+        return OperationDecision.Hold(
+            OperationGate.Pods,
+            pod.Deleting ? $"{pod.Name} is stopping" : $"Kubernetes has not stopped {pod.Name} yet{reason}"
+        );
     }
 
-    // On a busy machine, the second-last server can stop before it has left Raft. The last one then has no quorum. The stopped server still has its data, so it
-    // can return. If the set shrinks, it leaves again.
+    // On a busy machine, the second-last server can stop before it has left Raft. The last one then has no quorum. The
+    // stopped server still has its data, so it can return. If the set shrinks, it leaves again.
     private static OperationDecision? StartAgain(OperationView view, int now)
     {
         int ordinal = view.Workload.FirstOrdinal + now;
@@ -81,7 +93,8 @@ internal static class ResizePlanner
     }
 
     /// <summary>
-    /// Returns the size at which the voters run again that somebody has scaled away, so that the set has no leader. Null if the requested size does not help.
+    /// Returns the size at which the voters run again that somebody has scaled away, so that the set has no leader.
+    /// Null if the requested size does not help.
     /// </summary>
     public static int? SizeWithVoters(OperationView view, int target) =>
         view.Operation.Kind == OperationKind.Resize
@@ -94,13 +107,24 @@ internal static class ResizePlanner
     private static OperationDecision? StartVoters(OperationView view) =>
         SizeWithVoters(view, view.State.TargetReplicas) is { } size
             ? SetBootstrapExpect(view, view.State.TargetReplicas)
-                ?? SetReplicas(view, size, "start the other voters of", view.Workload.Name, "they have quorum only together")
+                ?? SetReplicas(
+                    view,
+                    size,
+                    "start the other voters of",
+                    view.Workload.Name,
+                    "they have quorum only together"
+                )
             : null;
 
-    // Only volumes of servers that this operation has removed, only if the user asked for it, and never while a Pod mounts them.
+    // Only volumes of servers that this operation has removed, only if the user asked for it, and never while a Pod
+    // mounts them.
     private static bool IsToDelete(OperationView view, ObservedClaim claim)
     {
-        if (claim is not { Ordinal: { } ordinal, Deleting: false } || view.Workload.Wants(ordinal) || view.Set.Pods.Any(pod => pod.Claims.Contains(claim.Name)))
+        if (
+            claim is not { Ordinal: { } ordinal, Deleting: false }
+            || view.Workload.Wants(ordinal)
+            || view.Set.Pods.Any(pod => pod.Claims.Contains(claim.Name))
+        )
         {
             return false;
         }
@@ -111,7 +135,9 @@ internal static class ResizePlanner
             && ordinal >= view.Workload.FirstOrdinal + state.TargetReplicas
             && ordinal < view.Workload.FirstOrdinal + state.FromReplicas
             && view.Operation.ConfirmedClaims?.Contains(claim.Name) != false
-            && view.Workload.ClaimTemplates.Any(template => PetName.ClaimOrdinal(claim.Name, template, view.Workload.Name) == ordinal);
+            && view.Workload.ClaimTemplates.Any(template =>
+                PetName.ClaimOrdinal(claim.Name, template, view.Workload.Name) == ordinal
+            );
         return isNamed || !view.Guards(OperationGate.NamedVolume);
     }
 
@@ -122,16 +148,21 @@ internal static class ResizePlanner
             return rejected;
         }
 
-        string effect = view.ServersWith(0) > 0 ? "the other servers of the Consul cluster keep running" : "Consul is unavailable until you resume the set";
+        string effect =
+            view.ServersWith(0) > 0
+                ? "the other servers of the Consul cluster keep running"
+                : "Consul is unavailable until you resume the set";
         if (view.State is { Kind: OperationKind.Suspend, LeavesOnTerminate: false })
         {
-            return OperationGates.Check(view, ServerChange.Continue) ?? SetReplicas(view, 0, "stop all servers of", view.Workload.Name, effect);
+            return OperationGates.Check(view, ServerChange.Continue)
+                ?? SetReplicas(view, 0, "stop all servers of", view.Workload.Name, effect);
         }
 
         string last = Invariant($"{view.Workload.Name}-{view.Workload.FirstOrdinal + now - 1}");
         return now == 1
             ? OperationGates.Check(view, ServerChange.Continue) ?? SetReplicas(view, 0, "stop", last, effect)
-            : OperationGates.Check(view, ServerChange.Remove, view.LastPet) ?? SetReplicas(view, now - 1, "stop", last, null);
+            : OperationGates.Check(view, ServerChange.Remove, view.LastPet)
+                ?? SetReplicas(view, now - 1, "stop", last, null);
     }
 
     private static OperationDecision Grow(OperationView view, int now)
@@ -145,20 +176,40 @@ internal static class ResizePlanner
         if (view.State is { Kind: OperationKind.Resume, LeavesOnTerminate: false })
         {
             // These servers are still in the Raft configuration, so they have quorum only together.
-            return SetBootstrapExpect(view, target) ?? SetReplicas(view, target, "start all servers of", view.Workload.Name, "they have quorum only together");
+            return SetBootstrapExpect(view, target)
+                ?? SetReplicas(
+                    view,
+                    target,
+                    "start all servers of",
+                    view.Workload.Name,
+                    "they have quorum only together"
+                );
         }
 
-        if (view.State.Kind == OperationKind.Resume && view.Consul is not { HasLeader: true } && !LastCopy.HasData(view.Set, view.Workload.FirstOrdinal))
+        if (
+            view.State.Kind == OperationKind.Resume
+            && view.Consul is not { HasLeader: true }
+            && !LastCopy.HasData(view.Set, view.Workload.FirstOrdinal)
+        )
         {
-            return SetReplicas(view, target, "start all servers of", view.Workload.Name, "the first server has no data, so it cannot lead alone");
+            return SetReplicas(
+                view,
+                target,
+                "start all servers of",
+                view.Workload.Name,
+                "the first server has no data, so it cannot lead alone"
+            );
         }
 
         string next = Invariant($"{view.Workload.Name}-{view.Workload.FirstOrdinal + now}");
 
         // A voter that somebody has scaled away is the one that the gates would wait for.
         bool isMissed =
-            view.Consul?.Peers?.Any(peer => peer.IsVoter && peer.Name == next && !view.Consul.IsHealthy(peer.Id)) == true
-            && view.Set.Claims.Any(claim => claim is { Phase: "Bound", Deleting: false } && claim.Ordinal == view.Workload.FirstOrdinal + now);
+            view.Consul?.Peers?.Any(peer => peer.IsVoter && peer.Name == next && !view.Consul.IsHealthy(peer.Id))
+                == true
+            && view.Set.Claims.Any(claim =>
+                claim is { Phase: "Bound", Deleting: false } && claim.Ordinal == view.Workload.FirstOrdinal + now
+            );
         return (now > 0 && !isMissed ? OperationGates.Check(view, ServerChange.Continue) : null)
             ?? SetBootstrapExpect(view, target)
             ?? SetReplicas(view, now + 1, "start", next, now == 0 ? "it can lead without the others" : null);
@@ -192,19 +243,28 @@ internal static class ResizePlanner
             : view.Release($"'{set}' has {Phrases.Count(now, "server")}. All are healthy.");
     }
 
-    private static OperationDecision SetReplicas(OperationView view, int replicas, string action, string target, string? reason) =>
-        view.Write(OperationStepKind.SetReplicas, action, view.State.WithReplicas(replicas), replicas, target, reason);
+    private static OperationDecision SetReplicas(
+        OperationView view,
+        int replicas,
+        string action,
+        string target,
+        string? reason
+    ) => view.Write(OperationStepKind.SetReplicas, action, view.State.WithReplicas(replicas), replicas, target, reason);
 
-    // As many empty servers as bootstrap_expect elect a leader among themselves. If the set has more, they start a second cluster while the others are down,
-    // and those then lose their data to it (seen on 1.8.7 and 1.22.0). So it is raised before the set grows, and lowered after it has shrunk. Consul reads it
-    // only while a server has no data.
+    // As many empty servers as bootstrap_expect elect a leader among themselves. If the set has more, they start a
+    // second cluster while the others are down, and those then lose their data to it (seen on 1.8.7 and 1.22.0). So it
+    // is raised before the set grows, and lowered after it has shrunk. Consul reads it only while a server has no data.
     private static OperationDecision? SetBootstrapExpect(OperationView view, int size)
     {
         int servers = view.ServersWith(size);
         return view.Observation.Bootstrap.Configured.All(value => value == servers)
             ? null
             : OperationDecision.Do(
-                new OperationStep(OperationStepKind.SetBootstrapExpect, view.Workload.Name, Invariant($"set bootstrap_expect to {servers} for"))
+                new OperationStep(
+                    OperationStepKind.SetBootstrapExpect,
+                    view.Workload.Name,
+                    Invariant($"set bootstrap_expect to {servers} for")
+                )
                 {
                     Number = servers,
                     Reason = "so that new servers cannot start a second cluster",

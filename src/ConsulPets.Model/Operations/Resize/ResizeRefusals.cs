@@ -1,3 +1,4 @@
+using System.Globalization;
 using static System.FormattableString;
 
 namespace ConsulPets.Operations;
@@ -35,13 +36,17 @@ internal static class ResizeRefusals
         {
             return new PlanRefusal(
                 ErrorId.QuorumWouldBeLost,
-                $"Resizing '{set}' to 1 server would lose quorum. "
-                    + "One of the last two voters must leave Raft when it stops, but these servers are configured to stay in Raft.",
-                Advice.Run("To make the servers leave", $"Update-ConsulPetSet {set} -ServerConfig @{{ leave_on_terminate = $true }}")
+                $"Resizing '{set}' to 1 server would lose quorum. One of the last two voters must leave Raft "
+                    + "when it stops, but these servers are configured to stay in Raft.",
+                Advice.Run(
+                    "To make the servers leave",
+                    $"Update-ConsulPetSet {set} -ServerConfig @{{ leave_on_terminate = $true }}"
+                )
             );
         }
 
-        // If servers that leave stop together, each disk holds another Raft configuration. If servers that stay stop one by one, they lose quorum.
+        // If servers that leave stop together, each disk holds another Raft configuration. If servers that stay stop
+        // one by one, they lose quorum.
         bool mustBeKnown = view.Operation.Kind == OperationKind.Suspend || goal.Target == 1;
         if (!mustBeKnown || goal.LeavesOnTerminate is not null || now <= 1)
         {
@@ -54,26 +59,35 @@ internal static class ResizeRefusals
         return view.Observation.ReloadedConfigMap is { } map
             ? new PlanRefusal(
                 ErrorId.LeaveOnTerminateUnknown,
-                $"The ConfigMap '{map}' has changed since the servers started, so they can report settings that are not in effect. {problem}",
+                $"The ConfigMap '{map}' has changed since the servers started, "
+                    + $"so they can report settings that are not in effect. {problem}",
                 Advice.Run("To restart the servers first", new Suggestion.Restart().For(set))
             )
             : new PlanRefusal(
                 ErrorId.LeaveOnTerminateUnknown,
                 problem,
-                "Specify a token with the permission agent:read, with -Token. To see why a server did not report the setting, use -Verbose."
+                "Specify a token with the permission agent:read, with -Token. "
+                    + "To see why a server did not report the setting, use -Verbose."
             );
     }
 
     public static PlanRefusal? OfZero(OperationView view) =>
-        view is { IsStatefulSet: true, Workload.Replicas: 0 } ? ConsulPreconditions.PetSetIsSuspended(view.Workload) : null;
+        view is { IsStatefulSet: true, Workload.Replicas: 0 }
+            ? ConsulPreconditions.PetSetIsSuspended(view.Workload)
+            : null;
 
     private static PlanRefusal? OfOtherSize(OperationView view)
     {
         string set = view.Workload.Name;
-        return view.Observation.State is { Kind: OperationKind.Suspend } state && view.Operation.Replicas is { } size && size != state.FromReplicas
+        return
+            view.Observation.State is { Kind: OperationKind.Suspend } state
+            && view.Operation.Replicas is { } size
+            && size != state.FromReplicas
             ? new PlanRefusal(
                 ErrorId.SuspendedSizeDiffers,
-                Invariant($"'{set}' had {Phrases.Count(state.FromReplicas, "server")} when it was suspended, not {size}."),
+                Invariant(
+                    $"'{set}' had {Phrases.Count(state.FromReplicas, "server")} when it was suspended, not {size}."
+                ),
                 Advice.Run("Omit -Replicas. After the set has resumed", $"Resize-ConsulPetSet {set} {size}")
             )
             : null;
@@ -93,7 +107,8 @@ internal static class ResizeRefusals
             return new PlanRefusal(
                 ErrorId.PetSetHasNoVolumes,
                 $"'{set}' has no volumes, so suspending it would delete all data of Consul.",
-                "Save a snapshot with Save-ConsulSnapshot. Then remove the set, and restore the snapshot into a new one."
+                "Save a snapshot with Save-ConsulSnapshot. "
+                    + "Then remove the set, and restore the snapshot into a new one."
             );
         }
 
@@ -101,7 +116,8 @@ internal static class ResizeRefusals
         return view.Workload.DeletesClaimsWhenScaled && view.Operation.Volumes == VolumePolicy.Retain
             ? new PlanRefusal(
                 ErrorId.VolumesDeletedWhenScaled,
-                $"Kubernetes would delete the volumes of removed servers: '{set}' has persistentVolumeClaimRetentionPolicy.whenScaled Delete.",
+                "Kubernetes would delete the volumes of removed servers: "
+                    + $"'{set}' has persistentVolumeClaimRetentionPolicy.whenScaled Delete.",
                 Advice.Run("To keep the volumes", $"kubectl patch statefulset {set} --type merge -p {patch}")
             )
             : null;
@@ -109,12 +125,15 @@ internal static class ResizeRefusals
 
     private static PlanRefusal? OfClaims(OperationView view, ResizeGoal goal)
     {
-        string[] others = view.Operation.ConfirmedClaims is { } confirmed ? [.. goal.ClaimsToDelete(view).Except(confirmed)] : [];
+        string[] others = view.Operation.ConfirmedClaims is { } confirmed
+            ? [.. goal.ClaimsToDelete(view).Except(confirmed)]
+            : [];
         return others.Length == 0
             ? null
             : new PlanRefusal(
                 ErrorId.SizeChanged,
-                $"The size of '{view.Workload.Name}' changed after you confirmed. The data of {string.Join(", ", others)} would be deleted too.",
+                $"The size of '{view.Workload.Name}' changed after you confirmed. "
+                    + $"The data of {string.Join(", ", others)} would be deleted too.",
                 "Check the size, then run the command again."
             );
     }
@@ -125,41 +144,68 @@ internal static class ResizeRefusals
         && Enumerable
             .Range(view.Workload.FirstOrdinal, goal.Target)
             .All(ordinal =>
-                view.Workload.Wants(ordinal) || view.Set.Claims.Any(claim => claim.Ordinal == ordinal && claim is { Phase: "Bound", Deleting: false })
+                view.Workload.Wants(ordinal)
+                || view.Set.Claims.Any(claim =>
+                    claim.Ordinal == ordinal && claim is { Phase: "Bound", Deleting: false }
+                )
             );
 
-    // With more servers than bootstrap_expect, some of them can start a second cluster. With 1, each new server does so at once, although it finds the others
-    // ("Two nodes are in bootstrap mode": hashicorp/consul, agent/consul/leader.go, joinConsulServer; seen on 1.8.7). If no file contains the value, the
-    // member's tag shows it.
+    // With more servers than bootstrap_expect, some of them can start a second cluster. With 1, each new server does so
+    // at once, although it finds the others ("Two nodes are in bootstrap mode": hashicorp/consul,
+    // agent/consul/leader.go, joinConsulServer; seen on 1.8.7). If no file contains the value, the member's tag shows
+    // it.
     private static PlanRefusal? OfBootstrapExpect(OperationView view, ResizeGoal goal)
     {
         string set = view.Workload.Name;
         ObservedBootstrap bootstrap = view.Observation.Bootstrap;
-        int? expected = bootstrap.Fixed ?? (bootstrap.Configured.Count == 0 ? view.Pets.Select(view.Matcher.Member).Min(ReportedExpect) : null);
+        int? expected = bootstrap.Fixed
+            ?? (bootstrap.Configured.Count == 0 ? view.Pets.Select(view.Matcher.Member).Min(ReportedExpect) : null);
         int servers = view.ServersWith(goal.Target);
         return goal.Target > view.Workload.Replicas && expected < servers && !AllHaveData(view, goal)
             ? new PlanRefusal(
                 ErrorId.BootstrapExpectNotManaged,
-                Invariant($"With {servers} servers and bootstrap_expect {expected}, some servers of '{set}' could start a second cluster. ")
-                    + "The value is in the command line, a script, or an immutable ConfigMap, so this command cannot change it.",
-                Invariant($"Save a snapshot, and set the update strategy to OnDelete. Then set bootstrap_expect to {servers} in the manifest, and apply it. ")
-                    + Advice.Run("To complete the change", new Suggestion.Update().For(set))
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"With {servers} servers and bootstrap_expect {expected}, "
+                        + $"some servers of '{set}' could start a second cluster. "
+                )
+                    + "The value is in the command line, a script, or an immutable ConfigMap, "
+                    + "so this command cannot change it.",
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"Save a snapshot, and set the update strategy to OnDelete. "
+                        + $"Then set bootstrap_expect to {servers} in the manifest, and apply it. "
+                ) + Advice.Run("To complete the change", new Suggestion.Update().For(set))
             )
             : null;
     }
 
-    private static int? ReportedExpect(ObservedMember? member) => member is { Status: ConsulMemberStatus.Alive } ? member.BootstrapExpect : null;
+    private static int? ReportedExpect(ObservedMember? member) =>
+        member is { Status: ConsulMemberStatus.Alive } ? member.BootstrapExpect : null;
 
     /// <summary>Refuses a size for which required anti-affinity leaves no nodes.</summary>
-    public static PlanRefusal? OfNodes(PetSetObservation set, int size, ObservedPlacement placement, IReadOnlyList<ObservedNode> nodes) =>
+    public static PlanRefusal? OfNodes(
+        PetSetObservation set,
+        int size,
+        ObservedPlacement placement,
+        IReadOnlyList<ObservedNode> nodes
+    ) =>
         (
             from rule in placement.Rules
-            let places = PlacementRules.Places(rule, nodes.Where(node => PlacementRules.IsOpen(node, placement) || set.Pods.Any(pod => pod.Node == node.Name)))
+            let places = PlacementRules.Places(
+                rule,
+                nodes.Where(node =>
+                    PlacementRules.IsOpen(node, placement) || set.Pods.Any(pod => pod.Node == node.Name)
+                )
+            )
             where rule.Form == SpreadingForm.Required && places < size
             select new PlanRefusal(
                 ErrorId.PodRejected,
-                Invariant($"'{set.Workload.Name}' cannot run {size} servers. Its anti-affinity rule requires a node with its own {rule.TopologyKey} ")
-                    + Invariant($"for each server, and the cluster has {places}."),
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"'{set.Workload.Name}' cannot run {size} servers. "
+                        + $"Its anti-affinity rule requires a node with its own {rule.TopologyKey} "
+                ) + Invariant($"for each server, and the cluster has {places}."),
                 "Add nodes, or change the rule. If an autoscaler adds nodes, use -Force."
             )
         ).FirstOrDefault();

@@ -5,7 +5,8 @@ namespace ConsulPets.Operations;
 /// <summary>Decides whether a number of servers is useful.</summary>
 internal static class SizeRules
 {
-    public static string DescribeEven(int size) => Invariant($"{size} servers tolerate the same number of failures as {Phrases.Count(size - 1, "server")}.");
+    public static string DescribeEven(int size) =>
+        Invariant($"{size} servers tolerate the same number of failures as {Phrases.Count(size - 1, "server")}.");
 
     /// <param name="force">Whether to accept an even number.</param>
     /// <param name="others">The number of servers that other sets add to the Consul cluster.</param>
@@ -13,7 +14,11 @@ internal static class SizeRules
     {
         if (replicas < 1)
         {
-            return new PlanRefusal(ErrorId.ReplicasInvalid, "A pet set needs at least one server.", "Specify 3 or 5 servers with -Replicas.");
+            return new PlanRefusal(
+                ErrorId.ReplicasInvalid,
+                "A pet set needs at least one server.",
+                "Specify 3 or 5 servers with -Replicas."
+            );
         }
 
         return (replicas + others) % 2 == 0 && !force

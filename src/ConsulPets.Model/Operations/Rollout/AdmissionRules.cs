@@ -1,10 +1,13 @@
 namespace ConsulPets.Operations;
 
-/// <summary>An image that an admission webhook gives to new Pods, and that some of the present Pods do not run.</summary>
+/// <summary>
+/// An image that an admission webhook gives to new Pods, and that some of the present Pods do not run.
+/// </summary>
 /// <param name="Nodes">The nodes of these Pods.</param>
 internal sealed record AdmittedImage(string Container, string Image, IReadOnlyList<string> Nodes)
 {
-    public string Description => $"An admission webhook gives the container '{Container}' of each new Pod the image '{Image}'.";
+    public string Description =>
+        $"An admission webhook gives the container '{Container}' of each new Pod the image '{Image}'.";
 }
 
 /// <summary>Decides what an operation does about the changes that admission webhooks add to it.</summary>
@@ -29,15 +32,18 @@ internal static class AdmissionRules
     public static PlanRefusal ImageRefusal(AdmittedImage image, string problem) =>
         new(
             ErrorId.ImageNotUsable,
-            $"{image.Description} That image is not usable: {problem.TrimEnd('.')}. This command has stopped no server.",
-            "Provide the image, or exempt the set from the webhook. Do that now, because a lost Pod cannot start either."
+            $"{image.Description} That image is not usable: {problem.TrimEnd('.')}. "
+                + "This command has stopped no server.",
+            "Provide the image, or exempt the set from the webhook. "
+                + "Do that now, because a lost Pod cannot start either."
         );
 
     /// <summary>Refuses a rollback that a webhook turns into the present template.</summary>
     public static PlanRefusal RollbackRefusal(ObservedWorkload workload) =>
         new(
             ErrorId.ChangeRejected,
-            $"An admission webhook turns the earlier Pod template of '{workload.Name}' into the present template, so a rollback has no effect.",
+            $"An admission webhook turns the earlier Pod template of '{workload.Name}' into the present "
+                + "template, so a rollback has no effect.",
             "Exempt the set from the webhook, or choose another revision with -ToRevision."
         );
 

@@ -2,7 +2,9 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Operations;
 
-/// <summary>The rules for <c>http_config.allow_write_http_from</c>, which also limits the writes of a rollout.</summary>
+/// <summary>
+/// The rules for <c>http_config.allow_write_http_from</c>, which also limits the writes of a rollout.
+/// </summary>
 internal static class AllowedWriters
 {
     private static readonly SetupKey Setting = new(SetupKey.Configuration, "http_config.allow_write_http_from");
@@ -10,7 +12,8 @@ internal static class AllowedWriters
     /// <summary>Says in the plan whose writes a change ends.</summary>
     public static RolloutFinding Finding(RolloutChange change)
     {
-        string list = change.Differences.FirstOrDefault(static difference => difference.Key == Setting)?.After ?? string.Empty;
+        string list = change.Differences.FirstOrDefault(static difference => difference.Key == Setting)?.After
+            ?? string.Empty;
         string[] networks = [.. Regex.Matches(list, "[0-9a-fA-F.:]+/[0-9]+").Select(static match => match.Value)];
         if (networks.Length == 0)
         {
@@ -30,10 +33,12 @@ internal static class AllowedWriters
     /// Returns whether the change makes servers refuse the writes of this command. After the last server, the command
     /// could not return a setting of Autopilot, so it must not borrow one.
     /// </summary>
-    public static bool ChangeLocksOut(OperationView view) => view.Pets.Any(pod => IsLockedOut(view, pod) && view.TurnOf(pod).HasChange);
+    public static bool ChangeLocksOut(OperationView view) =>
+        view.Pets.Any(pod => IsLockedOut(view, pod) && view.TurnOf(pod).HasChange);
 
     /// <summary>Returns the step that turns CleanupDeadServers on while a server still accepts that write.</summary>
-    public static OperationStep? BeforeLockout(OperationView view) => ChangeLocksOut(view) && !IsLockedOutOfAll(view) ? Borrowing.ResumeCleanup(view) : null;
+    public static OperationStep? BeforeLockout(OperationView view) =>
+        ChangeLocksOut(view) && !IsLockedOutOfAll(view) ? Borrowing.ResumeCleanup(view) : null;
 
     /// <summary>Returns whether each server that has responded refuses the writes of this command.</summary>
     public static bool IsLockedOutOfAll(OperationView view)
@@ -42,5 +47,6 @@ internal static class AllowedWriters
         return responding.Length > 0 && responding.All(pod => IsLockedOut(view, pod));
     }
 
-    private static bool IsLockedOut(OperationView view, ObservedPod pod) => WriteGate.TrialOf(view, pod) is { Lockout: not null };
+    private static bool IsLockedOut(OperationView view, ObservedPod pod) =>
+        WriteGate.TrialOf(view, pod) is { Lockout: not null };
 }

@@ -4,7 +4,10 @@ namespace ConsulPets.Operations;
 internal static class BlockedEndpoints
 {
     /// <summary>Returns what the set's operation has recorded, and adds what further servers block now.</summary>
-    public static IReadOnlyDictionary<string, IReadOnlyList<string>>? Record(OperationView view, IEnumerable<ObservedPod> pods)
+    public static IReadOnlyDictionary<string, IReadOnlyList<string>>? Record(
+        OperationView view,
+        IEnumerable<ObservedPod> pods
+    )
     {
         var known = view.Observation.State?.Blocked?.ToDictionary() ?? [];
         foreach (ObservedPod pod in pods)
@@ -21,13 +24,18 @@ internal static class BlockedEndpoints
     /// <param name="pod">A server that has the change.</param>
     public static OperationDecision? Check(OperationView view, ObservedPod pod)
     {
-        if (BlockedBy(view, pod) is not [_, ..] blocked || Record(view, view.Pets.Where(view.IsPending)) is not { } known)
+        if (
+            BlockedBy(view, pod) is not [_, ..] blocked
+            || Record(view, view.Pets.Where(view.IsPending)) is not { } known
+        )
         {
             return null;
         }
 
-        // A server has no record if it was down, or if an earlier version started the operation. It can then block what the others do.
-        IEnumerable<string> before = known.GetValueOrDefault(view.NameOf(pod)) ?? known.Values.SelectMany(static endpoints => endpoints);
+        // A server has no record if it was down, or if an earlier version started the operation. It can then block what
+        // the others do.
+        IEnumerable<string> before = known.GetValueOrDefault(view.NameOf(pod))
+            ?? known.Values.SelectMany(static endpoints => endpoints);
         string[] added = [.. blocked.Except(before)];
         if (added.Length == 0)
         {
@@ -41,5 +49,7 @@ internal static class BlockedEndpoints
     }
 
     private static IReadOnlyList<string>? BlockedBy(OperationView view, ObservedPod pod) =>
-        view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: not ReadResult.Silent } reads ? reads.Blocked : null;
+        view.Observation.Reads?.GetValueOrDefault(pod.Uid) is { Result: not ReadResult.Silent } reads
+            ? reads.Blocked
+            : null;
 }

@@ -1,12 +1,14 @@
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// Pauses a rollout after one server. With -StopAfter, the user names the server, and the next run continues. With -Canary, the server is the first one that
-/// the rollout changes, and only a run without -Canary continues.
+/// Pauses a rollout after one server. With -StopAfter, the user names the server, and the next run continues. With
+/// -Canary, the server is the first one that the rollout changes, and only a run without -Canary continues.
 /// </summary>
 internal static class CanaryPlanner
 {
-    /// <summary>Returns the step that starts or ends a pause, or the end of the run. Null if the rollout goes on.</summary>
+    /// <summary>
+    /// Returns the step that starts or ends a pause, or the end of the run. Null if the rollout goes on.
+    /// </summary>
     public static OperationDecision? Decide(OperationView view)
     {
         (OperationRequest operation, OperationState state) = (view.Operation, view.State);
@@ -39,22 +41,42 @@ internal static class CanaryPlanner
         }
 
         Borrowed kept = state.Borrowed with { CleanupDeadServers = false };
-        OperationState paused = state with { StoppedAfter = canary, StoppedBy = operation.Run, ContinuedBy = null, Borrowed = kept };
+        OperationState paused = state with
+        {
+            StoppedAfter = canary,
+            StoppedBy = operation.Run,
+            ContinuedBy = null,
+            Borrowed = kept,
+        };
 
         // Servers that are stuck on the previous template do not recover before the rollout continues.
-        bool waitsInVain = operation.Canary && pod is { Running: true } && view.Pets.Any(other => view.IsPending(other) && OperationView.IsStuck(other));
+        bool waitsInVain =
+            operation.Canary
+            && pod is { Running: true }
+            && view.Pets.Any(other => view.IsPending(other) && OperationView.IsStuck(other));
         return (waitsInVain ? null : RunningUpdate.Settle(view))
             ?? Leadership.ReturnToOlder(view, null)
             ?? view.Write(OperationStepKind.AnnotateOperation, $"pause after {canary} in", paused);
     }
 
-    /// <summary>Returns the step that records the server that changes next as the canary. Null if there is nothing to record.</summary>
+    /// <summary>
+    /// Returns the step that records the server that changes next as the canary. Null if there is nothing to record.
+    /// </summary>
     public static OperationDecision? Choose(OperationView view, ObservedPod next) =>
         view.Operation.Canary && view.State.Canary != next.Name
-            ? view.Write(OperationStepKind.AnnotateOperation, $"choose {next.Name} as the canary of", view.State with { Canary = next.Name })
+            ? view.Write(
+                OperationStepKind.AnnotateOperation,
+                $"choose {next.Name} as the canary of",
+                view.State with
+                {
+                    Canary = next.Name,
+                }
+            )
             : null;
 
-    /// <summary>Returns the sentence of a prompt that names the servers of this run. Null if no pause is involved.</summary>
+    /// <summary>
+    /// Returns the sentence of a prompt that names the servers of this run. Null if no pause is involved.
+    /// </summary>
     public static string? Describe(OperationView view, ConsulPetPlan plan)
     {
         if (view.Operation is { Canary: false, StopAfter: null } && view.Observation.State?.PausedAfter is null)
@@ -64,20 +86,35 @@ internal static class CanaryPlanner
 
         string servers = string.Join(", ", plan.Steps.Select(static step => step.Server).OfType<string>().Distinct());
         string changes = servers.Length == 0 ? "changes no further server" : $"changes {servers}";
-        return plan.PausedAfter is { } canary ? $"This run {changes}, and pauses after {canary}." : $"This run {changes}, and does not pause.";
+        return plan.PausedAfter is { } canary
+            ? $"This run {changes}, and pauses after {canary}."
+            : $"This run {changes}, and does not pause.";
     }
 
     // From here on, an unfinished operation is not a deliberate pause anymore.
     private static OperationDecision? Continue(OperationView view) =>
         view.State.PausedAfter is { } canary
-            ? view.Write(OperationStepKind.AnnotateOperation, $"continue after {canary} in", view.State with { ContinuedBy = view.Operation.Run })
+            ? view.Write(
+                OperationStepKind.AnnotateOperation,
+                $"continue after {canary} in",
+                view.State with
+                {
+                    ContinuedBy = view.Operation.Run,
+                }
+            )
             : null;
 
-    // A second rollback would return to the revision that the first one left. So with -Canary, a rollback pauses even if no server is left to change.
-    private static bool AlwaysPauses(OperationRequest operation) => operation is { Canary: true, Kind: OperationKind.Undo };
+    // A second rollback would return to the revision that the first one left. So with -Canary, a rollback pauses even
+    // if no server is left to change.
+    private static bool AlwaysPauses(OperationRequest operation) =>
+        operation is { Canary: true, Kind: OperationKind.Undo };
 
     private static string? Chosen(OperationView view) =>
         view.State.Canary
         ?? view.State.StoppedAfter
-        ?? (AlwaysPauses(view.Operation) && !view.Pets.Any(view.IsPending) && view.Pets is [var first, ..] ? first.Name : null);
+        ?? (
+            AlwaysPauses(view.Operation) && !view.Pets.Any(view.IsPending) && view.Pets is [var first, ..]
+                ? first.Name
+                : null
+        );
 }

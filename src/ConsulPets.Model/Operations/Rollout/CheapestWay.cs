@@ -1,10 +1,13 @@
 namespace ConsulPets.Operations;
 
-/// <summary>Decides what each difference between a server and its next template requires. An unknown setting needs a restart.</summary>
+/// <summary>
+/// Decides what each difference between a server and its next template requires. An unknown setting needs a restart.
+/// </summary>
 internal static class CheapestWay
 {
-    // The settings that Consul reloads, with the first version for which that is known (hashicorp/consul, agent/agent.go, reloadConfigInternal). Consul also
-    // reloads the TLS settings, but open connections would hide a mistake in them. A reload of raft_multiplier fails halfway.
+    // The settings that Consul reloads, with the first version for which that is known (hashicorp/consul,
+    // agent/agent.go, reloadConfigInternal). Consul also reloads the TLS settings, but open connections would hide a
+    // mistake in them. A reload of raft_multiplier fails halfway.
     private static readonly (string Paths, Version? Since)[] Reloadable =
     [
         ("log_level node_meta services checks watches discard_check_output limits.rpc_rate limits.rpc_max_burst", null),
@@ -19,27 +22,42 @@ internal static class CheapestWay
     private const string AppliedLater = "limits.request_limits";
     public static readonly TimeSpan Later = TimeSpan.FromSeconds(2);
 
-    // After a reload, a server would report their new values although it keeps the old ones. The safety of a stop depends on these values.
+    // After a reload, a server would report their new values although it keeps the old ones. The safety of a stop
+    // depends on these values.
     private const string ReadAtStop = "leave_on_terminate skip_leave_on_interrupt";
 
     // Settings that not even a restart applies to a cluster that has data, and what does.
-    private static readonly (string Paths, ChangeWay Way, string Limit, Func<string, ShellCommand> Command)[] Ineffective =
+    private static readonly (
+        string Paths,
+        ChangeWay Way,
+        string Limit,
+        Func<string, ShellCommand> Command
+    )[] Ineffective =
     [
-        ("autopilot", ChangeWay.Nothing, "Consul uses its own copy in Raft. To change that copy", static set => ShellCommand.Of($"Set-ConsulAutopilot {set}")),
+        ("autopilot", ChangeWay.Nothing, "Consul uses its own copy in Raft. To change that copy", static set =>
+            ShellCommand.Of($"Set-ConsulAutopilot {set}")
+        ),
         (
             "connect.ca_provider connect.ca_config",
             ChangeWay.Nothing,
             "once the service mesh is on, Consul uses its own copy in Raft. To change that copy",
-            static set => ShellCommand.Of($"Invoke-ConsulApi connect/ca/configuration {set} -Method Put -Body (Get-Content ca.json -Raw)")
+            static set =>
+                ShellCommand.Of(
+                    $"Invoke-ConsulApi connect/ca/configuration {set} -Method Put -Body (Get-Content ca.json -Raw)"
+                )
         ),
-        ("config_entries.bootstrap", ChangeWay.Restart, "Consul only creates the entries that do not exist. To change an existing entry", static set =>
-            ShellCommand.Of($"Invoke-ConsulApi config {set} -Method Put -Body (Get-Content entry.json -Raw)")
+        (
+            "config_entries.bootstrap",
+            ChangeWay.Restart,
+            "Consul only creates the entries that do not exist. To change an existing entry",
+            static set =>
+                ShellCommand.Of($"Invoke-ConsulApi config {set} -Method Put -Body (Get-Content entry.json -Raw)")
         ),
         (
             "raft_logstore.backend",
             ChangeWay.Restart,
-            "servers do not convert their existing Raft log. "
-                + "To convert a server, use Reset-ConsulPet, which deletes its data and copies the log from the other servers. To list the servers",
+            "servers do not convert their existing Raft log. To convert a server, use Reset-ConsulPet, "
+                + "which deletes its data and copies the log from the other servers. To list the servers",
             static set => ShellCommand.Of($"Get-ConsulPet -PetSet {set}")
         ),
     ];
@@ -52,31 +70,40 @@ internal static class CheapestWay
             { Group: SetupKey.InitImage } => new(ChangeWay.Nothing, "init containers run only in a new Pod"),
             { Group: SetupKey.Configuration } key => ForSetting(key, version),
             { Group: SetupKey.ConfigMap } key => new(ChangeWay.Restart, $"the {key} changes"),
-            { Group: SetupKey.Resources, Name: "requests.cpu" or "requests.memory" or "limits.cpu" or "limits.memory" } key => difference.After is null
+            {
+                Group: SetupKey.Resources,
+                Name: "requests.cpu" or "requests.memory" or "limits.cpu" or "limits.memory"
+            } key => difference.After is null
                 ? new(ChangeWay.NewPod, $"Kubernetes cannot remove {key.Name} from a running Pod")
                 : new(ChangeWay.Resources, "Kubernetes can resize a running Pod"),
-            { Group: SetupKey.OtherField } key when key.Name.EndsWith(".configMap.name", StringComparison.Ordinal) => new(
-                ChangeWay.NewPod,
-                "its Pod cannot switch to another ConfigMap"
-            ),
+            { Group: SetupKey.OtherField } key when key.Name.EndsWith(".configMap.name", StringComparison.Ordinal) =>
+                new(ChangeWay.NewPod, "its Pod cannot switch to another ConfigMap"),
             var key when IsOwn(key) => new(ChangeWay.Nothing, "only an annotation changes"),
             var key => new(ChangeWay.NewPod, $"the {key} changes"),
         };
 
-    /// <summary>Returns what a server needs if it avoids the ways that its trial, or a step of this run, has shown to be unavailable.</summary>
+    /// <summary>
+    /// Returns what a server needs if it avoids the ways that its trial, or a step of this run, has shown to be
+    /// unavailable.
+    /// </summary>
     public static ServerUpdate Available(OperationView view, ObservedPod pod, ServerUpdate update)
     {
         bool usesConsul = update.Has(ChangeWay.Reload) || update.Has(ChangeWay.Restart);
         foreach (StepOutcome outcome in view.Observation.Outcomes)
         {
-            if (FailedSteps.FallbackFor(view, outcome) is { } fallback && (fallback.Server is null ? usesConsul : outcome.Step.Uid == pod.Uid))
+            if (
+                FailedSteps.FallbackFor(view, outcome) is { } fallback
+                && (fallback.Server is null ? usesConsul : outcome.Step.Uid == pod.Uid)
+            )
             {
                 update = update.With(fallback.Way, fallback.Reason);
             }
         }
 
-        // A repeated step finds its limit in place. A change that is taken back returns to a limit with which the server has just run.
-        bool wasLimited = pod.Changed is { IsComplete: false, LimitsMemory: true } begun && begun.Run == view.Observation.State?.Run;
+        // A repeated step finds its limit in place. A change that is taken back returns to a limit with which the
+        // server has just run.
+        bool wasLimited =
+            pod.Changed is { IsComplete: false, LimitsMemory: true } begun && begun.Run == view.Observation.State?.Run;
         bool limitsMemory =
             view.Operation.Purpose != RunPurpose.TakeBack
             && (update.LimitsMemory || (wasLimited && OperationPlanner.Continues(view.Operation, view.Observation)));
@@ -93,14 +120,23 @@ internal static class CheapestWay
     /// <summary>Returns whether a value is an annotation that no other program reads.</summary>
     public static bool IsOwn(SetupKey key) =>
         key == SetupKey.Checksum
-        || (key.Group == SetupKey.Checksum.Group && key.Name.StartsWith("consulpets.io/", StringComparison.Ordinal) && key.Name != ServerStart.Annotation);
+        || (
+            key.Group == SetupKey.Checksum.Group
+            && key.Name.StartsWith("consulpets.io/", StringComparison.Ordinal)
+            && key.Name != ServerStart.Annotation
+        );
 
     /// <summary>Returns a note for each kind of setting that changes, but does not take effect.</summary>
     public static IEnumerable<string> Limits(ObservedWorkload workload, IReadOnlyList<SetupDifference> differences) =>
         from row in Ineffective
         let key = differences.Select(static one => one.Key).FirstOrDefault(key => Contains(row.Paths, key))
         where key is not null
-        select Advice.Run($"The setting '{key.Name}' does not change what the cluster already has: {row.Limit}", row.Command(workload.Name)).In(workload.Scope);
+        select Advice
+            .Run(
+                $"The setting '{key.Name}' does not change what the cluster already has: {row.Limit}",
+                row.Command(workload.Name)
+            )
+            .In(workload.Scope);
 
     private static ServerNeed ForSetting(SetupKey key, Version? version)
     {
@@ -115,11 +151,16 @@ internal static class CheapestWay
         }
 
         return Reloadable.Any(row => Contains(row.Paths, key) && (row.Since is null || version >= row.Since))
-            ? new(ChangeWay.Reload, $"Consul can reload '{key.Name}'") { Delay = Contains(AppliedLater, key) ? Later : default }
+            ? new(ChangeWay.Reload, $"Consul can reload '{key.Name}'")
+            {
+                Delay = Contains(AppliedLater, key) ? Later : default,
+            }
             : new(ChangeWay.Restart, $"'{key.Name}' needs a restart");
     }
 
     // The name of an item in a list follows in brackets.
     private static bool Contains(string paths, SetupKey key) =>
-        paths.Split(' ').Any(path => new SetupKey(SetupKey.Configuration, path).Covers(key with { Name = key.Name.Split('[')[0] }));
+        paths
+            .Split(' ')
+            .Any(path => new SetupKey(SetupKey.Configuration, path).Covers(key with { Name = key.Name.Split('[')[0] }));
 }

@@ -15,7 +15,9 @@ public sealed record ConsulRevision : ClusterObject
     /// <summary>The image of the Consul container.</summary>
     public required string Image { get; init; }
 
-    /// <summary>The differences from the template that the set had before. Empty if that template is no longer known.</summary>
+    /// <summary>
+    /// The differences from the template that the set had before. Empty if that template is no longer known.
+    /// </summary>
     public required TextList Changes { get; init; }
 
     /// <summary>The servers that run it.</summary>
@@ -48,7 +50,10 @@ public sealed record ConsulRevision : ClusterObject
     /// <summary>Whether the template is known to have been replaced before all servers ran it.</summary>
     public bool NeverCompleted { get; init; }
 
-    /// <summary>The number that the template got at first. It differs for a template that the set has returned to. Null if unknown.</summary>
+    /// <summary>
+    /// The number that the template got at first. It differs for a template that the set has returned to. Null if
+    /// unknown.
+    /// </summary>
     public long? FirstRevision { get; init; }
 
     /// <summary>When the pet set first got this template.</summary>

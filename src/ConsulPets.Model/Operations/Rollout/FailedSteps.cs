@@ -5,7 +5,9 @@ namespace ConsulPets.Operations;
 /// <param name="Server">The server that takes it. Null for all that would reload or restart.</param>
 internal sealed record Fallback(ChangeWay Way, string Reason, string? Server = null)
 {
-    /// <summary>Whether something is wrong. A missing permission must not stop a script that used to get new Pods.</summary>
+    /// <summary>
+    /// Whether something is wrong. A missing permission must not stop a script that used to get new Pods.
+    /// </summary>
     public bool IsWarning { get; init; }
 
     public override string ToString() =>
@@ -15,24 +17,34 @@ internal sealed record Fallback(ChangeWay Way, string Reason, string? Server = n
 }
 
 /// <summary>
-/// Answers a step that has failed. If its way is unavailable, the server takes the next way. If the change itself is rejected, the rollout stops, because
-/// the next way would start a server with that change.
+/// Answers a step that has failed. If its way is unavailable, the server takes the next way. If the change itself is
+/// rejected, the rollout stops, because the next way would start a server with that change.
 /// </summary>
 internal static class FailedSteps
 {
     /// <summary>Returns whether an error shows that the account, a policy, or the image does not allow a way.</summary>
     public static bool IsObstacle(ErrorId? error) =>
-        error is ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid or ErrorId.PodCommandFailed or ErrorId.ConsulPermissionDenied;
+        error
+            is ErrorId.KubernetesForbidden
+                or ErrorId.KubernetesInvalid
+                or ErrorId.PodCommandFailed
+                or ErrorId.ConsulPermissionDenied;
 
     /// <summary>Returns the words after "because" for the message of an error.</summary>
     public static string Reason(string message) => $"of this error: {message.TrimEnd('.')}";
 
-    /// <summary>Returns whether the planner has an answer to a failure. Otherwise, the step is repeated or its error ends the command.</summary>
+    /// <summary>
+    /// Returns whether the planner has an answer to a failure. Otherwise, the step is repeated or its error ends the
+    /// command.
+    /// </summary>
     public static bool HasAnswer(OperationView view, StepOutcome outcome) =>
         IsRejection(view, outcome)
         || FallbackFor(view, outcome) is not null
         || outcome is { Step.Kind: OperationStepKind.ReturnToService, Error: ErrorId.AdmissionWouldRestart }
-        || (outcome.Step.Kind is OperationStepKind.LeaveService or OperationStepKind.RestoreSelector && IsObstacle(outcome.Error));
+        || (
+            outcome.Step.Kind is OperationStepKind.LeaveService or OperationStepKind.RestoreSelector
+            && IsObstacle(outcome.Error)
+        );
 
     /// <summary>Returns the next way. Null if the way is not the problem.</summary>
     public static Fallback? FallbackFor(OperationView view, StepOutcome outcome)
@@ -55,8 +67,15 @@ internal static class FailedSteps
             OperationStepKind.RestartInPlace => new(ChangeWay.NewPod, reason) { IsWarning = true },
             OperationStepKind.PauseCleanup when IsObstacle(error) => new(ChangeWay.NewPod, reason),
             _ when !LeavesServerRunning(outcome.Step) => null,
-            _ when error is ErrorId.ConsulPermissionDenied or ErrorId.ConsulRequestFailed => new(ChangeWay.Restart, reason),
-            _ when IsObstacle(error) || error is ErrorId.MemoryLimitTooLow or ErrorId.ChangeRejected => new(ChangeWay.NewPod, reason, outcome.Step.Target),
+            _ when error is ErrorId.ConsulPermissionDenied or ErrorId.ConsulRequestFailed => new(
+                ChangeWay.Restart,
+                reason
+            ),
+            _ when IsObstacle(error) || error is ErrorId.MemoryLimitTooLow or ErrorId.ChangeRejected => new(
+                ChangeWay.NewPod,
+                reason,
+                outcome.Step.Target
+            ),
             _ => null,
         };
     }
@@ -78,17 +97,27 @@ internal static class FailedSteps
                 $"{server} cannot reload the new settings. {rejected.Message}",
                 view.Operation.Kind == OperationKind.Undo ? "To use new Pods instead, add -ReplacePods." : null
             )
-            : HarmfulChange.Stop(view, server, ErrorId.ChangeRejected, rejected.Message, "If a new Pod can run with these resources, add -ReplacePods.");
+            : HarmfulChange.Stop(
+                view,
+                server,
+                ErrorId.ChangeRejected,
+                rejected.Message,
+                "If a new Pod can run with these resources, add -ReplacePods."
+            );
     }
 
-    // The kubelet counts the cache of the file system as memory in use. If Consul itself needs much less than the limit, a new Pod is safe.
+    // The kubelet counts the cache of the file system as memory in use. If Consul itself needs much less than the
+    // limit, a new Pod is safe.
     private static bool IsRejection(OperationView view, StepOutcome outcome) =>
         view.Guards(OperationGate.Rejection)
         && LeavesServerRunning(outcome.Step)
         && (
-            outcome is { Error: ErrorId.ChangeRejected } or { Error: ErrorId.ConsulRequestFailed, Step.Kind: OperationStepKind.UpdateRunning }
+            outcome
+                is { Error: ErrorId.ChangeRejected }
+                    or { Error: ErrorId.ConsulRequestFailed, Step.Kind: OperationStepKind.UpdateRunning }
             || (outcome.Error is ErrorId.MemoryLimitTooLow && !view.Operation.HasAmpleMemory)
         );
 
-    private static bool LeavesServerRunning(OperationStep step) => step.Kind is OperationStepKind.UpdateRunning or OperationStepKind.PrepareRestart;
+    private static bool LeavesServerRunning(OperationStep step) =>
+        step.Kind is OperationStepKind.UpdateRunning or OperationStepKind.PrepareRestart;
 }

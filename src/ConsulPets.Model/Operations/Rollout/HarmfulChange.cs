@@ -18,13 +18,22 @@ internal sealed record TakeBack(string Server, string Revision, string Advice)
         };
 }
 
-/// <summary>Ends a rollout at the server that has rejected its change or is worse off with it, and decides whether the command takes the change back.</summary>
+/// <summary>
+/// Ends a rollout at the server that has rejected its change or is worse off with it, and decides whether the command
+/// takes the change back.
+/// </summary>
 internal static class HarmfulChange
 {
     private const string Retry = "Correct the change, then run the command again.";
 
     /// <param name="alternative">A sentence for a user who wants the change anyway.</param>
-    public static OperationDecision Stop(OperationView view, string server, ErrorId error, string message, string? alternative = null)
+    public static OperationDecision Stop(
+        OperationView view,
+        string server,
+        ErrorId error,
+        string message,
+        string? alternative = null
+    )
     {
         Advice advice = $"{alternative} ".TrimStart() + Return(view.Workload, view.Operation);
         return OperationDecision.Refuse(error, $"{message} The rollout has stopped there.", advice) with
@@ -33,7 +42,10 @@ internal static class HarmfulChange
         };
     }
 
-    /// <summary>Waits for a server that the change can have harmed. If the server does not recover in time, the command takes the change back.</summary>
+    /// <summary>
+    /// Waits for a server that the change can have harmed. If the server does not recover in time, the command takes
+    /// the change back.
+    /// </summary>
     public static OperationDecision Hold(OperationView view, OperationGate gate, ObservedPod pod, string reason) =>
         OperationDecision.Hold(gate, reason) with
         {
@@ -42,7 +54,9 @@ internal static class HarmfulChange
                 : TakeBackOf(view, pod.Name, "Fix the reported problem, then run the command again."),
         };
 
-    /// <summary>Returns how a user gets the previous state back: with a rollback, or in the tool that has made the change.</summary>
+    /// <summary>
+    /// Returns how a user gets the previous state back: with a rollback, or in the tool that has made the change.
+    /// </summary>
     public static Advice Return(ObservedWorkload workload, OperationRequest operation)
     {
         if (operation.Kind != OperationKind.Update || operation.Purpose == RunPurpose.Protection)
@@ -59,17 +73,28 @@ internal static class HarmfulChange
         if (workload.Release is not null && IsFromTool(workload, operation))
         {
             string? pause = workload.IsOfChart ? " and with server.updatePartition=99" : null;
-            return Advice.Run($"To roll back, upgrade the Helm release with its previous values{pause}. After that", update);
+            return Advice.Run(
+                $"To roll back, upgrade the Helm release with its previous values{pause}. After that",
+                update
+            );
         }
 
         return Advice.Run("To return to the previous revision", new Suggestion.Undo().For(workload.Name));
     }
 
-    /// <summary>Returns the Pods that can stop to take a change back. Nobody has confirmed an outage, or the restart of another server.</summary>
+    /// <summary>
+    /// Returns the Pods that can stop to take a change back. Nobody has confirmed an outage, or the restart of another
+    /// server.
+    /// </summary>
     public static ObservedPod[] CanStop(OperationView view, ObservedPod[] outdated) =>
-        view.Operation.TakesBackFrom is { } server ? [.. outdated.Where(pod => pod.Name == server && !(view.IsOnlyServer && pod.Running))] : outdated;
+        view.Operation.TakesBackFrom is { } server
+            ? [.. outdated.Where(pod => pod.Name == server && !(view.IsOnlyServer && pod.Running))]
+            : outdated;
 
-    /// <summary>Returns the harmed servers for an operation that replaces another one, so that the same change does not pass them later.</summary>
+    /// <summary>
+    /// Returns the harmed servers for an operation that replaces another one, so that the same change does not pass
+    /// them later.
+    /// </summary>
     public static IReadOnlyList<HarmedServer> Inherited(OperationView view)
     {
         if (view.Observation.State is not { TemplateHash: { } template } replaced)
@@ -89,7 +114,10 @@ internal static class HarmfulChange
     /// <summary>Returns whether the change of this operation has harmed a server in an earlier attempt.</summary>
     public static bool HasHarmed(OperationView view, ObservedPod pod) =>
         !view.Operation.UnhealthyFirst
-        && (view.State.Harmed.Contains(new(pod.Uid, view.State.TemplateHash!)) || EarlierState.IsHarmed(view.State, view.Set, pod));
+        && (
+            view.State.Harmed.Contains(new(pod.Uid, view.State.TemplateHash!))
+            || EarlierState.IsHarmed(view.State, view.Set, pod)
+        );
 
     private static bool IsFromTool(ObservedWorkload workload, OperationRequest operation) =>
         workload.Tool is not null && operation.TemplateHash == operation.ReplacedTemplate;
@@ -114,7 +142,10 @@ internal static class HarmfulChange
             orderby same.Count() descending
             select same.Key,
         ];
-        return previous is [{ } revision, ..] && revision != view.Workload.UpdateRevision && (previous.Length == 1 || view.State.StopsNoServer)
+        return
+            previous is [{ } revision, ..]
+            && revision != view.Workload.UpdateRevision
+            && (previous.Length == 1 || view.State.StopsNoServer)
             ? new(server, revision, advice)
             : null;
     }

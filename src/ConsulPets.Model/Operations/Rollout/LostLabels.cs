@@ -2,14 +2,28 @@ using System.Text.Json;
 
 namespace ConsulPets.Operations;
 
-/// <summary>The labels that an operation removes from servers, or to which it gives another value. A Service that selects one loses these servers.</summary>
+/// <summary>
+/// The labels that an operation removes from servers, or to which it gives another value. A Service that selects one
+/// loses these servers.
+/// </summary>
 /// <param name="Servers">The servers that get the template in this run.</param>
-/// <param name="Names">Only labels from a template, because a webhook or a controller adds its own labels to a new Pod again.</param>
+/// <param name="Names">
+/// Only labels from a template, because a webhook or a controller adds its own labels to a new Pod again.
+/// </param>
 /// <param name="Next">The labels of the template after the operation.</param>
-internal sealed record LostLabels(IReadOnlyList<string> Servers, IReadOnlyList<string> Names, IReadOnlyDictionary<string, string> Next)
+internal sealed record LostLabels(
+    IReadOnlyList<string> Servers,
+    IReadOnlyList<string> Names,
+    IReadOnlyDictionary<string, string> Next
+)
 {
     /// <summary>Returns null if no server loses a label.</summary>
-    public static LostLabels? Of(OperationView view, RolloutChange change, ConsulPetPlan plan, IReadOnlyDictionary<string, string> next)
+    public static LostLabels? Of(
+        OperationView view,
+        RolloutChange change,
+        ConsulPetPlan plan,
+        IReadOnlyDictionary<string, string> next
+    )
     {
         // The servers that stay in a resize keep their Pods.
         if (view.Operation.Kind == OperationKind.Resize)
@@ -17,11 +31,24 @@ internal sealed record LostLabels(IReadOnlyList<string> Servers, IReadOnlyList<s
             return null;
         }
 
-        string[] servers = [.. change.Servers.Keys.Where(server => plan.PausedAfter is null || plan.Steps.Any(step => step.Server == server))];
-        List<string> names = [.. from one in change.Differences where one.Key.Group == PodSetting.Label.Noun && one.Before is not null select one.Key.Name];
+        string[] servers =
+        [
+            .. change.Servers.Keys.Where(server =>
+                plan.PausedAfter is null || plan.Steps.Any(step => step.Server == server)
+            ),
+        ];
+        List<string> names =
+        [
+            .. from one in change.Differences
+            where one.Key.Group == PodSetting.Label.Noun && one.Before is not null
+            select one.Key.Name,
+        ];
 
         // The differences leave this label out.
-        if (next.GetValueOrDefault(ServiceLabel.Name) != ServiceLabel.Inside && view.Set.Pods.Any(static pod => pod.IsLabeledInside is not null))
+        if (
+            next.GetValueOrDefault(ServiceLabel.Name) != ServiceLabel.Inside
+            && view.Set.Pods.Any(static pod => pod.IsLabeledInside is not null)
+        )
         {
             names.Add(ServiceLabel.Name);
         }
@@ -31,14 +58,26 @@ internal sealed record LostLabels(IReadOnlyList<string> Servers, IReadOnlyList<s
 
     /// <summary>Returns the names of the lost labels that a selector requires.</summary>
     public string[] In(IReadOnlyDictionary<string, string> selector) =>
-        [.. from label in selector where Names.Contains(label.Key) && Next.GetValueOrDefault(label.Key) != label.Value select label.Key];
+        [
+            .. from label in selector
+            where Names.Contains(label.Key) && Next.GetValueOrDefault(label.Key) != label.Value
+            select label.Key,
+        ];
 
     /// <summary>Refuses the operation if a Service loses servers, and keeps no ready Pod.</summary>
     /// <param name="lost">The result of <see cref="In"/> for its selector.</param>
     /// <param name="selected">The Pods that the Service selects now, also those of other workloads.</param>
-    public PlanRefusal? Refusal(ObservedWorkload workload, string service, string[] lost, IReadOnlyList<ObservedPod> selected)
+    public PlanRefusal? Refusal(
+        ObservedWorkload workload,
+        string service,
+        string[] lost,
+        IReadOnlyList<ObservedPod> selected
+    )
     {
-        if (!selected.Any(pod => Servers.Contains(pod.Name)) || selected.Any(pod => pod is { Ready: true, Deleting: false } && !Servers.Contains(pod.Name)))
+        if (
+            !selected.Any(pod => Servers.Contains(pod.Name))
+            || selected.Any(pod => pod is { Ready: true, Deleting: false } && !Servers.Contains(pod.Name))
+        )
         {
             return null;
         }
@@ -47,12 +86,18 @@ internal sealed record LostLabels(IReadOnlyList<string> Servers, IReadOnlyList<s
         Dictionary<string, string?> selector = lost.Union(workload.SelectedLabels.Keys)
             .ToDictionary(static name => name, name => workload.SelectedLabels.GetValueOrDefault(name));
         string patch = JsonSerializer.Serialize(new { spec = new { selector } });
-        string labels = $"{(lost.Length == 1 ? "label" : "labels")} {Phrases.List([.. lost.Select(static name => $"'{name}'")])}";
+        string labels =
+            $"{(lost.Length == 1 ? "label" : "labels")} {Phrases.List([.. lost.Select(static name => $"'{name}'")])}";
         string source = workload.Tool is null ? string.Empty : $", also in the source that {workload.Tool} applies";
         return new(
             ErrorId.ServiceWouldBeEmpty,
-            $"The Service '{service}' would lose all its servers, because it selects the {labels}, which this command removes or changes.",
-            $"Change the selector first{source}. " + Advice.Run("To select the servers of any revision", Suggestion.PatchService(service, patch).For(workload))
+            $"The Service '{service}' would lose all its servers, because it selects the {labels}, "
+                + "which this command removes or changes.",
+            $"Change the selector first{source}. "
+                + Advice.Run(
+                    "To select the servers of any revision",
+                    Suggestion.PatchService(service, patch).For(workload)
+                )
         );
     }
 }

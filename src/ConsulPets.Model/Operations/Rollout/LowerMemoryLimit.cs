@@ -10,12 +10,18 @@ internal sealed record LowerMemoryLimit(long Bytes, IReadOnlyList<ObservedLoad> 
     // The parts of the program that a server has in memory.
     private const long Program = 64 << 20;
 
-    /// <summary>Whether the limit is enough for twice the heap. What Consul has reserved shows only its highest use in the past.</summary>
+    /// <summary>
+    /// Whether the limit is enough for twice the heap. What Consul has reserved shows only its highest use in the past.
+    /// </summary>
     public bool IsAmple => Loads.Count > 0 && Loads.All(load => (2 * load.Heap) + Program <= Bytes);
 
-    /// <summary>Whether the servers depend on the soft limit from their start guard, and that limit is too high for the new one.</summary>
+    /// <summary>
+    /// Whether the servers depend on the soft limit from their start guard, and that limit is too high for the new one.
+    /// </summary>
     public bool NeedsRestart(PetSetObservation set) =>
-        !IsAmple && Loads.Any(load => load.Start.SoftLimit > MemoryLimit.Near * Bytes) && set.Pods.All(static pod => pod.MemoryLimit?.Soft is null);
+        !IsAmple
+        && Loads.Any(load => load.Start.SoftLimit > MemoryLimit.Near * Bytes)
+        && set.Pods.All(static pod => pod.MemoryLimit?.Soft is null);
 
     /// <summary>Refuses a limit with which a server is sure to be killed.</summary>
     public PlanRefusal? Refusal(ObservedWorkload workload)
@@ -31,7 +37,8 @@ internal sealed record LowerMemoryLimit(long Bytes, IReadOnlyList<ObservedLoad> 
             : $"{most.Pod} uses {Phrases.Memory(most.Heap)} for data, and has reserved {Phrases.Memory(most.Reserved)}";
         return new PlanRefusal(
             ErrorId.MemoryLimitTooLow,
-            $"Kubernetes would kill the servers of '{workload.FullName}' at a memory limit of {Phrases.Memory(Bytes)}. {use}.",
+            $"Kubernetes would kill the servers of '{workload.FullName}' at a memory limit of "
+                + $"{Phrases.Memory(Bytes)}. {use}.",
             "Specify a limit of at least twice the memory in use. To skip this check, use -Force."
         );
     }

@@ -17,18 +17,29 @@ internal static class PodRejection
     /// <param name="quota">The values that the additional Pod would exceed. Empty if no quota is exceeded.</param>
     /// <param name="servers">The number of servers that the operation leads to.</param>
     /// <returns>Null if only the additional Pod was too much: a server that restarts frees what it uses.</returns>
-    public static PlanRefusal? Refusal(ObservedWorkload workload, string reason, IReadOnlyList<QuotaUse> quota, int servers) =>
+    public static PlanRefusal? Refusal(
+        ObservedWorkload workload,
+        string reason,
+        IReadOnlyList<QuotaUse> quota,
+        int servers
+    ) =>
         quota.Count > 0 && quota.All(use => use.Allows(servers))
             ? null
-            : new PlanRefusal(ErrorId.PodRejected, $"Kubernetes would reject a new Pod of '{workload.Name}': {reason.TrimEnd('.')}.", Cure(workload, reason));
+            : new PlanRefusal(
+                ErrorId.PodRejected,
+                $"Kubernetes would reject a new Pod of '{workload.Name}': {reason.TrimEnd('.')}.",
+                Cure(workload, reason)
+            );
 
     /// <summary>Returns the refusal if a new Pod would wait for an object that does not exist.</summary>
     /// <param name="entry">The missing entry. Null if the whole object is missing.</param>
     public static PlanRefusal OfMissing(ObservedWorkload workload, string kind, string name, string? entry) =>
         new(
             ErrorId.PodRejected,
-            $"A new Pod of '{workload.Name}' could not start: the {kind} '{name}' {(entry is null ? "does not exist" : $"has no entry '{entry}'")}.",
-            $"Create the {kind} again with the values of the running servers, or remove it from the Pod template. Then retry."
+            $"A new Pod of '{workload.Name}' could not start: "
+                + $"the {kind} '{name}' {(entry is null ? "does not exist" : $"has no entry '{entry}'")}.",
+            $"Create the {kind} again with the values of the running servers, "
+                + $"or remove it from the Pod template. Then retry."
         );
 
     private static string Cure(ObservedWorkload workload, string reason)
@@ -36,7 +47,10 @@ internal static class PodRejection
         if (reason.Contains("quota: ", StringComparison.Ordinal))
         {
             return Advice
-                .Run("Change the quota or the resources of the servers, then retry. To show the quota", $"kubectl describe resourcequota")
+                .Run(
+                    "Change the quota or the resources of the servers, then retry. To show the quota",
+                    $"kubectl describe resourcequota"
+                )
                 .In(workload.Scope);
         }
 

@@ -8,8 +8,8 @@ internal sealed record StoredRevision(ObservedRevision Revision, DateTimeOffset 
 }
 
 /// <summary>
-/// The order in which a set really had its templates. A template that returns keeps its object and gets a new number, so its earlier number is a gap, and only
-/// the time of its creation shows which one.
+/// The order in which a set really had its templates. A template that returns keeps its object and gets a new number,
+/// so its earlier number is a gap, and only the time of its creation shows which one.
 /// </summary>
 internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
 {
@@ -17,17 +17,21 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
     private const int MostRecorded = 10;
     private static readonly TimeSpan Moment = TimeSpan.FromSeconds(2);
 
-    /// <summary>Returns the names of the incomplete revisions after a command has replaced the present template.</summary>
+    /// <summary>
+    /// Returns the names of the incomplete revisions after a command has replaced the present template.
+    /// </summary>
     public static IReadOnlyList<string> IncompleteAfterChange(PetSetObservation set)
     {
-        // The controller was current when the command paused the rollout. The pause changes no revision, so the controller need not have seen it.
+        // The controller was current when the command paused the rollout. The pause changes no revision, so the
+        // controller need not have seen it.
         ObservedWorkload workload = set.Workload;
         if (workload.UpdateRevision is not { } present)
         {
             return workload.IncompleteRevisions;
         }
 
-        // With OnDelete, Kubernetes does not record that a rollout is complete. The command's pause has replaced that strategy.
+        // With OnDelete, Kubernetes does not record that a rollout is complete. The command's pause has replaced that
+        // strategy.
         bool wasOnDelete = workload.IsOnDelete || workload.Operation is { Borrowed.OnDelete: true };
         bool waitsForPod = !wasOnDelete && set.Pods.Count(static pod => pod.Ready) < workload.Replicas;
         bool isIncomplete = !workload.IsRolledOut && (waitsForPod || set.Pods.Any(pod => pod.Revision != present));
@@ -43,9 +47,13 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
     /// <summary>Returns whether a replaced revision is known not to have run on all servers.</summary>
     public bool NeverCompleted(StoredRevision stored, ObservedWorkload workload, IEnumerable<ObservedPod> pods)
     {
-        StoredRevision? completed = workload.IsOnDelete ? null : revisions.FirstOrDefault(one => one.Revision.Name == workload.CompletedRevision);
+        StoredRevision? completed = workload.IsOnDelete
+            ? null
+            : revisions.FirstOrDefault(one => one.Revision.Name == workload.CompletedRevision);
         bool isAfterCompleted = completed?.Number < stored.Number && !HasReturned(stored);
-        bool isSkipped = pods.Any(pod => pod.Changed is null && pod.RunningSince < stored.Created && pod.Revision != stored.Revision.PodRevision);
+        bool isSkipped = pods.Any(pod =>
+            pod.Changed is null && pod.RunningSince < stored.Created && pod.Revision != stored.Revision.PodRevision
+        );
         return workload.IncompleteRevisions.Contains(stored.Revision.Name) || isAfterCompleted || isSkipped;
     }
 
@@ -55,8 +63,11 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
         StoredRevision[] earlier = [.. revisions.Where(other => other.Number < stored.Number)];
 
         // A StatefulSet that is created again adopts the revisions, which writes all of them at once.
-        bool isWrittenAlone = stored.Written - stored.Created > Moment && !earlier.Any(other => (other.Written - stored.Written).Duration() <= Moment);
-        return earlier.Length < stored.Number - 1 && (isWrittenAlone || earlier.Any(other => other.Created > stored.Created));
+        bool isWrittenAlone =
+            stored.Written - stored.Created > Moment
+            && !earlier.Any(other => (other.Written - stored.Written).Duration() <= Moment);
+        return earlier.Length < stored.Number - 1
+            && (isWrittenAlone || earlier.Any(other => other.Created > stored.Created));
     }
 
     /// <summary>Returns when the set last got a template.</summary>
@@ -73,7 +84,9 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
         long[] gaps = [.. GapsAt(stored.Created)];
         StoredRevision[] returned =
         [
-            .. revisions.Where(other => HasReturned(other) && GapsAt(other.Created).SequenceEqual(gaps)).OrderBy(static one => one.Created),
+            .. revisions
+                .Where(other => HasReturned(other) && GapsAt(other.Created).SequenceEqual(gaps))
+                .OrderBy(static one => one.Created),
         ];
         return returned.Length == gaps.Length ? gaps[Array.IndexOf(returned, stored)] : null;
     }
@@ -86,7 +99,10 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
             return null;
         }
 
-        StoredRevision[] returned = [.. revisions.Where(one => one.Number > number && HasReturned(one) && !(FirstNumberOf(one) > number))];
+        StoredRevision[] returned =
+        [
+            .. revisions.Where(one => one.Number > number && HasReturned(one) && !(FirstNumberOf(one) > number)),
+        ];
         return revisions.FirstOrDefault(one => one.Number == number)
             ?? returned.FirstOrDefault(one => FirstNumberOf(one) == number)
             ?? (returned is [var only] && FirstNumberOf(only) is not null ? only : null);

@@ -5,7 +5,10 @@ namespace ConsulPets.Operations;
 /// <summary>The checks before the prompt that need nothing but observations.</summary>
 internal static class RolloutRules
 {
-    /// <summary>Says in the prompt if a rollback leads to a template that never ran on all servers, or leaves the cause of the trouble in place.</summary>
+    /// <summary>
+    /// Says in the prompt if a rollback leads to a template that never ran on all servers, or leaves the cause of the
+    /// trouble in place.
+    /// </summary>
     public static RolloutFinding Rollback(long number, IReadOnlyList<ConsulRevision> revisions, Cause? cause)
     {
         var notes = new List<string>();
@@ -13,23 +16,36 @@ internal static class RolloutRules
         {
             long? other = RevisionHistory.LastHealthy(revisions)?.Revision;
             notes.Add($"The rollout of revision {number} was never completed.");
-            notes.AddRange(other is null ? [] : [$"To return to the last revision that all servers ran, use -ToRevision {other}."]);
+            notes.AddRange(
+                other is null ? [] : [$"To return to the last revision that all servers ran, use -ToRevision {other}."]
+            );
         }
 
         notes.AddRange(
-            cause is { NeedsOwner: true } ? [$"A rollback restores only the Pod template, and does not correct the source of the problem. {cause.Text}"] : []
+            cause is { NeedsOwner: true }
+                ?
+                [
+                    "A rollback restores only the Pod template, and does not correct the source of the "
+                        + $"problem. {cause.Text}",
+                ]
+                : []
         );
         return new() { Notes = notes };
     }
 
-    /// <summary>Refuses a rate of 0 that no read would reveal in time, because Consul first lets a burst of 1,000 requests through.</summary>
+    /// <summary>
+    /// Refuses a rate of 0 that no read would reveal in time, because Consul first lets a burst of 1,000 requests
+    /// through.
+    /// </summary>
     /// <remarks>Consul 1.8 ignores that rate.</remarks>
     public static PlanRefusal? SlowHarm(ObservedWorkload workload, RolloutChange change) =>
-        change.Differences.Any(static one => one is { Key: { Group: SetupKey.Configuration, Name: "limits.rpc_rate" }, After: "0" })
-        && ImageReference.Parse(workload.Image) is not { IsConsul: true, Version: { Major: 1, Minor: <= 8 } }
+        change.Differences.Any(static one =>
+            one is { Key: { Group: SetupKey.Configuration, Name: "limits.rpc_rate" }, After: "0" }
+        ) && ImageReference.Parse(workload.Image) is not { IsConsul: true, Version: { Major: 1, Minor: <= 8 } }
             ? new PlanRefusal(
                 ErrorId.ServerConfigInvalid,
-                $"With 'limits.rpc_rate' set to 0, the servers of '{workload.FullName}' would soon refuse all requests.",
+                $"With 'limits.rpc_rate' set to 0, the servers of '{workload.FullName}' would soon "
+                    + "refuse all requests.",
                 "To remove the limit, set it to -1. To skip this check, use -Force."
             )
             : null;
@@ -38,43 +54,72 @@ internal static class RolloutRules
     public static bool StopsRunningServer(OperationView view) =>
         view.Operation.Kind is not (OperationKind.Resize or OperationKind.Resume)
         && !RunningUpdate.IsEnough(view)
-        && view.Pets.Any(pod => pod.Running && view.Operation.Pets?.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) != false);
+        && view.Pets.Any(pod =>
+            pod.Running && view.Operation.Pets?.Contains(pod.Name, StringComparer.OrdinalIgnoreCase) != false
+        );
 
     public static RolloutFinding UnfinishedProtection(OperationView view)
     {
-        if (view.Operation.Purpose == RunPurpose.Protection || view.Observation is not { State: null, Set.Workload.Protecting: { } goal })
+        if (
+            view.Operation.Purpose == RunPurpose.Protection
+            || view.Observation is not { State: null, Set.Workload.Protecting: { } goal }
+        )
         {
             return RolloutFinding.None;
         }
 
         string command = new Suggestion.Protect(goal).Text(view.Workload);
-        return RolloutFinding.Warn($"Protect-ConsulPetSet is not complete for '{view.Workload.Name}'. To complete it, run: {command}");
+        return RolloutFinding.Warn(
+            $"Protect-ConsulPetSet is not complete for '{view.Workload.Name}'. To complete it, run: {command}"
+        );
     }
 
-    public static RolloutFinding Certificate(OperationView view, RolloutChange change, IReadOnlyList<ObservedCertificate> used, Waivers waivers)
+    public static RolloutFinding Certificate(
+        OperationView view,
+        RolloutChange change,
+        IReadOnlyList<ObservedCertificate> used,
+        Waivers waivers
+    )
     {
         Decision<CertificateStep> before = CertificatePlanner.BeforeRestart(view.Set, used);
         if (view.Operation.Kind == OperationKind.Suspend)
         {
             // Afterwards, all servers start together, with the certificate in the Secret.
-            const string Note = "The certificate has expired. Replace it before you resume the set, or the servers cannot connect to each other.";
+            const string Note =
+                "The certificate has expired. Replace it before you resume the set, "
+                + "or the servers cannot connect to each other.";
             return before.Refusal is null ? RolloutFinding.None : new() { Notes = [Note] };
         }
 
         if (before.Step is null)
         {
-            return before.Refusal is { } expired && !CanBringCertificate(view, change) ? Expired(view, expired, waivers) : RolloutFinding.None;
+            return before.Refusal is { } expired && !CanBringCertificate(view, change)
+                ? Expired(view, expired, waivers)
+                : RolloutFinding.None;
         }
 
         string set = view.Workload.Name;
         return new()
         {
-            Warnings = [$"The certificate that '{set}' uses has expired or expires soon. All servers first load the renewed certificate."],
-            Steps = [new(FirstStepKind.LoadCertificate, new("load the renewed certificate on all servers of", set, "without a restart"))],
+            Warnings =
+            [
+                $"The certificate that '{set}' uses has expired or expires soon. "
+                    + "All servers first load the renewed certificate.",
+            ],
+            Steps =
+            [
+                new(
+                    FirstStepKind.LoadCertificate,
+                    new("load the renewed certificate on all servers of", set, "without a restart")
+                ),
+            ],
         };
     }
 
-    /// <summary>Returns whether another tool has changed what servers read at their start, and no server has started with it yet.</summary>
+    /// <summary>
+    /// Returns whether another tool has changed what servers read at their start, and no server has started with it
+    /// yet.
+    /// </summary>
     /// <param name="filesChanged">When another tool last changed a configuration file. Null if that is unknown.</param>
     public static bool HasUntriedFiles(OperationView view, RolloutChange change, DateTimeOffset? filesChanged)
     {
@@ -98,7 +143,8 @@ internal static class RolloutRules
 
     /// <summary>Returns whether Pods that keep running get settings that an update has just put together.</summary>
     public static bool SendsNewSettings(OperationView view) =>
-        view.Operation.Kind == OperationKind.Update && view.Pets.Any(pod => view.UpdateOf(pod) is { NeedsFiles: true, Way: < ChangeWay.NewPod });
+        view.Operation.Kind == OperationKind.Update
+        && view.Pets.Any(pod => view.UpdateOf(pod) is { NeedsFiles: true, Way: < ChangeWay.NewPod });
 
     // An init container can issue the certificate, so that a restart is the only way to renew it.
     private static RolloutFinding Expired(OperationView view, PlanRefusal refusal, Waivers waivers)
@@ -109,11 +155,24 @@ internal static class RolloutRules
         }
 
         return waivers.Reload
-            ? new() { Risks = ["The certificate has expired. A server that restarts cannot return, unless its new Pod gets a valid certificate."] }
-            : RolloutFinding.Refuse(refusal with { Advice = "If each new Pod gets a new certificate, use -Force. " + refusal.Advice });
+            ? new()
+            {
+                Risks =
+                [
+                    "The certificate has expired. A server that restarts cannot return, "
+                        + "unless its new Pod gets a valid certificate.",
+                ],
+            }
+            : RolloutFinding.Refuse(
+                refusal with
+                {
+                    Advice = "If each new Pod gets a new certificate, use -Force. " + refusal.Advice,
+                }
+            );
     }
 
-    // If the certificate comes from a known Secret, only another Secret can replace it. Otherwise, anything but the image can.
+    // If the certificate comes from a known Secret, only another Secret can replace it. Otherwise, anything but the
+    // image can.
     private static bool CanBringCertificate(OperationView view, RolloutChange change)
     {
         if (view.Operation.Kind is not (OperationKind.Update or OperationKind.Undo))

@@ -1,8 +1,8 @@
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// Restarts servers that the user named. This is how a user repairs an unhealthy server, so the others need not be healthy, but they must have quorum. Only one
-/// server stops at a time.
+/// Restarts servers that the user named. This is how a user repairs an unhealthy server, so the others need not be
+/// healthy, but they must have quorum. Only one server stops at a time.
 /// </summary>
 internal static class ServerRestart
 {
@@ -16,18 +16,27 @@ internal static class ServerRestart
 
     public static OperationDecision Start(OperationView view, IReadOnlyList<string> servers)
     {
-        if (servers.Select(server => Refusal(view, server)).FirstOrDefault(static refusal => refusal is not null) is { } refusal)
+        if (
+            servers.Select(server => Refusal(view, server)).FirstOrDefault(static refusal => refusal is not null) is
+            { } refusal
+        )
         {
             return OperationDecision.Refuse(refusal);
         }
 
         ObservedPod[] named = Named(view, servers);
-        if (view.Operation.ConfirmedPods is { } confirmed && named.FirstOrDefault(pod => !confirmed.Contains(pod.Uid)) is { } replaced)
+        if (
+            view.Operation.ConfirmedPods is { } confirmed
+            && named.FirstOrDefault(pod => !confirmed.Contains(pod.Uid)) is { } replaced
+        )
         {
             return OperationDecision.Refuse(
                 ErrorId.PetWasReplaced,
                 $"The Pod of '{replaced.Name}' was replaced while the command ran.",
-                Advice.Run("If it still needs a restart, run the command again. To check its status", $"Get-ConsulPet {replaced.Name}")
+                Advice.Run(
+                    "If it still needs a restart, run the command again. To check its status",
+                    $"Get-ConsulPet {replaced.Name}"
+                )
             );
         }
 
@@ -45,9 +54,10 @@ internal static class ServerRestart
     }
 
     /// <summary>
-    /// Restarts an unhealthy server during another operation, which can be waiting for it. Returns null if that is not a repair: a healthy server must wait for
-    /// the other operation, and a DaemonSet's server would return as another one that somebody must clean up. The other operation's annotation stays, so its
-    /// command can continue. The caller remembers the Pods in <see cref="OperationRequest.ConfirmedPods"/>, and the set's Lease separates the two.
+    /// Restarts an unhealthy server during another operation, which can be waiting for it. Returns null if that is not
+    /// a repair: a healthy server must wait for the other operation, and a DaemonSet's server would return as another
+    /// one that somebody must clean up. The other operation's annotation stays, so its command can continue. The caller
+    /// remembers the Pods in <see cref="OperationRequest.ConfirmedPods"/>, and the set's Lease separates the two.
     /// </summary>
     public static OperationDecision? Repair(OperationView view)
     {
@@ -73,15 +83,20 @@ internal static class ServerRestart
                     ?? view.Delete(next, OfUnhealthyServer);
         }
 
-        return (view.Operation.NoWait ? null : OperationGates.ServersAreBack(view, servers, initial)) ?? OperationDecision.Done(Result(view, servers));
+        return (view.Operation.NoWait ? null : OperationGates.ServersAreBack(view, servers, initial))
+            ?? OperationDecision.Done(Result(view, servers));
     }
 
     /// <summary>Returns a warning if a restart or a reset includes a server that it cannot bring back.</summary>
     public static string? Warning(OperationRequest operation, ObservedWorkload workload, Cause? cause) =>
         cause is not null
         && cause.Servers.Any(server => operation.Pets?.Contains(server, StringComparer.OrdinalIgnoreCase) != false)
-        && (cause.Kind == CauseKind.NodeNotReady || (operation.Kind == OperationKind.Restart && cause.Fix is Suggestion.Reset or Suggestion.Change))
-            ? $"A {operation.Kind.ToString().ToLowerInvariant()} does not fix this: {cause.Detail} {cause.AdviceFor(workload)}"
+        && (
+            cause.Kind == CauseKind.NodeNotReady
+            || (operation.Kind == OperationKind.Restart && cause.Fix is Suggestion.Reset or Suggestion.Change)
+        )
+            ? $"A {operation.Kind.ToString().ToLowerInvariant()} does not fix this: "
+                + $"{cause.Detail} {cause.AdviceFor(workload)}"
             : null;
 
     /// <summary>Returns whether a reset repairs servers that another operation can be waiting for.</summary>
@@ -91,12 +106,16 @@ internal static class ServerRestart
 
     public static OperationDecision Decide(OperationView view, IReadOnlyList<string> servers)
     {
-        // A server that did not start after an earlier run restarts first. After a reset, one that did not join gets another empty volume, because the first
-        // one can contain a wrong gossip key.
+        // A server that did not start after an earlier run restarts first. After a reset, one that did not join gets
+        // another empty volume, because the first one can contain a wrong gossip key.
         ObservedPod[] outdated = [.. view.Set.Pods.Where(view.IsPending)];
         ObservedPod[] stuck =
         [
-            .. Named(view, servers).Where(pod => (OperationView.IsStuck(pod) || HasNotJoined(view, pod)) && view.Set.Taken - pod.Created >= LongestStart),
+            .. Named(view, servers)
+                .Where(pod =>
+                    (OperationView.IsStuck(pod) || HasNotJoined(view, pod))
+                    && view.Set.Taken - pod.Created >= LongestStart
+                ),
         ];
         if (view.State.Run != view.Operation.Run && stuck.Except(outdated).Any())
         {
@@ -106,7 +125,9 @@ internal static class ServerRestart
         ObservedPod[] left = [.. outdated.Where(static pod => !pod.Deleting)];
         if (left.Length > 0)
         {
-            ObservedPod next = left.OrderBy(pod => Priority(view, pod)).ThenBy(pod => servers.ToList().IndexOf(pod.Name)).First();
+            ObservedPod next = left.OrderBy(pod => Priority(view, pod))
+                .ThenBy(pod => servers.ToList().IndexOf(pod.Name))
+                .First();
             ServerChange change = NeedsRaft(view, next) ? ServerChange.RestartNamed : ServerChange.RestartNamedStuck;
             return OperationGates.Check(view, change, next) ?? DeleteClaim(view, next) ?? view.Delete(next, "restart");
         }
@@ -121,12 +142,16 @@ internal static class ServerRestart
         return missing ?? view.Release(Result(view, servers));
     }
 
-    /// <summary>Returns the end of a restart that has not stopped any server, so that nothing has to be completed later.</summary>
+    /// <summary>
+    /// Returns the end of a restart that has not stopped any server, so that nothing has to be completed later.
+    /// </summary>
     public static OperationStep? Cancellation(OperationView view) =>
         view.State.Pets is { } servers
         && view.State.InitialPods.All(uid => view.Set.Pods.Any(pod => pod.Uid == uid && !pod.Deleting))
         && view.State.InitialClaims.All(uid => view.Set.Claims.Any(claim => claim.Uid == uid && !claim.Deleting))
-            ? view.Release($"The {view.State.Kind.ToString().ToLowerInvariant()} of {string.Join(", ", servers)} is canceled.").Step
+            ? view.Release(
+                $"The {view.State.Kind.ToString().ToLowerInvariant()} of {string.Join(", ", servers)} is canceled."
+            ).Step
             : null;
 
     private static OperationDecision Record(OperationView view, OperationState state, ObservedPod[] pods) =>
@@ -142,7 +167,9 @@ internal static class ServerRestart
                 InitialClaims =
                 [
                     .. from claim in view.Set.Claims
-                    where view.Operation.Kind == OperationKind.Reset && (state.InitialClaims.Contains(claim.Uid) || pods.Select(view.DataClaim).Contains(claim))
+                    where
+                        view.Operation.Kind == OperationKind.Reset
+                        && (state.InitialClaims.Contains(claim.Uid) || pods.Select(view.DataClaim).Contains(claim))
                     select claim.Uid,
                 ],
                 InitialServers = [.. state.InitialServers.Union(pods.Select(view.IdOf).OfType<string>())],
@@ -159,15 +186,25 @@ internal static class ServerRestart
         if (view.Operation.Kind == OperationKind.Reset && view.DataClaim(pod) is null)
         {
             return view.Set.ClaimsRefusal is { } unreadable
-                ? new PlanRefusal(unreadable.ErrorId, $"Cannot read the volumes of '{server}'. {unreadable.Message}", unreadable.Advice)
+                ? new PlanRefusal(
+                    unreadable.ErrorId,
+                    $"Cannot read the volumes of '{server}'. {unreadable.Message}",
+                    unreadable.Advice
+                )
                 : new PlanRefusal(
                     ErrorId.PetSetHasNoVolumes,
                     $"'{server}' has no PersistentVolumeClaim.",
-                    Advice.Run("A restart of the server empties an emptyDir volume. To restart the server", $"Restart-ConsulPet {server}")
+                    Advice.Run(
+                        "A restart of the server empties an emptyDir volume. To restart the server",
+                        $"Restart-ConsulPet {server}"
+                    )
                 );
         }
 
-        if ((OperationGates.PodIsAccepted(view)?.Refusal ?? OperationGates.EmptyServerRefusal(view, pod)) is { } noReturn)
+        if (
+            (OperationGates.PodIsAccepted(view)?.Refusal ?? OperationGates.EmptyServerRefusal(view, pod)) is
+            { } noReturn
+        )
         {
             return noReturn;
         }
@@ -175,13 +212,16 @@ internal static class ServerRestart
         // Neither a restart nor an empty volume connects it. With -Force, the user knows that its data is damaged.
         if (
             !view.Operation.Waivers.Limits
-            && GossipRejoin.Alone(view.Set).Any(other => other.Pod == pod.Name && (other.HasData || view.Operation.Kind == OperationKind.Restart))
+            && GossipRejoin
+                .Alone(view.Set)
+                .Any(other => other.Pod == pod.Name && (other.HasData || view.Operation.Kind == OperationKind.Restart))
         )
         {
             return PlanRefusal.Suggest(
                 view.Workload,
                 ErrorId.ServersNotConnected,
-                $"'{pod.Name}' runs, but is not connected to the other servers. A {view.Operation.Kind.ToString().ToLowerInvariant()} does not change that.",
+                $"'{pod.Name}' runs, but is not connected to the other servers. "
+                    + $"A {view.Operation.Kind.ToString().ToLowerInvariant()} does not change that.",
                 ("connect it", new Suggestion.Repair())
             );
         }
@@ -205,7 +245,10 @@ internal static class ServerRestart
             ? new PlanRefusal(
                 ErrorId.PetIsJoining,
                 $"'{server}' has just started and is not a voter yet.",
-                Advice.Run("Use -Force to restart it anyway. To wait until it is a voter", new Suggestion.Wait(WaitCondition.Stable).For(view.Workload.Name))
+                Advice.Run(
+                    "Use -Force to restart it anyway. To wait until it is a voter",
+                    new Suggestion.Wait(WaitCondition.Stable).For(view.Workload.Name)
+                )
             )
             : null;
     }
@@ -223,15 +266,19 @@ internal static class ServerRestart
             )
             : null;
 
-    // A server that cannot start and does not vote can restart without asking Raft. A Pod that has just stopped can still be a healthy voter to Raft. Without
-    // a leader, the volume of a server can contain the only data that is left.
+    // A server that cannot start and does not vote can restart without asking Raft. A Pod that has just stopped can
+    // still be a healthy voter to Raft. Without a leader, the volume of a server can contain the only data that is
+    // left.
     private static bool NeedsRaft(OperationView view, ObservedPod pod) =>
-        view.Operation.Kind == OperationKind.Reset || (!view.IsOnlyServer && ((pod.Running && !StoppedVolumes.AreRefused(pod)) || view.IsHealthyVoter(pod)));
+        view.Operation.Kind == OperationKind.Reset
+        || (!view.IsOnlyServer && ((pod.Running && !StoppedVolumes.AreRefused(pod)) || view.IsHealthyVoter(pod)));
 
     private static bool HasNotJoined(OperationView view, ObservedPod pod) =>
-        view.Operation.Kind == OperationKind.Reset && GossipRejoin.Alone(view.Set).Any(server => server.Pod == pod.Name && !server.HasData);
+        view.Operation.Kind == OperationKind.Reset
+        && GossipRejoin.Alone(view.Set).Any(server => server.Pod == pod.Name && !server.HasData);
 
-    private static bool IsHealthy(OperationView view, ObservedPod pod) => view.IdOf(pod) is { } id && view.Consul is { } consul && consul.IsHealthy(id);
+    private static bool IsHealthy(OperationView view, ObservedPod pod) =>
+        view.IdOf(pod) is { } id && view.Consul is { } consul && consul.IsHealthy(id);
 
     private static int Priority(OperationView view, ObservedPod pod)
     {

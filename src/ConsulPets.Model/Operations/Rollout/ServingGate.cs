@@ -2,7 +2,9 @@ using System.Globalization;
 
 namespace ConsulPets.Operations;
 
-/// <summary>Stops a rollout if a server has answered ordinary reads before its change, and afterward answers none or blocks one.</summary>
+/// <summary>
+/// Stops a rollout if a server has answered ordinary reads before its change, and afterward answers none or blocks one.
+/// </summary>
 internal static class ServingGate
 {
     // A deliberate limit lets a request through within this time.
@@ -14,21 +16,39 @@ internal static class ServingGate
     // A server that does not respond is asked again after this time.
     private static readonly TimeSpan SecondAttempt = TimeSpan.FromSeconds(5);
 
-    /// <summary>Returns whether an operation changes servers that are meant to serve as before. Protect-ConsulPetSet changes who can read.</summary>
+    /// <summary>
+    /// Returns whether an operation changes servers that are meant to serve as before. Protect-ConsulPetSet changes who
+    /// can read.
+    /// </summary>
     public static bool IsNeeded(OperationRequest operation) =>
-        operation is { Purpose: not RunPurpose.Protection, Kind: OperationKind.Restart or OperationKind.Reset or OperationKind.Update or OperationKind.Undo };
+        operation
+            is {
+                Purpose: not RunPurpose.Protection,
+                Kind: OperationKind.Restart or OperationKind.Reset or OperationKind.Update or OperationKind.Undo
+            };
 
-    /// <summary>Returns whether a change lowers a limit that only a new connection between two servers can prove.</summary>
+    /// <summary>
+    /// Returns whether a change lowers a limit that only a new connection between two servers can prove.
+    /// </summary>
     public static bool LimitsConnections(RolloutChange change) =>
         change.Differences.Any(static one =>
-            one.Key is { Group: SetupKey.Configuration, Name: "limits.rpc_max_conns_per_client" } && Connections(one.After) < Connections(one.Before)
+            one.Key is { Group: SetupKey.Configuration, Name: "limits.rpc_max_conns_per_client" }
+            && Connections(one.After) < Connections(one.Before)
         );
 
-    /// <summary>Returns the servers that must serve after their change, for an operation that starts. It inherits those of the one that it replaces.</summary>
+    /// <summary>
+    /// Returns the servers that must serve after their change, for an operation that starts. It inherits those of the
+    /// one that it replaces.
+    /// </summary>
     public static IReadOnlyList<string>? Expected(OperationView view) =>
-        view.Observation.Reads is null ? null : [.. MustServe(view, view.Pets).Union(view.Observation.State?.MustServe ?? [])];
+        view.Observation.Reads is null
+            ? null
+            : [.. MustServe(view, view.Pets).Union(view.Observation.State?.MustServe ?? [])];
 
-    /// <summary>Returns the step that adds the outdated servers that have begun to serve since the start, or waits for a slow one.</summary>
+    /// <summary>
+    /// Returns the step that adds the outdated servers that have begun to serve since the start, or waits for a slow
+    /// one.
+    /// </summary>
     public static OperationDecision? Record(OperationView view, IReadOnlyList<ObservedPod> outdated)
     {
         IReadOnlyList<string> known = view.State.MustServe ?? [];
@@ -43,27 +63,46 @@ internal static class ServingGate
         bool addsWritable = (writable?.Count ?? 0) > (view.State.Writable?.Count ?? 0);
         if (added.Length == 0 && !addsWritable)
         {
-            return slow is null ? null : OperationDecision.Hold(OperationGate.Serving, $"{slow.Name} has not answered a read yet");
+            return slow is null
+                ? null
+                : OperationDecision.Hold(OperationGate.Serving, $"{slow.Name} has not answered a read yet");
         }
 
-        OperationState state = view.State with { MustServe = [.. known, .. added], Blocked = BlockedEndpoints.Record(view, outdated), Writable = writable };
+        OperationState state = view.State with
+        {
+            MustServe = [.. known, .. added],
+            Blocked = BlockedEndpoints.Record(view, outdated),
+            Writable = writable,
+        };
         return view.Write(OperationStepKind.AnnotateOperation, "record the servers that serve in", state);
     }
 
-    /// <summary>Returns whether a server has served before this operation or the one that it replaces, and refuses requests now.</summary>
+    /// <summary>
+    /// Returns whether a server has served before this operation or the one that it replaces, and refuses requests now.
+    /// </summary>
     public static bool HasStoppedServing(OperationView view, ObservedPod pod) =>
-        (ResultOf(view, pod) == ReadResult.Throttled && view.State.MustServe?.Contains(view.NameOf(pod)) == true) || WriteGate.HasStoppedWriting(view, pod);
+        (ResultOf(view, pod) == ReadResult.Throttled && view.State.MustServe?.Contains(view.NameOf(pod)) == true)
+        || WriteGate.HasStoppedWriting(view, pod);
 
     /// <summary>Holds or refuses while a server that has the change does not serve.</summary>
     public static OperationDecision? Check(OperationView view)
     {
-        if (!view.Guards(OperationGate.Serving) || view.Operation.Waivers.Harm || view.Observation is not { Reads: not null, State.MustServe: { } expected })
+        if (
+            !view.Guards(OperationGate.Serving)
+            || view.Operation.Waivers.Harm
+            || view.Observation is not { Reads: not null, State.MustServe: { } expected }
+        )
         {
             return null;
         }
 
         ObservedPod[] changed = [.. view.Pets.Where(pod => !pod.Deleting && view.TurnOf(pod).HasChange)];
-        if (changed.Select(pod => BlockedEndpoints.Check(view, pod)).FirstOrDefault(static decision => decision is not null) is { } blocked)
+        if (
+            changed
+                .Select(pod => BlockedEndpoints.Check(view, pod))
+                .FirstOrDefault(static decision => decision is not null) is
+            { } blocked
+        )
         {
             return blocked;
         }
@@ -71,7 +110,11 @@ internal static class ServingGate
         return CheckReads(view, changed, expected) ?? WriteGate.Check(view, changed);
     }
 
-    private static OperationDecision? CheckReads(OperationView view, ObservedPod[] changed, IReadOnlyList<string> expected)
+    private static OperationDecision? CheckReads(
+        OperationView view,
+        ObservedPod[] changed,
+        IReadOnlyList<string> expected
+    )
     {
         // The other servers forward their reads to the leader, so they cannot serve before it has the change.
         ObservedPod? leader = view.Pets.FirstOrDefault(pod => view.IsLeader(pod) && view.IsPending(pod));
@@ -98,24 +141,34 @@ internal static class ServingGate
             return null;
         }
 
-        if (reads is null or { Result: ReadResult.Silent } || reads.Lasting < (reads.Result == ReadResult.Throttled ? LongestThrottling : LongestErrors))
+        if (
+            reads is null or { Result: ReadResult.Silent }
+            || reads.Lasting < (reads.Result == ReadResult.Throttled ? LongestThrottling : LongestErrors)
+        )
         {
             return HarmfulChange.Hold(
                 view,
                 OperationGate.Serving,
                 pod,
-                $"{pod.Name} does not serve{(reads is null or { Result: ReadResult.Silent } ? " yet" : $" ({reads.Message})")}"
+                $"{pod.Name} does not "
+                    + $"serve{(reads is null or { Result: ReadResult.Silent } ? " yet" : $" ({reads.Message})")}"
             );
         }
 
         return Stop(view, pod, reads.Message);
     }
 
-    public static OperationDecision Stop(OperationView view, ObservedPod pod, string reason, string requests = "requests")
+    public static OperationDecision Stop(
+        OperationView view,
+        ObservedPod pod,
+        string reason,
+        string requests = "requests"
+    )
     {
         string message = $"{pod.Name} served {requests} before its change, and refuses them now: {reason}.";
         string alternative = view.State.TemplateHash is null
-            ? $"Correct the configuration files. Then end this operation by running the command with -Force, and restart {pod.Name} again."
+            ? "Correct the configuration files. Then end this operation by running the command with -Force, "
+                + $"and restart {pod.Name} again."
             : "If you intend this, add -Force.";
         return HarmfulChange.Stop(view, pod.Name, ErrorId.ServerNotServing, message, alternative);
     }
@@ -124,7 +177,10 @@ internal static class ServingGate
     private static IEnumerable<string> MustServe(OperationView view, IEnumerable<ObservedPod> pods)
     {
         bool anyServes = view.Pets.Any(pod => ResultOf(view, pod) == ReadResult.Answered);
-        return pods.Where(pod => ResultOf(view, pod) == ReadResult.Answered || (anyServes && !pod.Ready && ResultOf(view, pod) != ReadResult.Throttled))
+        return pods.Where(pod =>
+                ResultOf(view, pod) == ReadResult.Answered
+                || (anyServes && !pod.Ready && ResultOf(view, pod) != ReadResult.Throttled)
+            )
             .Select(pod => view.NameOf(pod));
     }
 
@@ -134,5 +190,6 @@ internal static class ServingGate
         : limit < 1 ? int.MaxValue
         : limit;
 
-    private static ReadResult ResultOf(OperationView view, ObservedPod pod) => view.Observation.Reads?.GetValueOrDefault(pod.Uid)?.Result ?? ReadResult.Silent;
+    private static ReadResult ResultOf(OperationView view, ObservedPod pod) =>
+        view.Observation.Reads?.GetValueOrDefault(pod.Uid)?.Result ?? ReadResult.Silent;
 }

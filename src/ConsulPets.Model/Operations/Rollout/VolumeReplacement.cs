@@ -3,7 +3,9 @@ using ConsulPets.Storage;
 namespace ConsulPets.Operations;
 
 /// <summary>Decides which servers get an empty volume when the size or the StorageClass changes.</summary>
-/// <param name="First">The reset that runs first. It completes an interrupted one. It has no servers if no volume is replaced.</param>
+/// <param name="First">
+/// The reset that runs first. It completes an interrupted one. It has no servers if no volume is replaced.
+/// </param>
 /// <param name="Later">The servers whose volumes can be replaced after an interrupted reset.</param>
 internal sealed record VolumeReplacement(OperationRequest First, IReadOnlyList<string> Later)
 {
@@ -18,7 +20,10 @@ internal sealed record VolumeReplacement(OperationRequest First, IReadOnlyList<s
     /// <summary>The steps of <see cref="First"/>. Null if no volume is replaced.</summary>
     public ConsulPetPlan? Preview { get; private init; }
 
-    /// <summary>Whether the volumes must be checked again after <see cref="First"/>. The interrupted run can have had other settings.</summary>
+    /// <summary>
+    /// Whether the volumes must be checked again after <see cref="First"/>. The interrupted run can have had other
+    /// settings.
+    /// </summary>
     public bool ChecksAgain { get; private init; }
 
     /// <summary>The servers that the prompt names. No other server loses its volume.</summary>
@@ -35,14 +40,17 @@ internal sealed record VolumeReplacement(OperationRequest First, IReadOnlyList<s
     )
     {
         IReadOnlyList<string> servers = StoragePlanner.ToReplace(wanted, storage.Volumes);
-        IReadOnlyList<string>? unfinished = observation.State is { Kind: OperationKind.Reset } state ? state.Pets : null;
+        IReadOnlyList<string>? unfinished = observation.State is { Kind: OperationKind.Reset } state
+            ? state.Pets
+            : null;
         OperationRequest first = For(reset, canary, unfinished ?? servers);
         bool checksAgain = unfinished is not null && canary is null;
 
         // New volumes need a new StatefulSet, and an unfinished operation needs the present one.
         PlanRefusal? obstacle =
             unfinished is not null ? null
-            : observation.State is { Kind: not OperationKind.Reset } other ? OperationPlanner.RefuseOther(observation.Set.Workload, other)
+            : observation.State is { Kind: not OperationKind.Reset } other
+                ? OperationPlanner.RefuseOther(observation.Set.Workload, other)
             : OperationPlanner.Decide(first, observation).Refusal;
         var plan = new VolumeReplacement(first, checksAgain ? servers : []) { ChecksAgain = checksAgain };
         if (first.Pets!.Count > 0)
@@ -69,16 +77,32 @@ internal sealed record VolumeReplacement(OperationRequest First, IReadOnlyList<s
     public static OperationRequest For(OperationRequest reset, string? canary, IReadOnlyList<string> servers) =>
         reset with
         {
-            Pets = servers.FirstOrDefault(server => server.Equals(canary, StringComparison.OrdinalIgnoreCase)) is { } only ? [only] : servers,
+            Pets = servers.FirstOrDefault(server => server.Equals(canary, StringComparison.OrdinalIgnoreCase))
+                is { } only
+                ? [only]
+                : servers,
         };
 
-    /// <summary>Returns the reset that follows an interrupted one, and the error to report afterwards for volumes that the prompt did not name.</summary>
-    public (OperationRequest Reset, PlanRefusal? Unconfirmed) Remaining(StorageSettings wanted, StorageObservation storage)
+    /// <summary>
+    /// Returns the reset that follows an interrupted one, and the error to report afterwards for volumes that the
+    /// prompt did not name.
+    /// </summary>
+    public (OperationRequest Reset, PlanRefusal? Unconfirmed) Remaining(
+        StorageSettings wanted,
+        StorageObservation storage
+    )
     {
         IReadOnlyList<string> left = StoragePlanner.ToReplace(wanted, storage.Volumes);
         string[] unconfirmed = [.. left.Except(Servers, StringComparer.OrdinalIgnoreCase)];
-        string message = $"The volumes changed after you confirmed. These servers also need an empty volume: {string.Join(", ", unconfirmed)}.";
+        string message =
+            "The volumes changed after you confirmed. These servers also need an empty volume: "
+            + $"{string.Join(", ", unconfirmed)}.";
         OperationRequest reset = First with { Pets = [.. left.Except(unconfirmed)] };
-        return (reset, unconfirmed.Length == 0 ? null : new PlanRefusal(ErrorId.PetSetChanged, message, "Run the command again, and check its plan."));
+        return (
+            reset,
+            unconfirmed.Length == 0
+                ? null
+                : new PlanRefusal(ErrorId.PetSetChanged, message, "Run the command again, and check its plan.")
+        );
     }
 }

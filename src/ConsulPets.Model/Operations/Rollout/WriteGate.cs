@@ -1,6 +1,8 @@
 namespace ConsulPets.Operations;
 
-/// <summary>The part of <see cref="ServingGate"/> that stops a rollout if a write that worked before fails now.</summary>
+/// <summary>
+/// The part of <see cref="ServingGate"/> that stops a rollout if a write that worked before fails now.
+/// </summary>
 internal static class WriteGate
 {
     // A server that has just started denies the request for its settings until it knows the token.
@@ -19,8 +21,13 @@ internal static class WriteGate
         return !isStopping && reads is not { Result: ReadResult.Silent or ReadResult.Failed };
     }
 
-    /// <summary>Returns what the set's operation has recorded, and adds the writes that work on further servers.</summary>
-    public static IReadOnlyDictionary<string, IReadOnlyList<string>>? Record(OperationView view, IEnumerable<ObservedPod> pods)
+    /// <summary>
+    /// Returns what the set's operation has recorded, and adds the writes that work on further servers.
+    /// </summary>
+    public static IReadOnlyDictionary<string, IReadOnlyList<string>>? Record(
+        OperationView view,
+        IEnumerable<ObservedPod> pods
+    )
     {
         var known = view.Observation.State?.Writable?.ToDictionary() ?? [];
         foreach (ObservedPod pod in pods)
@@ -41,7 +48,9 @@ internal static class WriteGate
         return known.Count == 0 ? null : known;
     }
 
-    /// <summary>Returns whether a server refuses a write that worked before this operation or the one that it replaces.</summary>
+    /// <summary>
+    /// Returns whether a server refuses a write that worked before this operation or the one that it replaces.
+    /// </summary>
     public static bool HasStoppedWriting(OperationView view, ObservedPod pod) => Refusal(view, pod) is not null;
 
     /// <summary>Returns whether the rollout waits for another attempt with a server.</summary>
@@ -64,10 +73,14 @@ internal static class WriteGate
         }
 
         // The leader comes first, because its fault also fails the writes of the others.
-        return changed.OrderByDescending(view.IsLeader).Select(pod => Judge(view, pod)).FirstOrDefault(static decision => decision is not null);
+        return changed
+            .OrderByDescending(view.IsLeader)
+            .Select(pod => Judge(view, pod))
+            .FirstOrDefault(static decision => decision is not null);
     }
 
-    public static WriteTrial? TrialOf(OperationView view, ObservedPod pod) => view.Observation.WriteTrials?.GetValueOrDefault(pod.Uid);
+    public static WriteTrial? TrialOf(OperationView view, ObservedPod pod) =>
+        view.Observation.WriteTrials?.GetValueOrDefault(pod.Uid);
 
     private static OperationDecision? Judge(OperationView view, ObservedPod pod)
     {
@@ -103,7 +116,9 @@ internal static class WriteGate
     }
 
     private static bool AwaitsSettings(OperationView view, ObservedPod pod) =>
-        TrialOf(view, pod) is { LacksSettings: true } trial && trial.Lasting < LongestWaitForSettings && Judged(view, pod).Length < Expected(view, pod).Count;
+        TrialOf(view, pod) is { LacksSettings: true } trial
+        && trial.Lasting < LongestWaitForSettings
+        && Judged(view, pod).Length < Expected(view, pod).Count;
 
     private static string? Refusal(OperationView view, ObservedPod pod)
     {
@@ -112,7 +127,10 @@ internal static class WriteGate
         if (refused.Length > 0)
         {
             string message = refused[0].Message;
-            string[] endpoints = [.. refused.Where(write => write.Message == message).Select(static write => write.Endpoint)];
+            string[] endpoints =
+            [
+                .. refused.Where(write => write.Message == message).Select(static write => write.Endpoint),
+            ];
             return $"{message} ({Phrases.List(endpoints)})";
         }
 

@@ -1,7 +1,8 @@
 namespace ConsulPets.Operations;
 
 /// <summary>
-/// Decides whether a server is back after a restart in place. Kubernetes and Autopilot can miss such a short stop, so the server itself must report it.
+/// Decides whether a server is back after a restart in place. Kubernetes and Autopilot can miss such a short stop, so
+/// the server itself must report it.
 /// </summary>
 internal static class InPlaceReturn
 {
@@ -14,7 +15,10 @@ internal static class InPlaceReturn
     // Autopilot checks the servers every 2 s. A new leader needs two checks.
     private static readonly TimeSpan FirstReport = TimeSpan.FromSeconds(3);
 
-    /// <summary>Returns the servers that know the leader and all voters in both observations, and that have all log entries of the first one.</summary>
+    /// <summary>
+    /// Returns the servers that know the leader and all voters in both observations, and that have all log entries of
+    /// the first one.
+    /// </summary>
     public static IReadOnlyCollection<string> Following(PetSetObservation? before, PetSetObservation now)
     {
         if (before is null || now.Consul is not { LeaderAddress: { } leader, Peers: { } peers })
@@ -36,7 +40,9 @@ internal static class InPlaceReturn
 
         ObservedServer? Connected(PetSetObservation set, ObservedPod pod) =>
             set.Servers.FirstOrDefault(server =>
-                server.Pod == pod.Name && server.Leader == leader && peers.All(peer => !peer.IsVoter || server.Alive?.Contains(peer.Id) == true)
+                server.Pod == pod.Name
+                && server.Leader == leader
+                && peers.All(peer => !peer.IsVoter || server.Alive?.Contains(peer.Id) == true)
             );
     }
 
@@ -55,7 +61,10 @@ internal static class InPlaceReturn
             || (pod.WasSignaledLately(observation.Set.Taken) && pod.Running && (pod.IsOutsideService || !pod.Ready))
         );
 
-    /// <summary>Returns whether a server can return to its Service. Its Pod need not be ready: the return makes the kubelet run the probe at once.</summary>
+    /// <summary>
+    /// Returns whether a server can return to its Service. Its Pod need not be ready: the return makes the kubelet run
+    /// the probe at once.
+    /// </summary>
     public static bool IsVerified(OperationView view, ObservedPod pod) =>
         pod.Restarted!.Container != pod.ContainerId
         && view.Observation.Following.Contains(pod.Name)
@@ -65,23 +74,30 @@ internal static class InPlaceReturn
     /// <summary>Holds until all servers that restart in place are back.</summary>
     /// <param name="excluded">The server that may be unhealthy.</param>
     public static OperationDecision? Check(OperationView view, string? excluded) =>
-        view.Set.Pods.Where(pod => pod.Name != excluded).Concat(view.NeighborPods).FirstOrDefault(pod => IsRestarting(view, pod)) is { } restarting
+        view
+            .Set.Pods.Where(pod => pod.Name != excluded)
+            .Concat(view.NeighborPods)
+            .FirstOrDefault(pod => IsRestarting(view, pod))
+            is { } restarting
             ? OperationDecision.Hold(OperationGate.InPlace, $"{restarting.Name} is restarting")
             : null;
 
     /// <summary>
-    /// Returns a server that is back, but whose readiness probe has not run yet. Null until another restarted Pod is ready, which serves the clients and proves
-    /// that the probe works with the new image.
+    /// Returns a server that is back, but whose readiness probe has not run yet. Null until another restarted Pod is
+    /// ready, which serves the clients and proves that the probe works with the new image.
     /// </summary>
     public static ObservedPod? AheadOfProbe(OperationView view) =>
         view.Pets.Any(pod => pod.Ready && view.TurnOf(pod) is { HasChange: true, Way: ChangeWay.Restart })
             ? view.Pets.FirstOrDefault(pod =>
-                pod is { Ready: false, Running: true } && pod.WasSignaledLately(view.Set.Taken) && view.Observation.Following.Contains(pod.Name)
+                pod is { Ready: false, Running: true }
+                && pod.WasSignaledLately(view.Set.Taken)
+                && view.Observation.Following.Contains(pod.Name)
             )
             : null;
 
     /// <summary>
-    /// Returns whether a voter is stable although Autopilot has just started to count again, after its restart in place or after a change of the leader.
+    /// Returns whether a voter is stable although Autopilot has just started to count again, after its restart in place
+    /// or after a change of the leader.
     /// </summary>
     public static bool IsStable(OperationView view, string id) =>
         view.Observation.Following.Count > 0
@@ -89,8 +105,13 @@ internal static class InPlaceReturn
         && view.Pets.FirstOrDefault(pod => view.IdOf(pod) == id) is { } server
         && view.Observation.Following.Contains(server.Name)
         && (
-            view.Matcher.Health(id)?.StableSince - view.Matcher.Health(view.Consul?.Leader?.Id)?.StableSince <= FirstReport
-            || (server.Restarted is { } restart && server.Restarts == restart.Restarts + 1 && server.WasSignaledLately(view.Set.Taken))
+            view.Matcher.Health(id)?.StableSince - view.Matcher.Health(view.Consul?.Leader?.Id)?.StableSince
+                <= FirstReport
+            || (
+                server.Restarted is { } restart
+                && server.Restarts == restart.Restarts + 1
+                && server.WasSignaledLately(view.Set.Taken)
+            )
         );
 
     // If the kubelet learned the new image too late, it has started the previous one, and stops it again.
@@ -98,7 +119,10 @@ internal static class InPlaceReturn
     private static bool IsRestarting(OperationView view, ObservedPod pod) =>
         pod.Restarted is { } restart
         && (
-            (pod.Running && pod.WasSignaledLately(view.Set.Taken) && (restart.Container == pod.ContainerId || restart.Image == pod.StartedImage))
-            || (restart.IsWithin(SurelyNoticed, view.Set.Taken) && !view.Observation.Following.Contains(pod.Name))
+            (
+                pod.Running
+                && pod.WasSignaledLately(view.Set.Taken)
+                && (restart.Container == pod.ContainerId || restart.Image == pod.StartedImage)
+            ) || (restart.IsWithin(SurelyNoticed, view.Set.Taken) && !view.Observation.Following.Contains(pod.Name))
         );
 }

@@ -1,6 +1,9 @@
 namespace ConsulPets.Operations;
 
-/// <summary>Changes servers while they run, by a reload or a resize. That costs no vote, so it needs neither a spare voter nor a leader.</summary>
+/// <summary>
+/// Changes servers while they run, by a reload or a resize. That costs no vote, so it needs neither a spare voter nor a
+/// leader.
+/// </summary>
 internal static class RunningUpdate
 {
     private const string Anyway = "(to update the others anyway, use -UnhealthyFirst)";
@@ -25,14 +28,21 @@ internal static class RunningUpdate
         && !(update.LimitsMemory && view.Workload.Replicas == 2);
 
     /// <summary>Returns why a running server must not get the change now.</summary>
-    public static OperationDecision? Check(OperationView view, ObservedPod pod) => Harm(view) ?? FirstReplacement(view) ?? ResourceGates(view, pod);
+    public static OperationDecision? Check(OperationView view, ObservedPod pod) =>
+        Harm(view) ?? FirstReplacement(view) ?? ResourceGates(view, pod);
 
     /// <summary>Holds while a server does not respond that has got a change, or a part of it, while it ran.</summary>
     public static OperationDecision? WaitIfSilent(OperationView view, ObservedPod pod) =>
         view is { Operation: { InPlace: true, UnhealthyFirst: false }, State.ReplacesPods: false }
         && view.UpdateOf(pod) is null
         && (pod.Changed is { IsComplete: false, Way: < ChangeWay.Restart } || HarmfulChange.HasHarmed(view, pod))
-            ? Harm(view) ?? HarmfulChange.Hold(view, OperationGate.PartialChange, pod, $"{pod.Name} does not respond in the middle of its change {Anyway}")
+            ? Harm(view)
+                ?? HarmfulChange.Hold(
+                    view,
+                    OperationGate.PartialChange,
+                    pod,
+                    $"{pod.Name} does not respond in the middle of its change {Anyway}"
+                )
             : null;
 
     public static OperationStep Step(OperationView view, ObservedPod pod)
@@ -48,7 +58,10 @@ internal static class RunningUpdate
         return TurnPlanner.Inside(view, pod, OperationStepKind.UpdateRunning, action) with
         {
             Reason = $"without a restart, because {update.Reason}",
-            Delay = update.LimitsMemory && !view.Operation.HasAmpleMemory ? MemoryTrial : update.Needs.Select(static need => need.Delay).DefaultIfEmpty().Max(),
+            Delay =
+                update.LimitsMemory && !view.Operation.HasAmpleMemory
+                    ? MemoryTrial
+                    : update.Needs.Select(static need => need.Delay).DefaultIfEmpty().Max(),
         };
     }
 
@@ -66,17 +79,34 @@ internal static class RunningUpdate
             : Harm(view);
     }
 
-    /// <summary>Returns the step that must precede the first stop of a server. From then on, the rollout ends only when the set is healthy.</summary>
+    /// <summary>
+    /// Returns the step that must precede the first stop of a server. From then on, the rollout ends only when the set
+    /// is healthy.
+    /// </summary>
     public static OperationDecision? BeforeStop(OperationView view) =>
-        view.State.StopsNoServer ? view.Write(OperationStepKind.AnnotateOperation, "record the restarts in", view.State with { StopsNoServer = false }) : null;
+        view.State.StopsNoServer
+            ? view.Write(
+                OperationStepKind.AnnotateOperation,
+                "record the restarts in",
+                view.State with
+                {
+                    StopsNoServer = false,
+                }
+            )
+            : null;
 
     private static OperationDecision? ResourceGates(OperationView view, ObservedPod pod) =>
         view.UpdateOf(pod) is { } update && update.Has(ChangeWay.Resources)
-            ? OperationGates.Check(view, update.LimitsMemory ? ServerChange.LimitMemory : ServerChange.SetResources, pod)
+            ? OperationGates.Check(
+                view,
+                update.LimitsMemory ? ServerChange.LimitMemory : ServerChange.SetResources,
+                pod
+            )
             : null;
 
     // A change does not spread while a server that has it is worse off.
-    private static OperationDecision? Harm(OperationView view) => Killed(view) ?? ServingGate.Check(view) ?? Unhealthy(view);
+    private static OperationDecision? Harm(OperationView view) =>
+        Killed(view) ?? ServingGate.Check(view) ?? Unhealthy(view);
 
     // If the first server gets the change with a new Pod, the others wait for the result too.
     private static OperationDecision? FirstReplacement(OperationView view)
@@ -87,7 +117,9 @@ internal static class RunningUpdate
         }
 
         ObservedPod[] staying = [.. view.Pets.Where(static pod => !pod.Deleting)];
-        bool isStarting = staying.Length < view.Workload.Replicas || staying.Any(pod => view.TurnOf(pod) is { HasChange: true, Way: >= ChangeWay.Restart });
+        bool isStarting =
+            staying.Length < view.Workload.Replicas
+            || staying.Any(pod => view.TurnOf(pod) is { HasChange: true, Way: >= ChangeWay.Restart });
         return isStarting && !staying.Any(pod => !view.IsPending(pod) && pod.Ready)
             ? OperationDecision.Hold(OperationGate.PartialChange, "no server is ready with the change yet")
             : null;
@@ -98,12 +130,21 @@ internal static class RunningUpdate
     {
         ObservedPod? killed = view.Pets.FirstOrDefault(pod =>
             pod is { Changed.LimitsMemory: true, ResourcesChanged: { } changed }
-            && ((view.TurnOf(pod).WasHealthy && pod.Changed.Run == view.State.Run) || HarmfulChange.HasHarmed(view, pod))
-            && pod.Containers.Any(container => container.Name == pod.Container && container.WasKilledAfter(changed.AddSeconds(-1)))
+            && (
+                (view.TurnOf(pod).WasHealthy && pod.Changed.Run == view.State.Run) || HarmfulChange.HasHarmed(view, pod)
+            )
+            && pod.Containers.Any(container =>
+                container.Name == pod.Container && container.WasKilledAfter(changed.AddSeconds(-1))
+            )
         );
         return killed is null || view.Operation.Waivers.Harm
             ? null
-            : HarmfulChange.Stop(view, killed.Name, ErrorId.MemoryLimitTooLow, $"{killed.Name} was killed at its new memory limit.");
+            : HarmfulChange.Stop(
+                view,
+                killed.Name,
+                ErrorId.MemoryLimitTooLow,
+                $"{killed.Name} was killed at its new memory limit."
+            );
     }
 
     private static OperationDecision? Unhealthy(OperationView view)

@@ -2,7 +2,10 @@ using ConsulPets.Raft;
 
 namespace ConsulPets.Operations;
 
-/// <summary>Decides whose turn it is. Servers that can keep running come first, then unhealthy ones if the user asked, and the leader last.</summary>
+/// <summary>
+/// Decides whose turn it is. Servers that can keep running come first, then unhealthy ones if the user asked, and the
+/// leader last.
+/// </summary>
 internal static class ServerOrder
 {
     /// <summary>A server that was not ready for a shorter time recovers by itself.</summary>
@@ -17,7 +20,8 @@ internal static class ServerOrder
             return wait;
         }
 
-        IEnumerable<ObservedPod> candidates = begun is not null && view.UpdateOf(begun) is not null ? [begun] : BeforePause(view, pending);
+        IEnumerable<ObservedPod> candidates =
+            begun is not null && view.UpdateOf(begun) is not null ? [begun] : BeforePause(view, pending);
         if (candidates.FirstOrDefault(pod => RunningUpdate.IsEnoughFor(view, pod)) is { } running)
         {
             return TurnPlanner.Next(view, running);
@@ -27,15 +31,22 @@ internal static class ServerOrder
         if (HarmfulChange.CanStop(view, pending).MinBy(pod => Priority(view, pod)) is not { } next)
         {
             string message = $"{first.Name} has to restart to get the previous revision.";
-            return OperationDecision.Refuse(PlanRefusal.Suggest(view.Workload, ErrorId.OperationInProgress, message, ("do that", new Suggestion.Undo())));
+            return OperationDecision.Refuse(
+                PlanRefusal.Suggest(
+                    view.Workload,
+                    ErrorId.OperationInProgress,
+                    message,
+                    ("do that", new Suggestion.Undo())
+                )
+            );
         }
 
         if (!view.CanTransfer && view.Operation.StopAfter == first.Name && next != first && view.IsLeader(first))
         {
             return OperationDecision.Refuse(
                 ErrorId.CanaryIsLeader,
-                $"'{first.Name}' is the leader, so it restarts last and cannot be the canary. Consul before {LeaderTransferPlanner.FirstVersion} cannot "
-                    + "transfer leadership.",
+                $"'{first.Name}' is the leader, so it restarts last and cannot be the canary. "
+                    + $"Consul before {LeaderTransferPlanner.FirstVersion} cannot transfer leadership.",
                 "Specify another server with -StopAfter."
             );
         }
@@ -54,8 +65,12 @@ internal static class ServerOrder
         return
             decision is { Kind: OperationDecisionKind.Hold, Gate: OperationGate.Pods or OperationGate.Voters }
             && !view.Operation.UnhealthyFirst
-            && view.Pets.FirstOrDefault(other => view.IsPending(other) && IsUnhealthyForLong(view, other)) is { } unhealthy
-            ? OperationDecision.Hold(decision.Gate.Value, $"{decision.Message} (to replace {unhealthy.Name} first, use -UnhealthyFirst)")
+            && view.Pets.FirstOrDefault(other => view.IsPending(other) && IsUnhealthyForLong(view, other))
+                is { } unhealthy
+            ? OperationDecision.Hold(
+                decision.Gate.Value,
+                $"{decision.Message} (to replace {unhealthy.Name} first, use -UnhealthyFirst)"
+            )
             : decision;
     }
 
@@ -87,7 +102,8 @@ internal static class ServerOrder
             _ => 3,
         };
 
-    // Each transfer of leadership can fail writes, so the leader waits until a server is done that can take over for good.
+    // Each transfer of leadership can fail writes, so the leader waits until a server is done that can take over for
+    // good.
     private static bool LeaderGoesLast(OperationView view, ObservedPod leader)
     {
         if (!view.CanTransfer)
@@ -100,24 +116,35 @@ internal static class ServerOrder
             return false;
         }
 
-        // Only the order of the partition keeps a lost Pod from returning with another version, and a pause follows that order too.
+        // Only the order of the partition keeps a lost Pod from returning with another version, and a pause follows
+        // that order too.
         return view.DeletesPods
-            || (view.Operation is { Canary: false, StopAfter: null } && view.Pets.All(view.IsPending) && Leadership.KeepsVersion(view))
-            || view.Pets.All(other => other.Name == leader.Name || !view.IsPending(other) || view.Set.NeedsNoVote(other));
+            || (
+                view.Operation is { Canary: false, StopAfter: null }
+                && view.Pets.All(view.IsPending)
+                && Leadership.KeepsVersion(view)
+            )
+            || view.Pets.All(other =>
+                other.Name == leader.Name || !view.IsPending(other) || view.Set.NeedsNoVote(other)
+            );
     }
 
-    // A server with a part of a change, or with a harmful one, comes before the others. A leader may have to restart last anyway.
+    // A server with a part of a change, or with a harmful one, comes before the others. A leader may have to restart
+    // last anyway.
     private static bool KeepsTurn(OperationView view, ObservedPod pod)
     {
-        bool isChanging = view.TurnOf(pod) is { Phase: TurnPhase.Preparing or TurnPhase.Applying, Way: < ChangeWay.NewPod };
+        bool isChanging =
+            view.TurnOf(pod) is { Phase: TurnPhase.Preparing or TurnPhase.Applying, Way: < ChangeWay.NewPod };
         bool isHarmed =
             (!view.IsHealthy(pod) && HarmfulChange.HasHarmed(view, pod))
             || (view.Operation is { Canary: false, StopAfter: null } && ServingGate.HasStoppedServing(view, pod));
-        bool restartsLast = !view.CanTransfer && view.IsLeader(pod) && view.UpdateOf(pod) is { Way: >= ChangeWay.Restart };
+        bool restartsLast =
+            !view.CanTransfer && view.IsLeader(pod) && view.UpdateOf(pod) is { Way: >= ChangeWay.Restart };
         return view.Guards(OperationGate.PartialChange) && (isChanging || isHarmed) && !restartsLast;
     }
 
-    // A server that is stuck on an outdated template, or in its restart, stops all others. So does the only one that is not ready.
+    // A server that is stuck on an outdated template, or in its restart, stops all others. So does the only one that is
+    // not ready.
     private static bool GoesFirst(OperationView view, ObservedPod pod) =>
         OperationView.IsStuck(pod)
         || (pod.HangsInShutdown(view.Set.Taken) && !(pod.Ready && view.IsHealthyInRole(pod)))

@@ -6,25 +6,32 @@ namespace ConsulPets.Operations;
 internal sealed record ObservedServices(IReadOnlyList<string> Leavable, IReadOnlyList<string> Others);
 
 /// <summary>
-/// Takes a server out of the client Service before it restarts in place, and puts it back when it has its data. Meanwhile, the Service selects only by what a
-/// Pod gets from its template or from Kubernetes. So a Pod that is lost after an interruption returns into the Service.
+/// Takes a server out of the client Service before it restarts in place, and puts it back when it has its data.
+/// Meanwhile, the Service selects only by what a Pod gets from its template or from Kubernetes. So a Pod that is lost
+/// after an interruption returns into the Service.
 /// </summary>
 internal static class ServiceExit
 {
     // By default, kube-proxy applies changes at most once a second.
     private static readonly TimeSpan Propagation = TimeSpan.FromSeconds(1.2);
 
-    /// <summary>Returns the step that takes a server out of its Services. Null if it is outside, or has to stay.</summary>
+    /// <summary>
+    /// Returns the step that takes a server out of its Services. Null if it is outside, or has to stay.
+    /// </summary>
     public static OperationStep? Leave(OperationView view, ObservedPod pod)
     {
-        ObservedPod? staying = view.Pets.Where(other => other.Name != pod.Name && other is { Ready: true, IsLabeledInside: not false }).MaxBy(view.IsLeader);
+        ObservedPod? staying = view
+            .Pets.Where(other => other.Name != pod.Name && other is { Ready: true, IsLabeledInside: not false })
+            .MaxBy(view.IsLeader);
         if (
             !view.Guards(OperationGate.Service)
             || view.Observation.Services is not { Leavable.Count: > 0 }
             // An earlier run can have been killed between the Pod and the Service.
             || (pod.IsOutsideService && view.Written(OperationStepKind.LeaveService, pod) is not null)
             || staying is null
-            || view.Observation.Outcomes.Any(static outcome => outcome is { Step.Kind: OperationStepKind.LeaveService, Error: not null })
+            || view.Observation.Outcomes.Any(static outcome =>
+                outcome is { Step.Kind: OperationStepKind.LeaveService, Error: not null }
+            )
         )
         {
             return null;
@@ -46,11 +53,21 @@ internal static class ServiceExit
 
     /// <summary>Returns the step that puts any server back. Null if none is outside.</summary>
     public static OperationDecision? Return(OperationView view) =>
-        view.Set.Pods.FirstOrDefault(pod => pod is { IsOutsideService: true, Deleting: false } && CanReturn(view.Observation, pod)) is { } pod
-            ? OperationDecision.Do(new OperationStep(OperationStepKind.ReturnToService, pod.Name, "allow new connections to") { Uid = pod.Uid })
+        view.Set.Pods.FirstOrDefault(pod =>
+            pod is { IsOutsideService: true, Deleting: false } && CanReturn(view.Observation, pod)
+        )
+            is { } pod
+            ? OperationDecision.Do(
+                new OperationStep(OperationStepKind.ReturnToService, pod.Name, "allow new connections to")
+                {
+                    Uid = pod.Uid,
+                }
+            )
             : null;
 
-    /// <summary>Returns the step that gives the client Service its normal selector. Null if the Service has it.</summary>
+    /// <summary>
+    /// Returns the step that gives the client Service its normal selector. Null if the Service has it.
+    /// </summary>
     public static OperationDecision? Restore(OperationView view) =>
         view.Observation.Selector is { } selector
             ? OperationDecision.Do(
@@ -66,22 +83,28 @@ internal static class ServiceExit
     {
         if (services.Leavable.Count > 0)
         {
-            yield return $"Each server leaves {Named(services.Leavable)} before it restarts. Connections that are open to it end.";
+            yield return $"Each server leaves {Named(services.Leavable)} before it restarts. "
+                + "Connections that are open to it end.";
         }
 
         if (services.Others.Count > 0)
         {
             string cure = ServiceLabel.IsOnAll(set.Workload, set.Pods)
                 ? $"To avoid that, add '{ServiceLabel.Name}: \"true\"' to the selector."
-                : "No selector can leave out a single server of this set. New Pods take longer, but avoid these failures.";
+                : "No selector can leave out a single server of this set. "
+                    + "New Pods take longer, but avoid these failures.";
             yield return $"While a server restarts, some new connections through {Named(services.Others)} fail. {cure}";
         }
 
         static string Named(IReadOnlyList<string> names) =>
-            $"the Service{(names.Count > 1 ? "s" : null)} {Phrases.List([.. names.Select(static name => $"'{name}'")])}";
+            $"the Service{(names.Count > 1 ? "s" : null)} "
+            + $"{Phrases.List([.. names.Select(static name => $"'{name}'")])}";
     }
 
-    /// <summary>Puts a server back, or restores the selector if its Pod is gone. If the account cannot, the selected server must keep running.</summary>
+    /// <summary>
+    /// Puts a server back, or restores the selector if its Pod is gone. If the account cannot, the selected server must
+    /// keep running.
+    /// </summary>
     /// <param name="staysOutside">The UID of the Pod that may stay outside.</param>
     public static OperationDecision? ReturnBefore(OperationDecision planned, OperationView view, string? staysOutside)
     {
@@ -98,11 +121,19 @@ internal static class ServiceExit
             return Restore(view);
         }
 
-        string problem = $"Cannot remove {selector} from the selector of the Service '{selector.Service}': {denied.Message}";
+        string problem =
+            $"Cannot remove {selector} from the selector of the Service '{selector.Service}': {denied.Message}";
         Advice advice = Advice.Run("With an account that can change the Service", selector.Fix.For(view.Workload));
-        if (planned.Step is { } step && view.Pets.Any(pod => pod.Name == selector.OnlyServer && pod.Ready && Stops(view, step, pod)))
+        if (
+            planned.Step is { } step
+            && view.Pets.Any(pod => pod.Name == selector.OnlyServer && pod.Ready && Stops(view, step, pod))
+        )
         {
-            return OperationDecision.Refuse(ErrorId.ServiceWouldBeEmpty, $"Stopping {selector.OnlyServer} would empty its Service. {problem}", advice);
+            return OperationDecision.Refuse(
+                ErrorId.ServiceWouldBeEmpty,
+                $"Stopping {selector.OnlyServer} would empty its Service. {problem}",
+                advice
+            );
         }
 
         bool wasOnlyStep = planned.Kind == OperationDecisionKind.Done && view.Observation.State is null;
@@ -114,18 +145,22 @@ internal static class ServiceExit
         from pod in observation.Set.Pods
         where pod is { IsOutsideService: true, Deleting: false } && !CanReturn(observation, pod)
         let restart = new Suggestion.Restart([pod.Name]).Text(observation.Set.Workload)
-        select $"Services that select the label '{ServiceLabel.Name}' leave {pod.Name} out, because an admission webhook "
-            + $"would restart that server if its label changed. To give it a new Pod, run: {restart}";
+        select $"Services that select the label '{ServiceLabel.Name}' leave {pod.Name} out, because an admission "
+            + $"webhook would restart that server if its label changed. To give it a new Pod, run: {restart}";
 
     private static bool CanReturn(OperationObservation observation, ObservedPod pod) =>
-        !observation.Outcomes.Any(outcome => outcome.Step.Uid == pod.Uid && outcome.Error == ErrorId.AdmissionWouldRestart);
+        !observation.Outcomes.Any(outcome =>
+            outcome.Step.Uid == pod.Uid && outcome.Error == ErrorId.AdmissionWouldRestart
+        );
 
     private static bool Stops(OperationView view, OperationStep step, ObservedPod pod) =>
         step.Kind switch
         {
-            OperationStepKind.SetReplicas => view.Operation.Kind == OperationKind.Resize && step.Number <= view.Place(pod),
+            OperationStepKind.SetReplicas => view.Operation.Kind == OperationKind.Resize
+                && step.Number <= view.Place(pod),
             OperationStepKind.DeleteClaim => step.Target == pod.DataClaim,
-            OperationStepKind.UpdateRunning or OperationStepKind.TransferLeadership or OperationStepKind.JoinGossip => false,
+            OperationStepKind.UpdateRunning or OperationStepKind.TransferLeadership or OperationStepKind.JoinGossip =>
+                false,
             _ => step.Target == pod.Name,
         };
 }

@@ -1,9 +1,14 @@
 namespace ConsulPets.Operations;
 
-/// <summary>One server's turn, from its first step until it has the change. The gates before the next turn verify the server.</summary>
+/// <summary>
+/// One server's turn, from its first step until it has the change. The gates before the next turn verify the server.
+/// </summary>
 internal static class TurnPlanner
 {
-    /// <summary>Returns the next decision for a server that lacks the change. The gates and the way are judged again before each step.</summary>
+    /// <summary>
+    /// Returns the next decision for a server that lacks the change. The gates and the way are judged again before each
+    /// step.
+    /// </summary>
     public static OperationDecision Next(OperationView view, ObservedPod pod)
     {
         if (RunningUpdate.IsEnoughFor(view, pod))
@@ -15,7 +20,8 @@ internal static class TurnPlanner
 
         // A leader leaves its Service before the transfer, so that the nodes notice it meanwhile.
         OperationDecision? gate = ServerOrder.CheckStop(view, pod);
-        OperationDecision? transfer = gate is { Step.Kind: OperationStepKind.TransferLeadership } && view.IsLeader(pod) ? gate : null;
+        OperationDecision? transfer =
+            gate is { Step.Kind: OperationStepKind.TransferLeadership } && view.IsLeader(pod) ? gate : null;
         if (gate is not null && transfer is null)
         {
             return gate;
@@ -43,20 +49,45 @@ internal static class TurnPlanner
 
         // Only the run that has waited for the files knows that they have arrived.
         ServerUpdate update = view.UpdateOf(pod)!;
-        if ((update.NeedsFiles || update.Has(ChangeWay.Resources)) && view.Written(OperationStepKind.PrepareRestart, pod) is null)
+        if (
+            (update.NeedsFiles || update.Has(ChangeWay.Resources))
+            && view.Written(OperationStepKind.PrepareRestart, pod) is null
+        )
         {
-            return Enter(view, pod, ChangeWay.Restart, TurnPhase.Preparing, Inside(view, pod, OperationStepKind.PrepareRestart, "prepare the restart of"));
+            return Enter(
+                view,
+                pod,
+                ChangeWay.Restart,
+                TurnPhase.Preparing,
+                Inside(view, pod, OperationStepKind.PrepareRestart, "prepare the restart of")
+            );
         }
 
         string action = update.ChangesImage ? "change the image inside" : "restart Consul inside";
         return ServiceExit.Wait(view, pod)
-            ?? Enter(view, pod, ChangeWay.Restart, TurnPhase.Applying, Inside(view, pod, OperationStepKind.RestartInPlace, action));
+            ?? Enter(
+                view,
+                pod,
+                ChangeWay.Restart,
+                TurnPhase.Applying,
+                Inside(view, pod, OperationStepKind.RestartInPlace, action)
+            );
     }
 
     /// <summary>Returns a step that first records the phase to which it belongs. That ends the previous turn.</summary>
-    public static OperationDecision Enter(OperationView view, ObservedPod pod, ChangeWay way, TurnPhase phase, OperationStep step)
+    public static OperationDecision Enter(
+        OperationView view,
+        ObservedPod pod,
+        ChangeWay way,
+        TurnPhase phase,
+        OperationStep step
+    )
     {
-        var turn = new ServerTurn(view.NameOf(pod), pod.Uid, way, phase) { From = pod.CompleteRevision, WasHealthy = WasHealthy(view, pod) };
+        var turn = new ServerTurn(view.NameOf(pod), pod.Uid, way, phase)
+        {
+            From = pod.CompleteRevision,
+            WasHealthy = WasHealthy(view, pod),
+        };
         if (step.State is null && view.Observation.State!.Turns is [.., var stored] && stored == turn)
         {
             return OperationDecision.Do(step);
@@ -70,14 +101,23 @@ internal static class TurnPlanner
 
         // A server of a DaemonSet can have joined since the start.
         string[] servers = [.. state.InitialServers.Append(view.IdOf(pod)).OfType<string>().Distinct()];
-        return OperationDecision.Do(step with { State = state with { Turns = [.. others, turn], InitialServers = servers } });
+        return OperationDecision.Do(
+            step with
+            {
+                State = state with { Turns = [.. others, turn], InitialServers = servers },
+            }
+        );
     }
 
     /// <summary>Returns a step that changes a server inside its Pod.</summary>
     public static OperationStep Inside(OperationView view, ObservedPod pod, OperationStepKind kind, string action)
     {
         ServerUpdate update = view.UpdateOf(pod)!;
-        var change = new InPlaceChange(view.State.Run, view.Operation.Run, [.. update.Needs.Select(static need => need.Way).Distinct()])
+        var change = new InPlaceChange(
+            view.State.Run,
+            view.Operation.Run,
+            [.. update.Needs.Select(static need => need.Way).Distinct()]
+        )
         {
             From = pod.CompleteRevision,
             WasHealthy = WasHealthy(view, pod),

@@ -1,6 +1,9 @@
 namespace ConsulPets.Operations;
 
-/// <summary>Confirms a recorded turn by its Pod, because a command can be killed before its write, and Kubernetes can replace a Pod at any time.</summary>
+/// <summary>
+/// Confirms a recorded turn by its Pod, because a command can be killed before its write, and Kubernetes can replace a
+/// Pod at any time.
+/// </summary>
 internal static class TurnProgress
 {
     public static ServerTurn Confirm(OperationView view, OperationState state, ObservedPod pod)
@@ -12,9 +15,16 @@ internal static class TurnProgress
         if (LacksChange(view, state, pod, applied))
         {
             // A failed step or a replaced operation can have left a part of a change.
-            if (pod.Changed is { IsComplete: false } partial && turn is not { Phase: TurnPhase.Preparing or TurnPhase.Applying, Way: < ChangeWay.NewPod })
+            if (
+                pod.Changed is { IsComplete: false } partial
+                && turn is not { Phase: TurnPhase.Preparing or TurnPhase.Applying, Way: < ChangeWay.NewPod }
+            )
             {
-                return turn with { Way = turn.Phase == TurnPhase.Leaving ? turn.Way : partial.Way, Phase = TurnPhase.Preparing };
+                return turn with
+                {
+                    Way = turn.Phase == TurnPhase.Leaving ? turn.Way : partial.Way,
+                    Phase = TurnPhase.Preparing,
+                };
             }
 
             return turn.Phase < TurnPhase.Verifying ? turn : turn with { Phase = TurnPhase.Waiting };
@@ -63,12 +73,18 @@ internal static class TurnProgress
     // The last request of a change inside a Pod writes one of these annotations.
     private static ChangeWay? AppliedInside(OperationView view, OperationState state, ObservedPod pod)
     {
-        if (pod.Restarted?.Run == state.Run && state.Pets is null && (pod.Restarted.Container != pod.ContainerId || pod.WasSignaledLately(view.Set.Taken)))
+        if (
+            pod.Restarted?.Run == state.Run
+            && state.Pets is null
+            && (pod.Restarted.Container != pod.ContainerId || pod.WasSignaledLately(view.Set.Taken))
+        )
         {
             return ChangeWay.Restart;
         }
 
-        return pod.Changed is { IsComplete: true, Way: < ChangeWay.Restart } change && change.Run == state.Run ? change.Way : null;
+        return pod.Changed is { IsComplete: true, Way: < ChangeWay.Restart } change && change.Run == state.Run
+            ? change.Way
+            : null;
     }
 
     private static bool LacksChange(OperationView view, OperationState state, ObservedPod pod, ChangeWay? applied)
@@ -76,12 +92,17 @@ internal static class TurnProgress
         if (view.IsStatefulSet && state.TemplateHash is not null)
         {
             bool lacksSettings =
-                view.Operation.OutdatedSettings.Contains(pod.Uid) && !(pod.Changed is { IsComplete: true } last && last.By == view.Operation.Run);
+                view.Operation.OutdatedSettings.Contains(pod.Uid)
+                && !(pod.Changed is { IsComplete: true } last && last.By == view.Operation.Run);
             return pod.Revision != view.Workload.UpdateRevision || lacksSettings || pod.HangsInShutdown(view.Set.Taken);
         }
 
-        // Kubernetes can replace a Pod before a reset deletes its claim. The claim then stays as long as this Pod has a node.
-        bool hasPreviousVolume = view.DataClaim(pod) is { } claim && state.InitialClaims.Contains(claim.Uid) && (!claim.Deleting || pod.Node is not null);
+        // Kubernetes can replace a Pod before a reset deletes its claim. The claim then stays as long as this Pod has a
+        // node.
+        bool hasPreviousVolume =
+            view.DataClaim(pod) is { } claim
+            && state.InitialClaims.Contains(claim.Uid)
+            && (!claim.Deleting || pod.Node is not null);
         return hasPreviousVolume || (state.InitialPods.Contains(pod.Uid) && applied is null);
     }
 

@@ -1,13 +1,26 @@
 namespace ConsulPets.Operations;
 
-/// <summary>Refuses an update to an older version of Consul, whose servers can fail to start on the data of the newer version.</summary>
+/// <summary>
+/// Refuses an update to an older version of Consul, whose servers can fail to start on the data of the newer version.
+/// </summary>
 internal static class DowngradeRule
 {
-    /// <summary>Returns the refusal for the version that a tag names, or that the program in the image reports.</summary>
-    /// <param name="isNamed">Whether the user specified the image. Then a server that has crashed with a newer one counts too.</param>
-    public static PlanRefusal? Refusal(ObservedWorkload workload, IReadOnlyList<ObservedPod> pods, string image, string? reported, bool isNamed)
+    /// <summary>
+    /// Returns the refusal for the version that a tag names, or that the program in the image reports.
+    /// </summary>
+    /// <param name="isNamed">
+    /// Whether the user specified the image. Then a server that has crashed with a newer one counts too.
+    /// </param>
+    public static PlanRefusal? Refusal(
+        ObservedWorkload workload,
+        IReadOnlyList<ObservedPod> pods,
+        string image,
+        string? reported,
+        bool isNamed
+    )
     {
-        // A server that never started has written no data. Without a leader, no server is ready. Without Pods, the set is suspended.
+        // A server that never started has written no data. Without a leader, no server is ready. Without Pods, the set
+        // is suspended.
         bool hasReady = pods.Any(static pod => pod.Ready);
         IEnumerable<string> current =
             pods.Count == 0
@@ -20,8 +33,14 @@ internal static class DowngradeRule
                     .Select(static pod => pod.Image);
 
         // The tag of another image need not be a version of Consul.
-        return reported is not null ? Refusal(workload.Name, current.Where(static one => ImageReference.Parse(one).IsConsul), $"consul:{reported}")
-            : ImageReference.Parse(image).IsConsul || ImageRules.CanSkip([workload.Image], image) ? Refusal(workload.Name, current, image)
+        return reported is not null
+                ? Refusal(
+                    workload.Name,
+                    current.Where(static one => ImageReference.Parse(one).IsConsul),
+                    $"consul:{reported}"
+                )
+            : ImageReference.Parse(image).IsConsul || ImageRules.CanSkip([workload.Image], image)
+                ? Refusal(workload.Name, current, image)
             : null;
     }
 
@@ -29,24 +48,39 @@ internal static class DowngradeRule
     /// <param name="currentImages">The images that the servers run.</param>
     public static PlanRefusal? Refusal(string set, IEnumerable<string> currentImages, string newImage)
     {
-        if (currentImages.Select(VersionOf).Max() is not { } current || VersionOf(newImage) is not { } requested || !IsOlder(requested, current))
+        if (
+            currentImages.Select(VersionOf).Max() is not { } current
+            || VersionOf(newImage) is not { } requested
+            || !IsOlder(requested, current)
+        )
         {
             return null;
         }
 
         return new PlanRefusal(
             ErrorId.ConsulDowngrade,
-            $"Consul {requested} is older than {current}, which '{set}' runs. Older servers can fail to start on the data of newer ones.",
+            $"Consul {requested} is older than {current}, which '{set}' runs. "
+                + "Older servers can fail to start on the data of newer ones.",
             $"Choose version {current} or later, or use -Force to downgrade anyway."
         );
     }
 
     /// <summary>Adds the rollback to the last revision with which all servers ran the image, if there is one.</summary>
-    public static PlanRefusal WithRollback(PlanRefusal refusal, ObservedWorkload workload, string image, IEnumerable<ConsulRevision> revisions) =>
+    public static PlanRefusal WithRollback(
+        PlanRefusal refusal,
+        ObservedWorkload workload,
+        string image,
+        IEnumerable<ConsulRevision> revisions
+    ) =>
         RevisionHistory.LastHealthy(revisions.Where(revision => revision.Image == image)) is { Revision: var number }
             ? refusal with
             {
-                Advice = refusal.Advice + Advice.Run($" To return to revision {number}, which ran this image", new Suggestion.Undo(number).For(workload)),
+                Advice =
+                    refusal.Advice
+                    + Advice.Run(
+                        $" To return to revision {number}, which ran this image",
+                        new Suggestion.Undo(number).For(workload)
+                    ),
             }
             : refusal;
 
@@ -56,6 +90,8 @@ internal static class DowngradeRule
     private static bool IsOlder(Version requested, Version current)
     {
         bool hasPatches = requested.Build >= 0 && current.Build >= 0;
-        return hasPatches ? requested < current : new Version(requested.Major, requested.Minor) < new Version(current.Major, current.Minor);
+        return hasPatches
+            ? requested < current
+            : new Version(requested.Major, requested.Minor) < new Version(current.Major, current.Minor);
     }
 }

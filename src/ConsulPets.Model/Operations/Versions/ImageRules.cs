@@ -3,10 +3,15 @@ namespace ConsulPets.Operations;
 /// <summary>What <c>consul version</c> printed in a Pod with the new image.</summary>
 /// <param name="Version">The version of Consul; null if it did not run.</param>
 /// <param name="Problem">Why it did not run.</param>
-/// <param name="IsConclusive">Whether servers could not run either. Otherwise, for example, no node had room for the Pod.</param>
+/// <param name="IsConclusive">
+/// Whether servers could not run either. Otherwise, for example, no node had room for the Pod.
+/// </param>
 internal sealed record ImageCheck(string? Version, string Problem = "", bool IsConclusive = true)
 {
-    /// <summary>Whether the account lacks the permission for the check. A quota or a policy that rejects the Pod is another problem.</summary>
+    /// <summary>
+    /// Whether the account lacks the permission for the check. A quota or a policy that rejects the Pod is another
+    /// problem.
+    /// </summary>
     public bool IsForbidden { get; init; }
 
     /// <summary>Why this version refuses the configuration of the servers. Null if it accepts it.</summary>
@@ -25,7 +30,9 @@ internal static class ImageRules
     private static readonly string[] ParserErrors = ["failed to parse", "Error parsing"];
 
     /// <param name="currentImages">The images that the servers run.</param>
-    /// <param name="hasStuckServer">Whether a server cannot start, so that it needs the new image before the others.</param>
+    /// <param name="hasStuckServer">
+    /// Whether a server cannot start, so that it needs the new image before the others.
+    /// </param>
     public static PlanRefusal? Refusal(
         ObservedWorkload workload,
         IReadOnlyList<string> currentImages,
@@ -38,7 +45,8 @@ internal static class ImageRules
         {
             return new PlanRefusal(
                 ErrorId.ImageNotUsable,
-                $"Consul {check.Version} refuses the configuration of '{workload.FullName}': {complaint.TrimEnd('.')}. Nothing was changed.",
+                $"Consul {check.Version} refuses the configuration of '{workload.FullName}': "
+                    + $"{complaint.TrimEnd('.')}. Nothing was changed.",
                 "Correct the setting, then retry."
             );
         }
@@ -55,33 +63,54 @@ internal static class ImageRules
                 ? null
                 : new PlanRefusal(
                     ErrorId.ImageNotChecked,
-                    $"Cannot check whether the image '{image}' runs Consul: {check.Problem.TrimEnd('.')}.{running} Nothing was changed.",
-                    "Fix the reported problem, then retry. To skip this check, use -Force, but only if the image runs Consul."
+                    $"Cannot check whether the image '{image}' runs Consul: "
+                        + $"{check.Problem.TrimEnd('.')}.{running} Nothing was changed.",
+                    "Fix the reported problem, then retry. To skip this check, use -Force, "
+                        + "but only if the image runs Consul."
                 );
         }
 
-        string message = $"'{workload.FullName}' cannot use the image '{image}': {check.Problem.TrimEnd('.')}.{running} Nothing was changed.";
+        string message =
+            $"'{workload.FullName}' cannot use the image '{image}': {check.Problem.TrimEnd('.')}.{running} "
+            + "Nothing was changed.";
         if (image == workload.Image && currentImages.Any(current => current != image))
         {
             // Another tool has changed the template.
-            return PlanRefusal.Suggest(workload, ErrorId.ImageNotUsable, message, ("return to the previous image", new Suggestion.Undo()));
+            return PlanRefusal.Suggest(
+                workload,
+                ErrorId.ImageNotUsable,
+                message,
+                ("return to the previous image", new Suggestion.Undo())
+            );
         }
 
         return Meant(image, currentImages) is { } meant
-            ? PlanRefusal.Suggest(workload, ErrorId.ImageNotUsable, message, ($"use '{meant}'", new Suggestion.Update(meant, hasStuckServer)))
+            ? PlanRefusal.Suggest(
+                workload,
+                ErrorId.ImageNotUsable,
+                message,
+                ($"use '{meant}'", new Suggestion.Update(meant, hasStuckServer))
+            )
             : new PlanRefusal(
                 ErrorId.ImageNotUsable,
                 message,
-                "Check the name and the tag. If the registry requires credentials, store them in a Secret, and specify it with -ImagePullSecret."
+                "Check the name and the tag. If the registry requires credentials, store them in a Secret, "
+                    + "and specify it with -ImagePullSecret."
             );
     }
 
     /// <summary>Refuses changed configuration files, if the next server would not start with them.</summary>
     /// <param name="isStartKnown">
-    /// Whether the check saw everything that a server reads. Otherwise, options or a script can complete the files, so only an unreadable file counts.
+    /// Whether the check saw everything that a server reads. Otherwise, options or a script can complete the files, so
+    /// only an unreadable file counts.
     /// </param>
     /// <param name="areWritten">Whether the files are in the cluster already.</param>
-    public static PlanRefusal? FilesRefusal(ObservedWorkload workload, ImageCheck check, bool isStartKnown, bool areWritten = true)
+    public static PlanRefusal? FilesRefusal(
+        ObservedWorkload workload,
+        ImageCheck check,
+        bool isStartKnown,
+        bool areWritten = true
+    )
     {
         if (check.Complaint is not { } complaint || !RefusesFiles(check, isStartKnown))
         {
@@ -91,41 +120,63 @@ internal static class ImageRules
         string source = workload.Controller is not null ? "Git" : workload.Tool ?? "the ConfigMap";
         return new PlanRefusal(
             ErrorId.ServerConfigInvalid,
-            $"Consul {check.Version} refuses the changed settings of '{workload.FullName}': {complaint.TrimEnd('.')}. This command has stopped no server.",
+            $"Consul {check.Version} refuses the changed settings of '{workload.FullName}': "
+                + $"{complaint.TrimEnd('.')}. This command has stopped no server.",
             areWritten
-                ? $"Correct the setting in {source} now, because a server that restarts reads the same files. Then retry. To skip this check, use -Force."
+                ? $"Correct the setting in {source} now, because a server that restarts reads the same files. "
+                    + "Then retry. To skip this check, use -Force."
                 : "Correct the setting, then retry."
         );
     }
 
-    /// <summary>Returns whether a complaint is sure to stop a server. An unknown script can complete the files, but it does not correct their syntax.</summary>
+    /// <summary>
+    /// Returns whether a complaint is sure to stop a server. An unknown script can complete the files, but it does not
+    /// correct their syntax.
+    /// </summary>
     public static bool RefusesFiles(ImageCheck check, bool isStartKnown) =>
-        check.Complaint is { } complaint && (isStartKnown || ParserErrors.Any(error => complaint.Contains(error, StringComparison.OrdinalIgnoreCase)));
+        check.Complaint is { } complaint
+        && (isStartKnown || ParserErrors.Any(error => complaint.Contains(error, StringComparison.OrdinalIgnoreCase)));
 
-    /// <summary>Refuses an image that running Pods would accept without getting it, and that the next new Pod would wait for.</summary>
+    /// <summary>
+    /// Refuses an image that running Pods would accept without getting it, and that the next new Pod would wait for.
+    /// </summary>
     public static PlanRefusal InitImageRefusal(ObservedWorkload workload, string image, string problem) =>
         new(
             ErrorId.ImageNotUsable,
-            $"An init container of '{workload.FullName}' cannot use the image '{image}': {problem.TrimEnd('.')}. This command has stopped no server.",
+            $"An init container of '{workload.FullName}' cannot use the image '{image}': "
+                + $"{problem.TrimEnd('.')}. This command has stopped no server.",
             $"Correct the image in {workload.Tool ?? "the Pod template"}, then retry. To skip this check, use -Force."
         );
 
-    /// <summary>Returns the result that counts for several nodes. A node without room for the check does not outweigh one that ran the image.</summary>
+    /// <summary>
+    /// Returns the result that counts for several nodes. A node without room for the check does not outweigh one that
+    /// ran the image.
+    /// </summary>
     public static ImageCheck Worst(IEnumerable<ImageCheck> checks) =>
         checks.MinBy(static check => (!check.IsConclusive, check.Version is not null, check.Complaint is null))!;
 
-    /// <summary>Returns whether an update without the check is acceptable: only the tag changes. A wrong one stops the update at the first server.</summary>
+    /// <summary>
+    /// Returns whether an update without the check is acceptable: only the tag changes. A wrong one stops the update at
+    /// the first server.
+    /// </summary>
     public static bool CanSkip(IEnumerable<string> currentImages, string image) =>
-        currentImages.Any(current => ImageReference.Parse(current).Repository == ImageReference.Parse(image).Repository);
+        currentImages.Any(current =>
+            ImageReference.Parse(current).Repository == ImageReference.Parse(image).Repository
+        );
 
-    /// <summary>Returns the image that was probably meant: the repository of the servers with the specified tag. Null if the names are not similar.</summary>
+    /// <summary>
+    /// Returns the image that was probably meant: the repository of the servers with the specified tag. Null if the
+    /// names are not similar.
+    /// </summary>
     public static string? Meant(string image, IReadOnlyList<string> currentImages)
     {
         ImageReference typed = ImageReference.Parse(image);
         foreach (ImageReference current in currentImages.Select(ImageReference.Parse))
         {
             bool isTag = typed is { Tag: null, Digest: null } && ImageReference.Parse($":{image}").Version is not null;
-            bool isSimilar = Spelling.Distance(typed.Name.ToLowerInvariant(), current.Name) <= Math.Min(LongestMistake, current.Name.Length / 3);
+            bool isSimilar =
+                Spelling.Distance(typed.Name.ToLowerInvariant(), current.Name)
+                <= Math.Min(LongestMistake, current.Name.Length / 3);
             string? tag = isTag ? image : typed.Tag;
             string meant = $"{current.Repository}:{(current.IsConsul ? tag?.TrimStart('v') : tag) ?? current.Tag}";
             if ((isTag || isSimilar) && meant != image && !meant.EndsWith(':'))

@@ -1,6 +1,8 @@
 namespace ConsulPets.Operations;
 
-/// <summary>Decides whether Consul supports a step to a newer version, according to <see cref="ConsulVersions"/>.</summary>
+/// <summary>
+/// Decides whether Consul supports a step to a newer version, according to <see cref="ConsulVersions"/>.
+/// </summary>
 internal static class UpgradeRules
 {
     public static PlanRefusal? Refusal(VersionChange change)
@@ -11,7 +13,10 @@ internal static class UpgradeRules
         }
 
         string set = change.Workload.Name;
-        (ImageReference present, ImageReference next) = (ImageReference.Parse(change.FromImage), ImageReference.Parse(change.Image));
+        (ImageReference present, ImageReference next) = (
+            ImageReference.Parse(change.FromImage),
+            ImageReference.Parse(change.Image)
+        );
         string before = Edition(change.From.IsEnterprise, present.IsFips);
         string after = Edition(change.To?.IsEnterprise ?? change.From.IsEnterprise, next.IsFips);
         if (before != after && (change.To is not null || next.IsConsul))
@@ -30,7 +35,8 @@ internal static class UpgradeRules
         if (UpgradeSteps.Between(change.From, to) is [var first, _, ..] steps)
         {
             return Refuse(
-                $"Consul does not support a direct upgrade from {change.From} to {to}. '{set}' needs {steps.Count} steps: {string.Join(", ", steps)}.",
+                $"Consul does not support a direct upgrade from {change.From} to {to}. "
+                    + $"'{set}' needs {steps.Count} steps: {string.Join(", ", steps)}.",
                 first
             );
         }
@@ -41,7 +47,10 @@ internal static class UpgradeRules
         {
             Advice action =
                 instead is not null && present.IsConsul
-                    ? Advice.Run("To update to a supported version", new Suggestion.Update(present.WithVersion(instead.Number)).For(change.Workload))
+                    ? Advice.Run(
+                        "To update to a supported version",
+                        new Suggestion.Update(present.WithVersion(instead.Number)).For(change.Workload)
+                    )
                     : $"Specify an image with {$"{before} {instead?.Number}".Trim()}.";
             return new(ErrorId.UpgradeNotSupported, message, "To update anyway, use -Force. " + action);
         }
@@ -72,7 +81,8 @@ internal static class UpgradeRules
             )
         )
         {
-            yield return $"Before an update to Consul Enterprise {series} or later, {task}. Otherwise, the servers do not start.";
+            yield return $"Before an update to Consul Enterprise {series} or later, {task}. "
+                + "Otherwise, the servers do not start.";
         }
     }
 
@@ -82,7 +92,9 @@ internal static class UpgradeRules
         where change.From.Series < row.Series && change.To?.Series >= row.Series
         select $"With Consul {row.Series}, {row.Effect}.";
 
-    /// <summary>Returns a note if a secondary datacenter would get a newer version than its primary. Null otherwise.</summary>
+    /// <summary>
+    /// Returns a note if a secondary datacenter would get a newer version than its primary. Null otherwise.
+    /// </summary>
     public static string? OrderNote(VersionChange change, ObservedWan? wan)
     {
         if (wan?.Primary is not { } primary || primary == wan.Datacenter)
@@ -94,7 +106,8 @@ internal static class UpgradeRules
             .Members.Where(member => member.Datacenter == primary && member.Status == ConsulMemberStatus.Alive)
             .Min(static member => ConsulBuild.Parse(member.Build)?.Number);
         return oldest is not null && change.To?.Number > oldest
-            ? $"The primary datacenter '{primary}' still runs Consul {oldest}. Upgrade the primary before this secondary datacenter."
+            ? $"The primary datacenter '{primary}' still runs Consul {oldest}. "
+                + "Upgrade the primary before this secondary datacenter."
             : null;
     }
 
@@ -102,10 +115,14 @@ internal static class UpgradeRules
     public static string? SnapshotRemark(string? specifiedPlace, bool isInPipeline) =>
         specifiedPlace is null && isInPipeline
             ? "The snapshot is saved on this CI runner. A hosted runner deletes it after the job, "
-                + "and on a shared runner others can read its secrets. To save the snapshot in a safe place, specify -SnapshotPath."
+                + "and on a shared runner others can read its secrets. To save the snapshot in a safe place, "
+                + "specify -SnapshotPath."
             : null;
 
-    /// <summary>The warning for a token that may not save a snapshot. The update continues, as it did before the module saved snapshots.</summary>
+    /// <summary>
+    /// The warning for a token that may not save a snapshot. The update continues, as it did before the module saved
+    /// snapshots.
+    /// </summary>
     public static string NoSnapshotWarning =>
         "No snapshot is saved before the update, so you might not be able to return to the current version. "
         + "To save a snapshot, specify a token with acl:write.";
@@ -114,14 +131,22 @@ internal static class UpgradeRules
     public static PlanRefusal NoSnapshotRefusal(VersionChange change) =>
         new(
             ErrorId.ConsulPermissionDenied,
-            $"The token is not allowed to save a snapshot before the update, so '{change.Workload.Name}' was not changed.",
-            "Use -Token to specify an ACL token with the permission acl:write. If you have another recent snapshot, use -SkipSnapshot."
+            "The token is not allowed to save a snapshot before the update, "
+                + $"so '{change.Workload.Name}' was not changed.",
+            "Use -Token to specify an ACL token with the permission acl:write. "
+                + "If you have another recent snapshot, use -SkipSnapshot."
         );
 
-    private static ConsulBuild StopOf(ConsulBuild build) => ConsulVersions.Series.First(series => series.Number == build.Series).StopFor(build.IsEnterprise);
+    private static ConsulBuild StopOf(ConsulBuild build) =>
+        ConsulVersions.Series.First(series => series.Number == build.Series).StopFor(build.IsEnterprise);
 
     private static string? Defect(ConsulBuild build, bool affectsAll) =>
-        Array.Find(ConsulVersions.Defects, row => row.AffectsAll == affectsAll && row.Versions.Contains($"{build.Number}")).Problem is { } problem
+        Array
+            .Find(ConsulVersions.Defects, row =>
+                row.AffectsAll == affectsAll && row.Versions.Contains($"{build.Number}")
+            )
+            .Problem
+            is { } problem
             ? $"Consul {build.Number} {problem}."
             : null;
 

@@ -3,7 +3,12 @@ namespace ConsulPets.Operations;
 /// <summary>The versions that the servers of a set run, and the version in another image.</summary>
 /// <param name="Servers">The servers that work, from the oldest version to the newest.</param>
 /// <param name="To">Null if unknown.</param>
-internal sealed record VersionChange(ObservedWorkload Workload, IReadOnlyList<(ObservedPod Pod, ConsulBuild Build)> Servers, string Image, ConsulBuild? To)
+internal sealed record VersionChange(
+    ObservedWorkload Workload,
+    IReadOnlyList<(ObservedPod Pod, ConsulBuild Build)> Servers,
+    string Image,
+    ConsulBuild? To
+)
 {
     public bool HasLeader { get; init; }
 
@@ -11,13 +16,19 @@ internal sealed record VersionChange(ObservedWorkload Workload, IReadOnlyList<(O
 
     public string FromImage => Servers[0].Pod.Image;
 
-    /// <summary>Whether the version can change, and no server works with the new one yet. Afterwards, completing the rollout is the safest choice.</summary>
+    /// <summary>
+    /// Whether the version can change, and no server works with the new one yet. Afterwards, completing the rollout is
+    /// the safest choice.
+    /// </summary>
     public bool IsPending => !Servers.Any(server => server.Pod.Image == Image || server.Build == To);
 
     /// <summary>Whether the servers get a newer version, which none of them runs yet.</summary>
     public bool IsUpgrade => IsPending && To?.Number > From.Number;
 
-    /// <summary>Whether a rollback can be an upgrade. With an unknown version, it can if the last upgrade started from the present image.</summary>
+    /// <summary>
+    /// Whether a rollback can be an upgrade. With an unknown version, it can if the last upgrade started from the
+    /// present image.
+    /// </summary>
     public bool CanBeUpgrade => IsUpgrade || (IsPending && To is null && Workload.UpgradeSnapshot?.Image == FromImage);
 
     /// <summary>Returns the change. Null if no server works, so that the present version is unknown.</summary>
@@ -40,9 +51,14 @@ internal sealed record VersionChange(ObservedWorkload Workload, IReadOnlyList<(O
         }
 
         // If the present name does not show the edition, the new one need not show it either.
-        bool hidesEdition = ConsulBuild.Parse(reported) is null && oldest.Build.IsEnterprise && !ImageReference.Parse(oldest.Pod.Image).IsEnterprise;
+        bool hidesEdition =
+            ConsulBuild.Parse(reported) is null
+            && oldest.Build.IsEnterprise
+            && !ImageReference.Parse(oldest.Pod.Image).IsEnterprise;
         string? recorded = set.Workload.UpgradeSnapshot is { } saved && saved.Image == image ? saved.Version : null;
-        ConsulBuild? to = BuildOf(image, reported) ?? BuildOf(image, recorded) ?? servers.FirstOrDefault(server => server.Pod.Image == image).Build;
+        ConsulBuild? to = BuildOf(image, reported)
+            ?? BuildOf(image, recorded)
+            ?? servers.FirstOrDefault(server => server.Pod.Image == image).Build;
         return new(set.Workload, servers, image, hidesEdition && to is not null ? to with { IsEnterprise = true } : to)
         {
             HasLeader = set.Consul?.HasLeader == true,
@@ -53,7 +69,8 @@ internal sealed record VersionChange(ObservedWorkload Workload, IReadOnlyList<(O
     public static ConsulBuild? BuildOf(string image, string? reported)
     {
         ImageReference name = ImageReference.Parse(image);
-        ConsulBuild? build = ConsulBuild.Parse(reported) ?? (name is { IsConsul: true, Version: { } tag } ? new(tag) : null);
+        ConsulBuild? build = ConsulBuild.Parse(reported)
+            ?? (name is { IsConsul: true, Version: { } tag } ? new(tag) : null);
         return build is not null && name.IsEnterprise ? build with { IsEnterprise = true } : build;
     }
 }

@@ -20,7 +20,8 @@ public sealed class ConsulSnapshotChange
 {
     private readonly SnapshotItem item;
 
-    internal ConsulSnapshotChange(SnapshotItem item, string change, ComparedSources sources) => (this.item, Change, Sources) = (item, change, sources);
+    internal ConsulSnapshotChange(SnapshotItem item, string change, ComparedSources sources) =>
+        (this.item, Change, Sources) = (item, change, sources);
 
     /// <summary>Key, Service, ConfigEntry, Intention, Policy, Role, or Token.</summary>
     public string Kind => item.Kind;
@@ -52,4 +53,9 @@ public sealed class ConsulSnapshotChange
 /// <param name="Path">The older file, or the name of the backup.</param>
 /// <param name="Index">The Raft index of the older snapshot.</param>
 /// <param name="Set">The set that was compared, or else that of the older snapshot. Null if there is none.</param>
-internal sealed record ComparedSources(string Path, ConsulBackup? Backup, long Index, (string Name, ClusterObject Place)? Set);
+internal sealed record ComparedSources(
+    string Path,
+    ConsulBackup? Backup,
+    long Index,
+    (string Name, ClusterObject Place)? Set
+);

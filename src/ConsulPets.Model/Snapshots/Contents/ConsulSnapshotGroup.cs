@@ -6,7 +6,10 @@ public sealed record ConsulSnapshotGroup
     /// <summary>Key, Service, Check, Node, Token, ConfigEntry, or the name of another type of record.</summary>
     public required string Kind { get; init; }
 
-    /// <summary>The prefix of the keys, the service, the auth method of the tokens, or the kind of the config entries. Empty for the other kinds.</summary>
+    /// <summary>
+    /// The prefix of the keys, the service, the auth method of the tokens, or the kind of the config entries. Empty for
+    /// the other kinds.
+    /// </summary>
     public required string Name { get; init; }
 
     /// <summary>The number of records.</summary>

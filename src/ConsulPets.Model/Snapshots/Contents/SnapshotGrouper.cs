@@ -1,8 +1,9 @@
 namespace ConsulPets.Snapshots;
 
 /// <summary>
-/// Groups sorted records by their names, and keys by their prefixes. A prefix is split while one of its children holds most of it. Only the prefixes of the
-/// present key are open, and each keeps only its largest groups, so the memory does not grow with the data.
+/// Groups sorted records by their names, and keys by their prefixes. A prefix is split while one of its children holds
+/// most of it. Only the prefixes of the present key are open, and each keeps only its largest groups, so the memory
+/// does not grow with the data.
 /// </summary>
 /// <param name="byGrowth">Whether the growth since an older snapshot decides, and not the size.</param>
 internal sealed class SnapshotGrouper(bool byGrowth)
@@ -18,7 +19,9 @@ internal sealed class SnapshotGrouper(bool byGrowth)
     private readonly Stack<Prefix> open = new();
     private string kind = string.Empty;
 
-    /// <summary>Returns the groups, with the largest or the fastest growing first. Each record is in exactly one.</summary>
+    /// <summary>
+    /// Returns the groups, with the largest or the fastest growing first. Each record is in exactly one.
+    /// </summary>
     public static IReadOnlyList<ConsulSnapshotGroup> Of(IEnumerable<ItemPair> items, bool byGrowth)
     {
         var grouper = new SnapshotGrouper(byGrowth);
@@ -61,7 +64,11 @@ internal sealed class SnapshotGrouper(bool byGrowth)
             Close();
         }
 
-        while (kind == SnapshotItem.Key && open.Count < DeepestPrefix && name.IndexOf('/', open.Peek().Name.Length) is >= 0 and var slash)
+        while (
+            kind == SnapshotItem.Key
+            && open.Count < DeepestPrefix
+            && name.IndexOf('/', open.Peek().Name.Length) is >= 0 and var slash
+        )
         {
             open.Push(new Prefix(name[..(slash + 1)]));
         }
@@ -92,7 +99,13 @@ internal sealed class SnapshotGrouper(bool byGrowth)
             return;
         }
 
-        open.Peek().Add(whole, prefix.HasMainChild ? prefix.Parts(whole, GroupsOfPrefix) : [whole], WeightOf(whole), LimitOfOpen);
+        open.Peek()
+            .Add(
+                whole,
+                prefix.HasMainChild ? prefix.Parts(whole, GroupsOfPrefix) : [whole],
+                WeightOf(whole),
+                LimitOfOpen
+            );
     }
 
     private sealed record Group(string Kind, string Name, ItemSum Older, ItemSum Newer)
@@ -141,8 +154,14 @@ internal sealed class SnapshotGrouper(bool byGrowth)
                     .OrderByDescending(one => (allGrowth > 0 ? Math.Abs(one.Growth) : 0, one.Newer.Size))
                     .Take(limit),
             ];
-            var older = new ItemSum(Older.Count - parts.Sum(static one => one.Older.Count), Older.Size - parts.Sum(static one => one.Older.Size));
-            var newer = new ItemSum(Newer.Count - parts.Sum(static one => one.Newer.Count), Newer.Size - parts.Sum(static one => one.Newer.Size));
+            var older = new ItemSum(
+                Older.Count - parts.Sum(static one => one.Older.Count),
+                Older.Size - parts.Sum(static one => one.Older.Size)
+            );
+            var newer = new ItemSum(
+                Newer.Count - parts.Sum(static one => one.Newer.Count),
+                Newer.Size - parts.Sum(static one => one.Newer.Size)
+            );
             return older.Count + newer.Count == 0 ? parts : [.. parts, new(whole.Kind, $"{name}{Rest}", older, newer)];
         }
     }

@@ -4,13 +4,21 @@ namespace ConsulPets.Snapshots;
 /// <param name="Size">The bytes of the record.</param>
 /// <param name="Fingerprint">Changes with the content.</param>
 /// <param name="Scope">In Consul Enterprise, <c>partition/namespace</c>. Empty for the default ones.</param>
-internal readonly record struct SnapshotItem(string Kind, string Name, long Size, ulong Fingerprint = 0, string Scope = "", string Description = "")
+internal readonly record struct SnapshotItem(
+    string Kind,
+    string Name,
+    long Size,
+    ulong Fingerprint = 0,
+    string Scope = "",
+    string Description = ""
+)
 {
     public const string Key = nameof(Key);
     public const string ConfigEntry = nameof(ConfigEntry);
     public const string Intention = nameof(Intention);
 
-    public KeyScope KeyScope => Scope.Split('/', 2) is [var partition, var space] ? new(partition, space) : KeyScope.Default;
+    public KeyScope KeyScope =>
+        Scope.Split('/', 2) is [var partition, var space] ? new(partition, space) : KeyScope.Default;
 
     public static int Compare(SnapshotItem one, SnapshotItem other) =>
         string.CompareOrdinal(one.Kind, other.Kind) is var kind and not 0 ? kind
@@ -25,7 +33,10 @@ internal readonly record struct SnapshotItem(string Kind, string Name, long Size
         (bool hasBefore, bool hasAfter) = (before.MoveNext(), after.MoveNext());
         while (hasBefore || hasAfter)
         {
-            SnapshotItem item = hasAfter && (!hasBefore || Compare(after.Current, before.Current) <= 0) ? after.Current : before.Current;
+            SnapshotItem item =
+                hasAfter && (!hasBefore || Compare(after.Current, before.Current) <= 0)
+                    ? after.Current
+                    : before.Current;
             yield return new(item, Sum(before, ref hasBefore, item), Sum(after, ref hasAfter, item));
         }
     }
@@ -44,7 +55,8 @@ internal readonly record struct SnapshotItem(string Kind, string Name, long Size
 
 internal readonly record struct ItemSum(long Count, long Size, ulong Fingerprint = 0)
 {
-    public static ItemSum operator +(ItemSum one, ItemSum other) => new(one.Count + other.Count, one.Size + other.Size, one.Fingerprint + other.Fingerprint);
+    public static ItemSum operator +(ItemSum one, ItemSum other) =>
+        new(one.Count + other.Count, one.Size + other.Size, one.Fingerprint + other.Fingerprint);
 }
 
 /// <summary>The records with one name in an older and a newer snapshot.</summary>

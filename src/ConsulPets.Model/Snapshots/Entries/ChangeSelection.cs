@@ -9,8 +9,11 @@ internal static class ChangeSelection
         {
             { Change: SnapshotChange.Added } => "Added after the snapshot, and never deleted",
             { Kind: SnapshotItem.Key } => null,
-            { Kind: not (SnapshotItem.ConfigEntry or SnapshotItem.Intention) } => "Restored only with the whole snapshot",
-            { Kind: SnapshotItem.ConfigEntry } when change.Name.StartsWith("bound-api-gateway/", StringComparison.Ordinal) => "Written by Consul itself",
+            { Kind: not (SnapshotItem.ConfigEntry or SnapshotItem.Intention) } =>
+                "Restored only with the whole snapshot",
+            { Kind: SnapshotItem.ConfigEntry }
+                when change.Name.StartsWith("bound-api-gateway/", StringComparison.Ordinal) =>
+                "Written by Consul itself",
             _ => includesEntries ? null : "Restored only with -IncludeConfigEntry",
         };
 

@@ -5,8 +5,9 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Snapshots;
 
 /// <summary>
-/// Config entries as JSON. A snapshot has every field of Go's structure and durations as nanoseconds, and Consul accepts that form in a write. The HTTP API
-/// omits most empty fields, and returns some durations as text (hashicorp/consul, agent/structs).
+/// Config entries as JSON. A snapshot has every field of Go's structure and durations as nanoseconds, and Consul
+/// accepts that form in a write. The HTTP API omits most empty fields, and returns some durations as text
+/// (hashicorp/consul, agent/structs).
 /// </summary>
 internal static class EntryJson
 {
@@ -19,7 +20,9 @@ internal static class EntryJson
     private static readonly HashSet<string> Exact =
     [
         .. "Config Arguments Meta LegacyMeta Add Set BaseEjectionTime MaxEjectionPercent".Split(' '),
-        .. "Consecutive5xx EnforcingConsecutive5xx ConsecutiveGatewayFailure EnforcingConsecutiveGatewayFailure".Split(' '),
+        .. "Consecutive5xx EnforcingConsecutive5xx ConsecutiveGatewayFailure EnforcingConsecutiveGatewayFailure".Split(
+            ' '
+        ),
     ];
 
     // The same applies to the direct members of these, unless they are null.
@@ -36,15 +39,23 @@ internal static class EntryJson
 
     /// <summary>Returns a copy without some fields.</summary>
     public static JsonObject Without(this JsonObject item, params string[] fields) =>
-        new(item.Where(field => !fields.Contains(field.Key)).Select(static field => KeyValuePair.Create(field.Key, field.Value?.DeepClone())));
+        new(
+            item.Where(field => !fields.Contains(field.Key))
+                .Select(static field => KeyValuePair.Create(field.Key, field.Value?.DeepClone()))
+        );
 
     /// <summary>Returns the part of an entry that a user writes.</summary>
-    public static JsonObject Writable(JsonObject entry) => entry.Without(entry.Text("Kind") == "proxy-defaults" ? [.. Computed, "Protocol"] : Computed);
+    public static JsonObject Writable(JsonObject entry) =>
+        entry.Without(entry.Text("Kind") == "proxy-defaults" ? [.. Computed, "Protocol"] : Computed);
 
-    /// <summary>Returns a copy with sorted fields, and without those that have no effect. Each version of Consul adds such fields.</summary>
+    /// <summary>
+    /// Returns a copy with sorted fields, and without those that have no effect. Each version of Consul adds such
+    /// fields.
+    /// </summary>
     public static JsonObject Compact(JsonObject item) => (JsonObject)Compact(item, string.Empty, isExact: false)!;
 
-    public static bool HasSameContent(JsonObject saved, JsonObject current) => AreSame(Compact(saved), Compact(current));
+    public static bool HasSameContent(JsonObject saved, JsonObject current) =>
+        AreSame(Compact(saved), Compact(current));
 
     /// <summary>Returns a message of Consul without the values of an entry that it quotes.</summary>
     public static string Redact(string message, JsonObject entry) =>
@@ -81,15 +92,19 @@ internal static class EntryJson
     }
 
     private static bool IsEmpty(JsonNode node) =>
-        node is JsonObject { Count: 0 } or JsonArray { Count: 0 } || (node is JsonValue && node.ToJsonString() is "0" or "false" or "\"\"");
+        node is JsonObject { Count: 0 } or JsonArray { Count: 0 }
+        || (node is JsonValue && node.ToJsonString() is "0" or "false" or "\"\"");
 
     private static bool AreSame(JsonNode? saved, JsonNode? current) =>
         (saved, current) switch
         {
-            (JsonObject one, JsonObject other) => one.Count == other.Count && one.All(field => AreSame(AsReturned(field.Key, field.Value), other[field.Key])),
-            (JsonArray one, JsonArray other) => one.Count == other.Count && one.Zip(other, AreSame).All(static isSame => isSame),
-            _ when (saved?.GetValueKind(), current?.GetValueKind()) is (JsonValueKind.Number, JsonValueKind.String) => saved!.ToJsonString()
-                == FormattableString.Invariant($"{ConsulDuration.Parse((string)current!)?.Ticks * 100}"),
+            (JsonObject one, JsonObject other) => one.Count == other.Count
+                && one.All(field => AreSame(AsReturned(field.Key, field.Value), other[field.Key])),
+            (JsonArray one, JsonArray other) => one.Count == other.Count
+                && one.Zip(other, AreSame).All(static isSame => isSame),
+            _ when (saved?.GetValueKind(), current?.GetValueKind()) is (JsonValueKind.Number, JsonValueKind.String) =>
+                saved!.ToJsonString()
+                    == FormattableString.Invariant($"{ConsulDuration.Parse((string)current!)?.Ticks * 100}"),
             _ => saved?.ToJsonString() == current?.ToJsonString(),
         };
 
@@ -97,7 +112,9 @@ internal static class EntryJson
     private static JsonNode? AsReturned(string name, JsonNode? value) =>
         (name, value) switch
         {
-            ("InlineBytes", JsonArray bytes) => Convert.ToBase64String([.. bytes.Select(static number => (byte)number!)]),
+            ("InlineBytes", JsonArray bytes) => Convert.ToBase64String([
+                .. bytes.Select(static number => (byte)number!),
+            ]),
             ("InlineBytes", JsonValue text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text.ToString())),
             _ => value,
         };

@@ -3,7 +3,10 @@ using ConsulPets.Mesh;
 
 namespace ConsulPets.Snapshots;
 
-/// <summary>A config entry of a snapshot, and the results of the comparison that select it: its own, or those of some of its intentions.</summary>
+/// <summary>
+/// A config entry of a snapshot, and the results of the comparison that select it: its own, or those of some of its
+/// intentions.
+/// </summary>
 internal sealed record SavedEntry(JsonObject Entry, IReadOnlySet<string> Selected)
 {
     public string Kind => Entry.Text("Kind");

@@ -3,40 +3,52 @@ using System.Text.Json.Nodes;
 namespace ConsulPets.Snapshots;
 
 /// <summary>
-/// Intentions as JSON. Consul 1.8 has a record with an ID for each. From 1.9, they are the sources of one config entry for each destination, which have IDs
-/// only as long as nobody writes that entry (hashicorp/consul, agent/structs/config_entry_intentions.go).
+/// Intentions as JSON. Consul 1.8 has a record with an ID for each. From 1.9, they are the sources of one config entry
+/// for each destination, which have IDs only as long as nobody writes that entry (hashicorp/consul,
+/// agent/structs/config_entry_intentions.go).
 /// </summary>
 internal static class IntentionJson
 {
     public const string Kind = "service-intentions";
 
-    public static string NameOf(string peer, string source, string destination) => $"{peer}/{source} -> {destination}".TrimStart('/');
+    public static string NameOf(string peer, string source, string destination) =>
+        $"{peer}/{source} -> {destination}".TrimStart('/');
 
-    public static JsonObject[] Sources(JsonObject? entry) => [.. (entry?["Sources"] as JsonArray ?? []).OfType<JsonObject>()];
+    public static JsonObject[] Sources(JsonObject? entry) =>
+        [.. (entry?["Sources"] as JsonArray ?? []).OfType<JsonObject>()];
 
     public static string IdOf(JsonObject source) => source.Text("LegacyID");
 
     public static bool NeedsHttp(JsonObject source) => source["Permissions"] is JsonArray { Count: > 0 };
 
-    public static JsonObject JwtOf(JsonObject entry) => EntryJson.Compact(new JsonObject { ["JWT"] = entry["JWT"]?.DeepClone() });
+    public static JsonObject JwtOf(JsonObject entry) =>
+        EntryJson.Compact(new JsonObject { ["JWT"] = entry["JWT"]?.DeepClone() });
 
     /// <summary>Returns a source without the fields that Consul computes.</summary>
-    public static JsonObject Writable(JsonObject source) => source.Without("Precedence", "LegacyID", "LegacyCreateTime", "LegacyUpdateTime");
+    public static JsonObject Writable(JsonObject source) =>
+        source.Without("Precedence", "LegacyID", "LegacyCreateTime", "LegacyUpdateTime");
 
     /// <summary>Returns what no two sources of an entry have in common.</summary>
     public static (string Name, string Peer, string Group, KeyScope Scope) IdentityOf(JsonObject source) =>
         (source.Text("Name"), source.Text("Peer"), source.Text("SamenessGroup"), ScopeOf(source));
 
     public static KeyScope ScopeOf(JsonObject item) =>
-        new(item.Text("Partition") is [_, ..] partition ? partition : "default", item.Text("Namespace") is [_, ..] space ? space : "default");
+        new(
+            item.Text("Partition") is [_, ..] partition ? partition : "default",
+            item.Text("Namespace") is [_, ..] space ? space : "default"
+        );
 
     /// <summary>Whether a record of Consul 1.8 can express the source.</summary>
-    public static bool FitsRecord(JsonObject source) => !NeedsHttp(source) && IdentityOf(source) == (source.Text("Name"), "", "", KeyScope.Default);
+    public static bool FitsRecord(JsonObject source) =>
+        !NeedsHttp(source) && IdentityOf(source) == (source.Text("Name"), "", "", KeyScope.Default);
 
     /// <summary>Returns the records of Consul 1.8 as config entries.</summary>
     public static IEnumerable<JsonObject> ToEntries(IEnumerable<JsonObject> records) =>
         from record in records
-        group record by (Name: record.Text("DestinationName"), Namespace: NamespaceOf(record, "DestinationNS")) into destination
+        group record by (
+            Name: record.Text("DestinationName"),
+            Namespace: NamespaceOf(record, "DestinationNS")
+        ) into destination
         select EntryJson.Compact(
             new JsonObject
             {
@@ -60,7 +72,10 @@ internal static class IntentionJson
 
     /// <summary>Whether a record still has the content of the source that was read earlier.</summary>
     public static bool IsUnchanged(JsonObject record, JsonObject source, string destination) =>
-        EntryJson.HasSameContent(ToRecord(source, destination), ToRecord(ToSource(record), record.Text("DestinationName")));
+        EntryJson.HasSameContent(
+            ToRecord(source, destination),
+            ToRecord(ToSource(record), record.Text("DestinationName"))
+        );
 
     private static JsonObject ToSource(JsonObject record) =>
         new()
@@ -75,5 +90,6 @@ internal static class IntentionJson
         };
 
     // Only Consul Enterprise accepts a namespace in a config entry.
-    private static string? NamespaceOf(JsonObject record, string field) => record.Text(field) is not ("" or "default") and var space ? space : null;
+    private static string? NamespaceOf(JsonObject record, string field) =>
+        record.Text(field) is not ("" or "default") and var space ? space : null;
 }

@@ -3,25 +3,37 @@ using static ConsulPets.Snapshots.IntentionJson;
 
 namespace ConsulPets.Snapshots;
 
-/// <summary>Decides how the selected intentions of one destination are written back, so that its other intentions stay as they are.</summary>
+/// <summary>
+/// Decides how the selected intentions of one destination are written back, so that its other intentions stay as they
+/// are.
+/// </summary>
 internal static class IntentionRestoreRules
 {
     /// <param name="hasEntries">Whether the set stores intentions as config entries.</param>
     public static EntryPlan Plan(SavedEntry saved, JsonObject? current, bool hasEntries)
     {
-        JsonObject[] selected = [.. Sources(saved.Entry).Where(source => saved.Selected.Contains(NameIn(saved, source)))];
+        JsonObject[] selected =
+        [
+            .. Sources(saved.Entry).Where(source => saved.Selected.Contains(NameIn(saved, source))),
+        ];
         var identities = selected.Select(IdentityOf).ToHashSet();
         JsonObject[] others = [.. Sources(current).Where(source => !identities.Contains(IdentityOf(source)))];
         if (others.Length > 0 && !EntryJson.HasSameContent(JwtOf(saved.Entry), JwtOf(current!)))
         {
             (string, string) problem = (
-                $"the field 'JWT' of '{Kind}/{saved.Name}' differs from the snapshot, and also applies to intentions that you did not select",
-                "Select all intentions of the service, and delete those that were added. Or set that field as it is in the snapshot."
+                $"the field 'JWT' of '{Kind}/{saved.Name}' differs from the snapshot, "
+                    + "and also applies to intentions that you did not select",
+                "Select all intentions of the service, and delete those that were added. "
+                    + "Or set that field as it is in the snapshot."
             );
-            return new([.. selected.Select(source => Item(saved, source, KeyState.Unsupported) with { Problem = problem })], []);
+            return new(
+                [.. selected.Select(source => Item(saved, source, KeyState.Unsupported) with { Problem = problem })],
+                []
+            );
         }
 
-        // A write of the config entry would remove the IDs of all its intentions, which clients such as Terraform remember.
+        // A write of the config entry would remove the IDs of all its intentions, which clients such as Terraform
+        // remember.
         bool keepsIds = Sources(current).All(HasId) && (others.Length > 0 || selected.All(HasId));
         return !hasEntries || (keepsIds && selected.All(source => CanUseId(saved, source)))
             ? ById(saved, current, selected)
@@ -36,7 +48,11 @@ internal static class IntentionRestoreRules
         {
             JsonObject? found = existing[IdentityOf(source)].FirstOrDefault();
             JsonObject record = ToRecord(source, saved.Name);
-            EntryItem item = Item(saved, source, EntryRestoreRules.StateOf(record, found is null ? null : ToRecord(found, saved.Name)));
+            EntryItem item = Item(
+                saved,
+                source,
+                EntryRestoreRules.StateOf(record, found is null ? null : ToRecord(found, saved.Name))
+            );
             items.Add(CanUseId(saved, source) ? item : EntryRestoreRules.TooNew(item));
             if (items[^1].Differs)
             {
@@ -51,15 +67,19 @@ internal static class IntentionRestoreRules
     {
         // The fields beside the sources belong to all intentions of the service.
         JsonObject body = EntryJson.Writable(others.Length > 0 ? current! : saved.Entry).Without("Sources");
-        bool isRestSame = current is null || EntryJson.HasSameContent(body, EntryJson.Writable(current).Without("Sources"));
+        bool isRestSame =
+            current is null || EntryJson.HasSameContent(body, EntryJson.Writable(current).Without("Sources"));
 
-        // Consul rejects the metadata of a single intention in a config entry. For the other intentions, that rejection prevents a loss.
+        // Consul rejects the metadata of a single intention in a config entry. For the other intentions, that rejection
+        // prevents a loss.
         JsonObject[] restored = [.. selected.Select(static source => Writable(source).Without("LegacyMeta"))];
         var places = Sources(saved.Entry)
             .Select(static (source, place) => (source, place))
             .ToLookup(static one => IdentityOf(one.source), static one => one.place);
         body["Sources"] = new JsonArray([
-            .. restored.Concat(others.Select(Writable)).OrderBy(source => places[IdentityOf(source)].FirstOrDefault(int.MaxValue)),
+            .. restored
+                .Concat(others.Select(Writable))
+                .OrderBy(source => places[IdentityOf(source)].FirstOrDefault(int.MaxValue)),
         ]);
 
         var existing = Sources(current).ToLookup(IdentityOf, Writable);
@@ -73,7 +93,10 @@ internal static class IntentionRestoreRules
         var write = new EntryWrite(saved, body, [.. items.Where(static item => item.Differs)])
         {
             Index = EntryRestoreRules.IndexOf(current),
-            Note = dropsIds ? $"The intentions of '{saved.Name}' become a config entry, in which they have no IDs and no metadata of their own." : null,
+            Note = dropsIds
+                ? $"The intentions of '{saved.Name}' become a config entry, "
+                    + "in which they have no IDs and no metadata of their own."
+                : null,
         };
         return new(items, write.Items.Count > 0 ? [write] : []);
     }
@@ -83,7 +106,9 @@ internal static class IntentionRestoreRules
     private static bool CanUseId(SavedEntry saved, JsonObject source) =>
         FitsRecord(source) && ScopeOf(saved.Entry) == KeyScope.Default && JwtOf(saved.Entry).Count == 0;
 
-    private static string NameIn(SavedEntry saved, JsonObject source) => NameOf(source.Text("Peer"), source.Text("Name"), saved.Name);
+    private static string NameIn(SavedEntry saved, JsonObject source) =>
+        NameOf(source.Text("Peer"), source.Text("Name"), saved.Name);
 
-    private static EntryItem Item(SavedEntry saved, JsonObject source, KeyState state) => new(SnapshotItem.Intention, NameIn(saved, source), state);
+    private static EntryItem Item(SavedEntry saved, JsonObject source, KeyState state) =>
+        new(SnapshotItem.Intention, NameIn(saved, source), state);
 }

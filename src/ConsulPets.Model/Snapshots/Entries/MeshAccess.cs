@@ -3,9 +3,15 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Snapshots;
 
-/// <summary>A source or a destination of traffic. As traffic, a wildcard stands for the services that no entry names.</summary>
+/// <summary>
+/// A source or a destination of traffic. As traffic, a wildcard stands for the services that no entry names.
+/// </summary>
 /// <param name="Origin">The peer, sameness group, and partition of a source. No wildcard covers these.</param>
-internal sealed record MeshName(string Namespace, string Name, (string Peer, string Group, string Partition) Origin = default)
+internal sealed record MeshName(
+    string Namespace,
+    string Name,
+    (string Peer, string Group, string Partition) Origin = default
+)
 {
     public const string Any = "*";
 
@@ -17,7 +23,9 @@ internal sealed record MeshName(string Namespace, string Name, (string Peer, str
     public override string ToString() => Namespace is "default" or Any ? Name : $"{Namespace}/{Name}";
 }
 
-/// <summary>What an intention does with the traffic that it matches. The permissions and the JWT requirement are JSON.</summary>
+/// <summary>
+/// What an intention does with the traffic that it matches. The permissions and the JWT requirement are JSON.
+/// </summary>
 internal sealed record IntentionEffect(string Action, string? Permissions = null, string? Jwt = null)
 {
     public static readonly IntentionEffect Allow = new("allow");
@@ -27,7 +35,9 @@ internal sealed record IntentionEffect(string Action, string? Permissions = null
     public bool IsWithin(IntentionEffect other) => this == Deny || other == Allow || this == other;
 }
 
-/// <summary>The parts of a partition's config entries that decide who can reach a service (hashicorp/consul, agent/xds/rbac.go).</summary>
+/// <summary>
+/// The parts of a partition's config entries that decide who can reach a service (hashicorp/consul, agent/xds/rbac.go).
+/// </summary>
 internal sealed record MeshAccess
 {
     public static readonly string[] Kinds = [IntentionJson.Kind, "service-defaults", ProxyDefaults];
@@ -41,24 +51,35 @@ internal sealed record MeshAccess
     private ImmutableDictionary<MeshName, ImmutableDictionary<MeshName, IntentionEffect>> Intentions { get; init; } =
         ImmutableDictionary<MeshName, ImmutableDictionary<MeshName, IntentionEffect>>.Empty;
 
-    private ImmutableDictionary<MeshName, ServiceDefaults> Defaults { get; init; } = ImmutableDictionary<MeshName, ServiceDefaults>.Empty;
+    private ImmutableDictionary<MeshName, ServiceDefaults> Defaults { get; init; } =
+        ImmutableDictionary<MeshName, ServiceDefaults>.Empty;
 
     /// <summary>Returns the services to which an entry applies. Consul ignores the case of an entry's name.</summary>
     public static MeshName DestinationOf(JsonObject entry) =>
-        entry.Text("Kind") == ProxyDefaults ? MeshName.All : new(IntentionJson.ScopeOf(entry).Namespace, entry.Text("Name").ToLowerInvariant());
+        entry.Text("Kind") == ProxyDefaults
+            ? MeshName.All
+            : new(IntentionJson.ScopeOf(entry).Namespace, entry.Text("Name").ToLowerInvariant());
 
-    public MeshAccess With(IEnumerable<JsonObject> entries) => entries.Aggregate(this, static (access, entry) => access.With(entry));
+    public MeshAccess With(IEnumerable<JsonObject> entries) =>
+        entries.Aggregate(this, static (access, entry) => access.With(entry));
 
-    // A restore removes no source, so a config entry and a single intention both add to the sources of their destination.
-    public MeshAccess After(EntryWrite write) => write.Index is null ? With(IntentionJson.ToEntries([write.Body])) : With(write.Body);
+    // A restore removes no source, so a config entry and a single intention both add to the sources of their
+    // destination.
+    public MeshAccess After(EntryWrite write) =>
+        write.Index is null ? With(IntentionJson.ToEntries([write.Body])) : With(write.Body);
 
     public MeshAccess With(JsonObject entry)
     {
         (string kind, MeshName destination) = (entry.Text("Kind"), DestinationOf(entry));
         if (kind == IntentionJson.Kind)
         {
-            var sources = IntentionJson.Sources(entry).Select(source => KeyValuePair.Create(NameOf(source), EffectOf(source, entry)));
-            return this with { Intentions = Intentions.SetItem(destination, IntentionsOf(destination).SetItems(sources)) };
+            var sources = IntentionJson
+                .Sources(entry)
+                .Select(source => KeyValuePair.Create(NameOf(source), EffectOf(source, entry)));
+            return this with
+            {
+                Intentions = Intentions.SetItem(destination, IntentionsOf(destination).SetItems(sources)),
+            };
         }
 
         if (!Kinds.Contains(kind))
@@ -67,14 +88,20 @@ internal sealed record MeshAccess
         }
 
         string protocol = kind == ProxyDefaults ? entry["Config"].Text("protocol") : entry.Text("Protocol");
-        return this with { Defaults = Defaults.SetItem(destination, new(protocol.ToLowerInvariant(), entry.Text("MutualTLSMode"))) };
+        return this with
+        {
+            Defaults = Defaults.SetItem(destination, new(protocol.ToLowerInvariant(), entry.Text("MutualTLSMode"))),
+        };
     }
 
     public bool HasIntentions(MeshName destination) => Intentions.ContainsKey(destination);
 
-    public IEnumerable<MeshName> SourcesOf(MeshName destination) => destination.Patterns().SelectMany(pattern => IntentionsOf(pattern).Keys);
+    public IEnumerable<MeshName> SourcesOf(MeshName destination) =>
+        destination.Patterns().SelectMany(pattern => IntentionsOf(pattern).Keys);
 
-    /// <summary>Returns the effect of the intention with the highest precedence. Null if the default policy decides.</summary>
+    /// <summary>
+    /// Returns the effect of the intention with the highest precedence. Null if the default policy decides.
+    /// </summary>
     public IntentionEffect? Decide(MeshName source, MeshName destination)
     {
         IntentionEffect? effect = destination
@@ -84,16 +111,29 @@ internal sealed record MeshAccess
             .FirstOrDefault(static found => found is not null);
 
         // Without HTTP, Consul rejects permissions, but accepts a JWT requirement and ignores it.
-        return effect is { Jwt: not null, Permissions: null } && !IsHttp(destination) ? effect with { Jwt = null } : effect;
+        return effect is { Jwt: not null, Permissions: null } && !IsHttp(destination)
+            ? effect with
+            {
+                Jwt = null,
+            }
+            : effect;
     }
 
-    /// <summary>Returns whether a service accepts connections without mutual TLS, to which no intention applies.</summary>
-    public bool IsPermissive(MeshName destination) => Setting(destination, static defaults => defaults.TlsMode) == "permissive";
+    /// <summary>
+    /// Returns whether a service accepts connections without mutual TLS, to which no intention applies.
+    /// </summary>
+    public bool IsPermissive(MeshName destination) =>
+        Setting(destination, static defaults => defaults.TlsMode) == "permissive";
 
-    private bool IsHttp(MeshName destination) => Setting(destination, static defaults => defaults.Protocol) is "http" or "http2" or "grpc";
+    private bool IsHttp(MeshName destination) =>
+        Setting(destination, static defaults => defaults.Protocol) is "http" or "http2" or "grpc";
 
     private string? Setting(MeshName destination, Func<ServiceDefaults, string> field) =>
-        destination.Patterns().Where(Defaults.ContainsKey).Select(name => field(Defaults[name])).FirstOrDefault(static value => value.Length > 0);
+        destination
+            .Patterns()
+            .Where(Defaults.ContainsKey)
+            .Select(name => field(Defaults[name]))
+            .FirstOrDefault(static value => value.Length > 0);
 
     private ImmutableDictionary<MeshName, IntentionEffect> IntentionsOf(MeshName destination) =>
         Intentions.GetValueOrDefault(destination, ImmutableDictionary<MeshName, IntentionEffect>.Empty);
@@ -105,7 +145,11 @@ internal sealed record MeshAccess
     }
 
     private static IntentionEffect EffectOf(JsonObject source, JsonObject entry) =>
-        new(source.Text("Action"), EntryJson.Compact(source)["Permissions"]?.ToJsonString(), IntentionJson.JwtOf(entry)["JWT"]?.ToJsonString());
+        new(
+            source.Text("Action"),
+            EntryJson.Compact(source)["Permissions"]?.ToJsonString(),
+            IntentionJson.JwtOf(entry)["JWT"]?.ToJsonString()
+        );
 
     private sealed record ServiceDefaults(string Protocol, string TlsMode);
 }

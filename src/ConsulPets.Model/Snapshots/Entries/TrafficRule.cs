@@ -1,13 +1,17 @@
 namespace ConsulPets.Snapshots;
 
-/// <summary>Finds the writes that would allow traffic that was denied both in the snapshot and before the restore.</summary>
+/// <summary>
+/// Finds the writes that would allow traffic that was denied both in the snapshot and before the restore.
+/// </summary>
 /// <param name="Saved">The whole snapshot, including the items that the user did not select.</param>
 /// <param name="AllowsByDefault">Whether traffic that matches no intention is known to be allowed.</param>
 internal sealed record TrafficRule(MeshAccess Saved, MeshAccess Before, bool AllowsByDefault)
 {
     public static bool AppliesTo(EntryWrite write) => MeshAccess.Kinds.Contains(write.Saved.Kind);
 
-    /// <summary>Returns an example of the traffic that a write would open, for a message. Null if the write is safe now.</summary>
+    /// <summary>
+    /// Returns an example of the traffic that a write would open, for a message. Null if the write is safe now.
+    /// </summary>
     /// <param name="now">The state after the writes that have succeeded.</param>
     public string? OpenedBy(EntryWrite write, MeshAccess now)
     {
@@ -17,15 +21,21 @@ internal sealed record TrafficRule(MeshAccess Saved, MeshAccess Before, bool All
         }
 
         MeshName written = MeshAccess.DestinationOf(write.Saved.Entry);
-        IEnumerable<MeshName> destinations = written.Name == MeshName.Any ? Saved.Destinations.Union(Before.Destinations) : [written];
+        IEnumerable<MeshName> destinations =
+            written.Name == MeshName.Any ? Saved.Destinations.Union(Before.Destinations) : [written];
         MeshAccess after = now.After(write);
 
         // One intention with an exact source affects no other source, and a destination can have thousands.
-        MeshName? only = MeshAccess.Empty.After(write).SourcesOf(written).Distinct().ToArray() is [{ Name: not MeshName.Any } source] ? source : null;
+        MeshName? only = MeshAccess.Empty.After(write).SourcesOf(written).Distinct().ToArray()
+            is [{ Name: not MeshName.Any } source]
+            ? source
+            : null;
         return destinations.SelectMany(destination => Opened(after, destination, only)).Min(StringComparer.Ordinal);
     }
 
-    /// <summary>Returns the writes that stay unsafe even if Consul accepts all others, each with the traffic that it would open.</summary>
+    /// <summary>
+    /// Returns the writes that stay unsafe even if Consul accepts all others, each with the traffic that it would open.
+    /// </summary>
     public Dictionary<EntryWrite, string> NeverSafe(IEnumerable<EntryWrite> writes)
     {
         MeshAccess now = Before;
@@ -52,8 +62,9 @@ internal sealed record TrafficRule(MeshAccess Saved, MeshAccess Before, bool All
             State = KeyState.Withheld,
             Problem = (
                 $"the write could allow {traffic} that is denied both in the snapshot and now",
-                "Also restore the intentions and the config entries that restrict this traffic in the snapshot. "
-                    + "If an intention or a config entry for that destination was added after the snapshot, check whether you can delete it."
+                "Also restore the intentions and the config entries that restrict this traffic in the "
+                    + "snapshot. If an intention or a config entry for that destination was added after the "
+                    + "snapshot, check whether you can delete it."
             ),
         };
 
@@ -64,7 +75,9 @@ internal sealed record TrafficRule(MeshAccess Saved, MeshAccess Before, bool All
             yield return $"traffic without mutual TLS to '{destination}'";
         }
 
-        IEnumerable<MeshName> sources = onlySource is null ? Saved.SourcesOf(destination).Union(Before.SourcesOf(destination)) : [onlySource];
+        IEnumerable<MeshName> sources = onlySource is null
+            ? Saved.SourcesOf(destination).Union(Before.SourcesOf(destination))
+            : [onlySource];
         foreach (MeshName source in sources)
         {
             IntentionEffect effect = In(after);
@@ -73,7 +86,8 @@ internal sealed record TrafficRule(MeshAccess Saved, MeshAccess Before, bool All
                 yield return $"traffic '{IntentionJson.NameOf(source.Origin.Peer, $"{source}", $"{destination}")}'";
             }
 
-            IntentionEffect In(MeshAccess access) => access.Decide(source, destination) ?? (AllowsByDefault ? IntentionEffect.Allow : IntentionEffect.Deny);
+            IntentionEffect In(MeshAccess access) =>
+                access.Decide(source, destination) ?? (AllowsByDefault ? IntentionEffect.Allow : IntentionEffect.Deny);
         }
     }
 }

@@ -8,7 +8,8 @@ namespace ConsulPets.Sandbox.Api.Access;
 /// <summary>The account that sent a request.</summary>
 internal sealed record User(string Name, bool IsAdministrator = false)
 {
-    public static User ServiceAccount(string namespaceName, string name) => new($"system:serviceaccount:{namespaceName}:{name}");
+    public static User ServiceAccount(string namespaceName, string name) =>
+        new($"system:serviceaccount:{namespaceName}:{name}");
 }
 
 /// <summary>Finds the account of a bearer token.</summary>
@@ -19,26 +20,37 @@ internal sealed class Authenticator(string administratorToken, ServiceAccountTok
 
     public User? Identify(string authorization)
     {
-        string token = authorization.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? authorization[Scheme.Length..].Trim() : string.Empty;
+        string token = authorization.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase)
+            ? authorization[Scheme.Length..].Trim()
+            : string.Empty;
         return token.Length == 0 ? null
             : Tokens.AreEqual(token, administratorToken) ? Administrator
             : tokens.Find(token);
     }
 }
 
-/// <summary>Issues tokens to Pods and accepts those in Secrets. They are random, not signed: only this API server reads them.</summary>
+/// <summary>
+/// Issues tokens to Pods and accepts those in Secrets. They are random, not signed: only this API server reads them.
+/// </summary>
 internal sealed class ServiceAccountTokens(ObjectRegistry registry)
 {
     private readonly ConcurrentDictionary<string, string> issued = new();
 
-    public string Issue(StoredObject account) => issued.GetOrAdd(account.Uid, static _ => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32)));
+    public string Issue(StoredObject account) =>
+        issued.GetOrAdd(account.Uid, static _ => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32)));
 
     public User? Find(string token)
     {
         StoredObject? account = registry
             .List(ResourceKinds.ServiceAccounts)
-            .FirstOrDefault(account => issued.TryGetValue(account.Uid, out string? known) && Tokens.AreEqual(token, known));
-        account ??= registry.List(ResourceKinds.Secrets).Where(secret => HoldsToken(secret, token)).Select(AccountOf).FirstOrDefault();
+            .FirstOrDefault(account =>
+                issued.TryGetValue(account.Uid, out string? known) && Tokens.AreEqual(token, known)
+            );
+        account ??= registry
+            .List(ResourceKinds.Secrets)
+            .Where(secret => HoldsToken(secret, token))
+            .Select(AccountOf)
+            .FirstOrDefault();
         return account is null ? null : User.ServiceAccount(account.Namespace, account.Name);
     }
 

@@ -5,7 +5,10 @@ using System.Text.Json.Nodes;
 
 namespace ConsulPets.Sandbox.Api.Access;
 
-/// <summary>Issues short-lived client certificates, and accepts them until they expire. They need no CA: only this API server reads them.</summary>
+/// <summary>
+/// Issues short-lived client certificates, and accepts them until they expire. They need no CA: only this API server
+/// reads them.
+/// </summary>
 internal sealed class ClientCertificates
 {
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(1);
@@ -16,7 +19,11 @@ internal sealed class ClientCertificates
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         DateTimeOffset now = DateTimeOffset.UtcNow;
-        using X509Certificate2 certificate = new CertificateRequest("CN=sandbox-client", key, HashAlgorithmName.SHA256).CreateSelfSigned(now, now + Lifetime);
+        using X509Certificate2 certificate = new CertificateRequest(
+            "CN=sandbox-client",
+            key,
+            HashAlgorithmName.SHA256
+        ).CreateSelfSigned(now, now + Lifetime);
         issued[certificate.GetCertHashString(HashAlgorithmName.SHA256)] = new User(user);
         return new JsonObject
         {
@@ -32,5 +39,7 @@ internal sealed class ClientCertificates
     }
 
     public User? Identify(X509Certificate2? certificate) =>
-        certificate?.NotAfter.ToUniversalTime() > DateTime.UtcNow ? issued.GetValueOrDefault(certificate.GetCertHashString(HashAlgorithmName.SHA256)) : null;
+        certificate?.NotAfter.ToUniversalTime() > DateTime.UtcNow
+            ? issued.GetValueOrDefault(certificate.GetCertHashString(HashAlgorithmName.SHA256))
+            : null;
 }

@@ -31,10 +31,15 @@ internal sealed class RoleBasedAccess(ObjectRegistry registry)
     {
         if (!request.IsResource)
         {
-            return new ApiException(403, "Forbidden", $"forbidden: User \"{user.Name}\" cannot {request.Verb} path \"{request.Path}\"");
+            return new ApiException(
+                403,
+                "Forbidden",
+                $"forbidden: User \"{user.Name}\" cannot {request.Verb} path \"{request.Path}\""
+            );
         }
 
-        string place = request.Namespace.Length == 0 ? "at the cluster scope" : $"in the namespace \"{request.Namespace}\"";
+        string place =
+            request.Namespace.Length == 0 ? "at the cluster scope" : $"in the namespace \"{request.Namespace}\"";
         string qualified = request.Group.Length == 0 ? request.Resource : $"{request.Resource}.{request.Group}";
         string subject = request.Name.Length == 0 ? qualified : $"{qualified} \"{request.Name}\"";
         string what = $"{request.Verb} resource \"{ResourceOf(request)}\" in API group \"{request.Group}\"";
@@ -51,21 +56,29 @@ internal sealed class RoleBasedAccess(ObjectRegistry registry)
         );
     }
 
-    private static string ResourceOf(RequestInfo request) => request.Subresource.Length == 0 ? request.Resource : $"{request.Resource}/{request.Subresource}";
+    private static string ResourceOf(RequestInfo request) =>
+        request.Subresource.Length == 0 ? request.Resource : $"{request.Resource}/{request.Subresource}";
 
     private static bool Allows(JsonObject rule, RequestInfo request) =>
         Has(rule, "verbs", request.Verb)
         && Has(rule, "apiGroups", request.Group)
         && Has(rule, "resources", ResourceOf(request))
-        && (rule.At("resourceNames") is not JsonArray { Count: > 0 } || rule.Texts("resourceNames").Contains(request.Name));
+        && (
+            rule.At("resourceNames") is not JsonArray { Count: > 0 }
+            || rule.Texts("resourceNames").Contains(request.Name)
+        );
 
-    private static bool Has(JsonObject rule, string list, string value) => rule.Texts(list).Any(item => item == "*" || item == value);
+    private static bool Has(JsonObject rule, string list, string value) =>
+        rule.Texts(list).Any(item => item == "*" || item == value);
 
     private static bool Means(JsonObject subject, User user, string namespaceName) =>
         subject.Text("kind") switch
         {
             "User" => subject.Text("name") == user.Name,
-            "ServiceAccount" => User.ServiceAccount(subject.Text("namespace") ?? namespaceName, subject.Text("name") ?? string.Empty) == user,
+            "ServiceAccount" => User.ServiceAccount(
+                subject.Text("namespace") ?? namespaceName,
+                subject.Text("name") ?? string.Empty
+            ) == user,
             _ => false,
         };
 

@@ -11,7 +11,13 @@ internal sealed class DiscoveryPaths(ObjectRegistry registry)
     private static readonly string[] Verbs = ["create", "delete", "get", "list", "patch", "update", "watch"];
 
     // The kinds that "kubectl get all" shows.
-    private static readonly ResourceKind[] Usual = [ResourceKinds.Pods, ResourceKinds.Services, ResourceKinds.StatefulSets, ResourceKinds.DaemonSets];
+    private static readonly ResourceKind[] Usual =
+    [
+        ResourceKinds.Pods,
+        ResourceKinds.Services,
+        ResourceKinds.StatefulSets,
+        ResourceKinds.DaemonSets,
+    ];
 
     // kubectl looks these up before it uses them.
     private static readonly (ResourceKind Parent, string Name, string Group, string Kind)[] Subresources =
@@ -20,7 +26,8 @@ internal sealed class DiscoveryPaths(ObjectRegistry registry)
         (ResourceKinds.StatefulSets, "scale", "autoscaling", "Scale"),
     ];
 
-    private IEnumerable<ResourceKind> Kinds => ResourceKinds.All.Concat(registry.List(ResourceKinds.Definitions).Select(ResourceKinds.Defined));
+    private IEnumerable<ResourceKind> Kinds =>
+        ResourceKinds.All.Concat(registry.List(ResourceKinds.Definitions).Select(ResourceKinds.Defined));
 
     public Task AnswerAsync(HttpContext context, RequestInfo request)
     {
@@ -35,7 +42,12 @@ internal sealed class DiscoveryPaths(ObjectRegistry registry)
             ["healthz" or "livez" or "readyz"] => Answers.SendTextAsync(context, "ok"),
 
             // kubectl apply fails without this document, and accepts an empty one: without a schema, it checks nothing.
-            ["openapi", "v2"] => Answers.SendAsync(context, 200, default, "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"),
+            ["openapi", "v2"] => Answers.SendAsync(
+                context,
+                200,
+                default,
+                "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
+            ),
             _ => Answers.SendAsync(context, 200, Document(parts) ?? throw ApiException.UnknownResource()),
         };
     }
@@ -105,7 +117,10 @@ internal sealed class DiscoveryPaths(ObjectRegistry registry)
             ["kind"] = "APIResourceList",
             ["apiVersion"] = "v1",
             ["groupVersion"] = kinds[0].ApiVersion(version),
-            ["resources"] = new JsonArray([.. kinds.Select(Resource), .. Subresources.Where(item => kinds.Contains(item.Parent)).Select(Subresource)]),
+            ["resources"] = new JsonArray([
+                .. kinds.Select(Resource),
+                .. Subresources.Where(item => kinds.Contains(item.Parent)).Select(Subresource),
+            ]),
         };
     }
 

@@ -13,16 +13,19 @@ internal sealed record ApiCall(HttpContext Http, RequestInfo Request, ResourceKi
     public IQueryCollection Query => Http.Request.Query;
 
     /// <summary>Whether the client, like "kubectl get", asks for a table.</summary>
-    public bool WantsTable { get; } = Http.Request.Headers.Accept.ToString().Split(',')[0].Contains("as=Table", StringComparison.Ordinal);
+    public bool WantsTable { get; } =
+        Http.Request.Headers.Accept.ToString().Split(',')[0].Contains("as=Table", StringComparison.Ordinal);
 
     public bool IsDryRun => Query["dryRun"] == "All";
 
     public string ApiVersion => Kind.ApiVersion(Request.Version);
 
-    public WriteRequest Write => new(Manager, Request.Version, Request.Subresource.Length == 0 ? null : Request.Subresource, IsDryRun);
+    public WriteRequest Write =>
+        new(Manager, Request.Version, Request.Subresource.Length == 0 ? null : Request.Subresource, IsDryRun);
 
     private string Manager =>
-        Query.Text("fieldManager") ?? (Http.Request.Headers.UserAgent.ToString().Split('/')[0] is { Length: > 0 } agent ? agent : "unknown");
+        Query.Text("fieldManager")
+        ?? (Http.Request.Headers.UserAgent.ToString().Split('/')[0] is { Length: > 0 } agent ? agent : "unknown");
 
     /// <summary>Returns the object in the requested version and form.</summary>
     public ReadOnlyMemory<byte> Show(StoredObject item)

@@ -11,7 +11,8 @@ internal sealed class Evictions(ObjectRegistry registry)
     public async Task CreateAsync(ApiCall call)
     {
         JsonObject? eviction = await call.Http.Request.ReadObjectAsync();
-        StoredObject pod = registry.Find(call.Kind, call.Request.Namespace, call.Request.Name) ?? throw ApiException.NotFound(call.Kind, call.Request.Name);
+        StoredObject pod = registry.Find(call.Kind, call.Request.Namespace, call.Request.Name)
+            ?? throw ApiException.NotFound(call.Kind, call.Request.Name);
         DeleteRequest request = ObjectWriter.Deletion(call, eviction.Part("deleteOptions"));
         if (pod.Json.Text("status", "phase") == "Running" && !pod.IsBeingDeleted)
         {
@@ -23,7 +24,11 @@ internal sealed class Evictions(ObjectRegistry registry)
             ];
             if (budgets.Length > 1)
             {
-                throw new ApiException(500, "InternalError", "This pod has more than one PodDisruptionBudget, which eviction does not support.");
+                throw new ApiException(
+                    500,
+                    "InternalError",
+                    "This pod has more than one PodDisruptionBudget, which eviction does not support."
+                );
             }
 
             Array.ForEach(budgets, budget => Spend(budget, pod, request.DryRun));
@@ -54,7 +59,8 @@ internal sealed class Evictions(ObjectRegistry registry)
         }
 
         // The budget's controller has not yet seen the latest version of it.
-        bool isStale = (budget.Number("status", "observedGeneration") ?? 0) < (budget.Number("metadata", "generation") ?? 0);
+        bool isStale =
+            (budget.Number("status", "observedGeneration") ?? 0) < (budget.Number("metadata", "generation") ?? 0);
         if (isStale || allowed <= 0)
         {
             string why = isStale
@@ -64,7 +70,10 @@ internal sealed class Evictions(ObjectRegistry registry)
                 429,
                 "TooManyRequests",
                 "Cannot evict pod as it would violate the pod's disruption budget.",
-                new JsonObject { ["causes"] = new JsonArray(new JsonObject { ["reason"] = "DisruptionBudget", ["message"] = why }) }
+                new JsonObject
+                {
+                    ["causes"] = new JsonArray(new JsonObject { ["reason"] = "DisruptionBudget", ["message"] = why }),
+                }
             );
         }
 

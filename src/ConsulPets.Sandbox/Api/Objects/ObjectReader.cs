@@ -9,22 +9,32 @@ using ConsulPets.Sandbox.Store;
 
 namespace ConsulPets.Sandbox.Api.Objects;
 
-/// <summary>Answers get, list, and watch. Each page of a list shows the latest objects, and a table has no pages.</summary>
+/// <summary>
+/// Answers get, list, and watch. Each page of a list shows the latest objects, and a table has no pages.
+/// </summary>
 internal sealed class ObjectReader(ObjectRegistry registry)
 {
     private static readonly TimeSpan LongestWatch = TimeSpan.FromMinutes(30);
 
     public Task GetAsync(ApiCall call) =>
-        call.AnswerAsync(registry.Find(call.Kind, call.Request.Namespace, call.Request.Name) ?? throw ApiException.NotFound(call.Kind, call.Request.Name));
+        call.AnswerAsync(
+            registry.Find(call.Kind, call.Request.Namespace, call.Request.Name)
+                ?? throw ApiException.NotFound(call.Kind, call.Request.Name)
+        );
 
     public async Task ListAsync(ApiCall call)
     {
         var selection = new Selection(call);
-        (IReadOnlyList<StoredObject> all, long revision) = registry.Store.List(call.Kind.Group, call.Kind.Plural, call.Request.Namespace);
+        (IReadOnlyList<StoredObject> all, long revision) = registry.Store.List(
+            call.Kind.Group,
+            call.Kind.Plural,
+            call.Request.Namespace
+        );
         string? after = call.Query.Text("continue");
         StoredObject[] items =
         [
-            .. all.SkipWhile(item => after is not null && string.CompareOrdinal(Position(item), after) <= 0).Where(item => selection.Matches(item.Json)),
+            .. all.SkipWhile(item => after is not null && string.CompareOrdinal(Position(item), after) <= 0)
+                .Where(item => selection.Matches(item.Json)),
         ];
         if (call.WantsTable)
         {
@@ -76,7 +86,9 @@ internal sealed class ObjectReader(ObjectRegistry registry)
         var selection = new Selection(call);
         long after = call.Query.Number("resourceVersion") ?? 0;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(call.Http.RequestAborted);
-        ended.CancelAfter(call.Query.Number("timeoutSeconds") is { } seconds ? TimeSpan.FromSeconds(seconds) : LongestWatch);
+        ended.CancelAfter(
+            call.Query.Number("timeoutSeconds") is { } seconds ? TimeSpan.FromSeconds(seconds) : LongestWatch
+        );
         call.Http.Response.ContentType = "application/json";
         await call.Http.Response.StartAsync(ended.Token);
         try
@@ -85,7 +97,11 @@ internal sealed class ObjectReader(ObjectRegistry registry)
         }
         catch (RevisionExpiredException exception)
         {
-            Write(call, "ERROR", JsonSerializer.SerializeToUtf8Bytes(new ApiException(410, "Expired", exception.Message).ToStatus()));
+            Write(
+                call,
+                "ERROR",
+                JsonSerializer.SerializeToUtf8Bytes(new ApiException(410, "Expired", exception.Message).ToStatus())
+            );
         }
         catch (OperationCanceledException) when (!call.Http.RequestAborted.IsCancellationRequested)
         {

@@ -9,7 +9,10 @@ namespace ConsulPets.Sandbox.Api.Objects;
 internal sealed class ObjectWriter(ObjectRegistry registry)
 {
     public async Task CreateAsync(ApiCall call) =>
-        await call.AnswerAsync(registry.Create(call.Kind, call.Request.Namespace, await ReadAsync(call), call.Write), 201);
+        await call.AnswerAsync(
+            registry.Create(call.Kind, call.Request.Namespace, await ReadAsync(call), call.Write),
+            201
+        );
 
     public async Task UpdateAsync(ApiCall call)
     {
@@ -19,7 +22,8 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
 
     public async Task PatchAsync(ApiCall call)
     {
-        JsonNode patch = await call.Http.Request.ReadJsonAsync() ?? throw ApiException.BadRequest("the body must be a patch");
+        JsonNode patch = await call.Http.Request.ReadJsonAsync()
+            ?? throw ApiException.BadRequest("the body must be a patch");
         string type = (call.Http.Request.ContentType ?? string.Empty).Split(';')[0];
         switch (type, patch)
         {
@@ -48,7 +52,13 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
             return live;
         }
 
-        StoredObject item = registry.Update(call.Kind, call.Request.Namespace, call.Request.Name, live => wanted is null ? null : Scaled(live), call.Write);
+        StoredObject item = registry.Update(
+            call.Kind,
+            call.Request.Namespace,
+            call.Request.Name,
+            live => wanted is null ? null : Scaled(live),
+            call.Write
+        );
         await Answers.SendAsync(
             call.Http,
             200,
@@ -66,7 +76,12 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
     public async Task DeleteAsync(ApiCall call)
     {
         JsonObject? options = await call.Http.Request.ReadObjectAsync();
-        (StoredObject item, _) = registry.Delete(call.Kind, call.Request.Namespace, call.Request.Name, Deletion(call, options));
+        (StoredObject item, _) = registry.Delete(
+            call.Kind,
+            call.Request.Namespace,
+            call.Request.Name,
+            Deletion(call, options)
+        );
         await call.AnswerAsync(item);
     }
 
@@ -82,7 +97,8 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
 
     private static async Task<JsonObject> ReadAsync(ApiCall call)
     {
-        JsonObject json = await call.Http.Request.ReadObjectAsync() ?? throw ApiException.BadRequest("the body must be an object");
+        JsonObject json = await call.Http.Request.ReadObjectAsync()
+            ?? throw ApiException.BadRequest("the body must be an object");
         RequireSame("kind", json.Text("kind"), call.Kind.Kind);
         RequireSame("apiVersion", json.Text("apiVersion"), call.ApiVersion);
         RequirePlace(call, json);
@@ -115,11 +131,13 @@ internal sealed class ObjectWriter(ObjectRegistry registry)
 
     private (StoredObject Written, bool IsNew) Apply(ApiCall call, JsonObject wanted)
     {
-        string manager = call.Query.Text("fieldManager") ?? throw ApiException.BadRequest("fieldManager is required for apply patch");
+        string manager = call.Query.Text("fieldManager")
+            ?? throw ApiException.BadRequest("fieldManager is required for apply patch");
         RequirePlace(call, wanted);
         WriteRequest request = call.Write with { OwnsFieldRecord = true };
         var write = new FieldWrite(manager, call.ApiVersion, request.Subresource, registry.Clock.GetUtcNow());
-        JsonObject Merge(JsonObject? live) => ServerSideApply.Apply(live, (JsonObject)wanted.DeepClone(), write, call.Query.Flag("force"));
+        JsonObject Merge(JsonObject? live) =>
+            ServerSideApply.Apply(live, (JsonObject)wanted.DeepClone(), write, call.Query.Flag("force"));
 
         while (true)
         {

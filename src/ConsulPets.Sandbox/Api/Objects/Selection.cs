@@ -23,7 +23,12 @@ internal sealed class Selection
             throw ApiException.BadRequest(exception.Message);
         }
 
-        fields = [.. (call.Query.Text("fieldSelector") ?? string.Empty).Split(',', StringSplitOptions.RemoveEmptyEntries).Select(Field)];
+        fields =
+        [
+            .. (call.Query.Text("fieldSelector") ?? string.Empty)
+                .Split(',', StringSplitOptions.RemoveEmptyEntries)
+                .Select(Field),
+        ];
     }
 
     public bool Matches(JsonObject json) =>

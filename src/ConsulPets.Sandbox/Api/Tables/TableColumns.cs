@@ -9,17 +9,26 @@ namespace ConsulPets.Sandbox.Api.Tables;
 internal static class TableColumns
 {
     private static readonly TableColumn Age = new("Age", static json => AgeOf(json, "metadata", "creationTimestamp"));
-    private static readonly TableColumn Role = new("Role", static json => $"{json.Text("roleRef", "kind")}/{json.Text("roleRef", "name")}");
+    private static readonly TableColumn Role = new("Role", static json =>
+        $"{json.Text("roleRef", "kind")}/{json.Text("roleRef", "name")}"
+    );
 
     private static readonly Dictionary<ResourceKind, TableColumn[]> Known = new()
     {
         [ResourceKinds.Namespaces] = [Text("Status", "status", "phase"), Age],
-        [ResourceKinds.Nodes] = [new("Status", NodeStatus), Age, Text("Version", "status", "nodeInfo", "kubeletVersion")],
+        [ResourceKinds.Nodes] =
+        [
+            new("Status", NodeStatus),
+            Age,
+            Text("Version", "status", "nodeInfo", "kubeletVersion"),
+        ],
         [ResourceKinds.Pods] =
         [
             new("Ready", static pod => $"{Containers(pod).Count(IsReady)}/{pod.Items("spec", "containers").Count()}"),
             new("Status", PodStatus),
-            new("Restarts", static pod => Containers(pod).Sum(static container => container.Number("restartCount") ?? 0)),
+            new("Restarts", static pod =>
+                Containers(pod).Sum(static container => container.Number("restartCount") ?? 0)
+            ),
             Age,
             Text("IP", "status", "podIP") with
             {
@@ -30,7 +39,13 @@ internal static class TableColumns
                 IsWide = true,
             },
         ],
-        [ResourceKinds.Services] = [Text("Type", "spec", "type"), Text("Cluster-IP", "spec", "clusterIP"), new("Port(s)", Ports), Age],
+        [ResourceKinds.Services] =
+        [
+            Text("Type", "spec", "type"),
+            Text("Cluster-IP", "spec", "clusterIP"),
+            new("Port(s)", Ports),
+            Age,
+        ],
         [ResourceKinds.Endpoints] = [new("Endpoints", Addresses), Age],
         [ResourceKinds.ConfigMaps] = [Count("Data", "data"), Age],
         [ResourceKinds.Secrets] = [Text("Type", "type"), Count("Data", "data"), Age],
@@ -51,18 +66,29 @@ internal static class TableColumns
             Text("StorageClass", "spec", "storageClassName"),
             Age,
         ],
-        [ResourceKinds.StorageClasses] = [Text("Provisioner", "provisioner"), Text("ReclaimPolicy", "reclaimPolicy"), Age],
+        [ResourceKinds.StorageClasses] =
+        [
+            Text("Provisioner", "provisioner"),
+            Text("ReclaimPolicy", "reclaimPolicy"),
+            Age,
+        ],
         [ResourceKinds.Events] =
         [
-            new("Last Seen", static json => AgeOf(json, json.Text("lastTimestamp") is null ? "eventTime" : "lastTimestamp")),
+            new("Last Seen", static json =>
+                AgeOf(json, json.Text("lastTimestamp") is null ? "eventTime" : "lastTimestamp")
+            ),
             Text("Type", "type"),
             Text("Reason", "reason"),
-            new("Object", static json => $"{json.Text("involvedObject", "kind")?.ToLowerInvariant()}/{json.Text("involvedObject", "name")}"),
+            new("Object", static json =>
+                $"{json.Text("involvedObject", "kind")?.ToLowerInvariant()}/{json.Text("involvedObject", "name")}"
+            ),
             Text("Message", "message"),
         ],
         [ResourceKinds.StatefulSets] =
         [
-            new("Ready", static set => $"{set.Number("status", "readyReplicas") ?? 0}/{set.Number("spec", "replicas") ?? 0}"),
+            new("Ready", static set =>
+                $"{set.Number("status", "readyReplicas") ?? 0}/{set.Number("spec", "replicas") ?? 0}"
+            ),
             Age,
             Image(),
         ],
@@ -91,7 +117,8 @@ internal static class TableColumns
 
     public static TableColumn[] Of(ResourceKind kind) => Known.GetValueOrDefault(kind, [Age]);
 
-    private static TableColumn Text(string name, params string[] path) => new(name, json => json.Text(path) is { Length: > 0 } text ? text : "<none>");
+    private static TableColumn Text(string name, params string[] path) =>
+        new(name, json => json.Text(path) is { Length: > 0 } text ? text : "<none>");
 
     private static TableColumn Number(string name, params string[] path) => new(name, json => json.Number(path) ?? 0);
 
@@ -100,7 +127,12 @@ internal static class TableColumns
     private static TableColumn Image() =>
         new(
             "Images",
-            static json => string.Join(',', json.Items("spec", "template", "spec", "containers").Select(static container => container.Text("image"))),
+            static json =>
+                string.Join(
+                    ',',
+                    json.Items("spec", "template", "spec", "containers")
+                        .Select(static container => container.Text("image"))
+                ),
             IsWide: true
         );
 
@@ -130,13 +162,18 @@ internal static class TableColumns
             return "Terminating";
         }
 
-        string? initial = pod.Items("status", "initContainerStatuses").Select(StateOf).FirstOrDefault(static state => state is not (null or "Completed"));
+        string? initial = pod.Items("status", "initContainerStatuses")
+            .Select(StateOf)
+            .FirstOrDefault(static state => state is not (null or "Completed"));
         return initial is not null
             ? $"Init:{initial}"
-            : Containers(pod).Select(StateOf).FirstOrDefault(static state => state is not null) ?? pod.Text("status", "reason") ?? pod.Text("status", "phase");
+            : Containers(pod).Select(StateOf).FirstOrDefault(static state => state is not null)
+                ?? pod.Text("status", "reason")
+                ?? pod.Text("status", "phase");
     }
 
-    private static string? StateOf(JsonObject container) => container.Text("state", "waiting", "reason") ?? container.Text("state", "terminated", "reason");
+    private static string? StateOf(JsonObject container) =>
+        container.Text("state", "waiting", "reason") ?? container.Text("state", "terminated", "reason");
 
     private static JsonNode? NodeStatus(JsonObject node)
     {
@@ -145,8 +182,19 @@ internal static class TableColumns
     }
 
     private static JsonNode? Ports(JsonObject service) =>
-        string.Join(',', service.Items("spec", "ports").Select(static port => $"{port.Number("port")}/{port.Text("protocol") ?? "TCP"}"));
+        string.Join(
+            ',',
+            service
+                .Items("spec", "ports")
+                .Select(static port => $"{port.Number("port")}/{port.Text("protocol") ?? "TCP"}")
+        );
 
     private static JsonNode? Addresses(JsonObject endpoints) =>
-        string.Join(',', endpoints.Items("subsets").SelectMany(static subset => subset.Items("addresses")).Select(static address => address.Text("ip")));
+        string.Join(
+            ',',
+            endpoints
+                .Items("subsets")
+                .SelectMany(static subset => subset.Items("addresses"))
+                .Select(static address => address.Text("ip"))
+        );
 }

@@ -35,9 +35,15 @@ internal static class Answers
             }
         );
 
-    public static Task SendTextAsync(HttpContext context, string text) => SendAsync(context, 200, Encoding.UTF8.GetBytes(text), "text/plain; charset=utf-8");
+    public static Task SendTextAsync(HttpContext context, string text) =>
+        SendAsync(context, 200, Encoding.UTF8.GetBytes(text), "text/plain; charset=utf-8");
 
-    public static async Task SendAsync(HttpContext context, int code, ReadOnlyMemory<byte> body, string contentType = "application/json")
+    public static async Task SendAsync(
+        HttpContext context,
+        int code,
+        ReadOnlyMemory<byte> body,
+        string contentType = "application/json"
+    )
     {
         context.Response.StatusCode = code;
         context.Response.ContentType = contentType;

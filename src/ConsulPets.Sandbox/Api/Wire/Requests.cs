@@ -10,11 +10,14 @@ internal static class Requests
 {
     private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false, MaxDepth = 256 };
 
-    public static string? Text(this IQueryCollection query, string name) => query[name].ToString() is { Length: > 0 } text ? text : null;
+    public static string? Text(this IQueryCollection query, string name) =>
+        query[name].ToString() is { Length: > 0 } text ? text : null;
 
     /// <summary>Returns whether a parameter is set, also without a value, and not false.</summary>
     public static bool Flag(this IQueryCollection query, string name) =>
-        query.ContainsKey(name) && !query[name].ToString().Equals("false", StringComparison.OrdinalIgnoreCase) && query[name] != "0";
+        query.ContainsKey(name)
+        && !query[name].ToString().Equals("false", StringComparison.OrdinalIgnoreCase)
+        && query[name] != "0";
 
     public static long? Number(this IQueryCollection query, string name) =>
         query.Text(name) is not { } text ? null
@@ -38,7 +41,8 @@ internal static class Requests
             throw new ApiException(
                 415,
                 "UnsupportedMediaType",
-                "the body must be JSON. Append to kubectl create: --dry-run=client -o yaml | kubectl apply --server-side -f -"
+                "the body must be JSON. Append to kubectl create: --dry-run=client -o yaml | "
+                    + "kubectl apply --server-side -f -"
             );
         }
 
@@ -46,7 +50,9 @@ internal static class Requests
         await request.Body.CopyToAsync(body, request.HttpContext.RequestAborted);
         try
         {
-            return body.Length == 0 ? null : JsonNode.Parse(body.GetBuffer().AsSpan(0, (int)body.Length), documentOptions: Strict);
+            return body.Length == 0
+                ? null
+                : JsonNode.Parse(body.GetBuffer().AsSpan(0, (int)body.Length), documentOptions: Strict);
         }
         catch (JsonException exception)
         {

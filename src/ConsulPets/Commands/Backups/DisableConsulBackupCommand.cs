@@ -32,14 +32,29 @@ public sealed class DisableConsulBackupCommand : OnePetSetCmdlet
             return;
         }
 
-        string? uploaded = cronJob is { } found && DestinationPod.Read(found) is { } remote ? $" The uploaded backups remain in {remote.Path}." : null;
-        string data = PurgeVolumes ? $"This deletes all backups in the cluster. It cannot be undone.{uploaded}" : "The stored backups remain.";
+        string? uploaded =
+            cronJob is { } found && DestinationPod.Read(found) is { } remote
+                ? $" The uploaded backups remain in {remote.Path}."
+                : null;
+        string data = PurgeVolumes
+            ? $"This deletes all backups in the cluster. It cannot be undone.{uploaded}"
+            : "The stored backups remain.";
         string question = $"Disable backups of pet set '{petSet.Name}' {LocationOf(cluster, namespaceName)}? {data}";
-        string[] reverted = await CheckControllerAsync(cluster, cronJob, PurgeVolumes ? GitOpsRules.Removal : GitOpsRules.Backups, Force);
+        string[] reverted = await CheckControllerAsync(
+            cluster,
+            cronJob,
+            PurgeVolumes ? GitOpsRules.Removal : GitOpsRules.Backups,
+            Force
+        );
         if (await ConfirmAsync(TableText.Plan(target, steps), question, [], reverted))
         {
-            await this.RecordAsync(cluster, namespaceName, petSet.Name, () => stopper.RunAsync(PurgeVolumes, StopToken));
-            await NotifyAsync($"Disabled backups of {target}{(PurgeVolumes ? ", and deleted those in the cluster" : string.Empty)}.{uploaded}");
+            await this.RecordAsync(cluster, namespaceName, petSet.Name, () =>
+                stopper.RunAsync(PurgeVolumes, StopToken)
+            );
+            await NotifyAsync(
+                "Disabled backups of "
+                    + $"{target}{(PurgeVolumes ? ", and deleted those in the cluster" : string.Empty)}.{uploaded}"
+            );
         }
     }
 }

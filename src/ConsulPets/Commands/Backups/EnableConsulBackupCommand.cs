@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Management.Automation;
 using ConsulPets.Backups;
 using ConsulPets.Completion;
@@ -72,7 +73,10 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
         string target = workload.FullName;
         var scheduler = new BackupScheduler(Show(cluster, $"Scheduling backups of {target}"), workload);
         var given = new GivenDestination(Destination, DestinationSecret, ServiceAccount, UploadImage, KeepRemote);
-        BackupPlan plan = await scheduler.PlanAsync(new BackupSettings(Schedule, Keep, StorageSize, StorageClass) { Destination = given }, StopToken);
+        BackupPlan plan = await scheduler.PlanAsync(
+            new BackupSettings(Schedule, Keep, StorageSize, StorageClass) { Destination = given },
+            StopToken
+        );
         string question = $"Schedule backups of {Describe(cluster, workload)}?";
         BackupDestination? destination = plan.Schedule.Destination;
         string encryption = destination?.IsEncrypted switch
@@ -87,7 +91,12 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
             notes = ["This change ends the encryption of the uploads.", .. notes];
         }
 
-        notes = [.. notes, .. plan.Fit.Notes(), .. plan.Fit.Rejection is { } rejection ? [BackupFit.Problem(rejection)] : (string[])[]];
+        notes =
+        [
+            .. notes,
+            .. plan.Fit.Notes(),
+            .. plan.Fit.Rejection is { } rejection ? [BackupFit.Problem(rejection)] : (string[])[],
+        ];
         if (Destination is [.., ' '])
         {
             Remark("The destination ends with a space, which becomes a part of the name of its folder.");
@@ -100,7 +109,8 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
         }
 
         string loss =
-            $"The backups of {target} are no longer encrypted if they go to {destination?.Path}. Everyone who can read them gets all keys and ACL tokens.";
+            $"The backups of {target} are no longer encrypted if they go to {destination?.Path}. "
+            + "Everyone who can read them gets all keys and ACL tokens.";
         if (plan.EndsEncryption && !await ConfirmAlwaysAsync($"{loss} Upload them without encryption?"))
         {
             return;
@@ -109,11 +119,16 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
         ConsulBackup? backup = null;
         var runner = new BackupRunner(Show(cluster, $"Saving a backup of {target}"), workload);
         string list = workload.Scope.Locate($"Get-ConsulBackup {workload.Name}");
-        DescribeStop = () => runner.IsStarted ? $"Saving a backup of {target}: Kubernetes continues the backup. To see the result, run: {list}" : null;
+        DescribeStop = () =>
+            runner.IsStarted
+                ? $"Saving a backup of {target}: Kubernetes continues the backup. To see the result, run: {list}"
+                : null;
         await this.RecordAsync(cluster, workload, EnableAsync);
         if (backup is not null)
         {
-            string upload = destination is null ? "It stays in the cluster." : $"It is uploaded {destination.Describe()}.";
+            string upload = destination is null
+                ? "It stays in the cluster."
+                : $"It is uploaded {destination.Describe()}.";
             await NotifyAsync($"Saved the backup {backup.Name}, and tested it. {upload}");
             await WriteAsync(backup);
         }
@@ -133,7 +148,11 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
         {
             string? uploads = destination is null ? null : $" Each backup is uploaded {destination.Describe()}.";
             await NotifyAsync(
-                FormattableString.Invariant($"Enabled backups of {target} at '{plan.Schedule.Cron}'. The newest {plan.Schedule.Keep} are kept.{uploads}")
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"Enabled backups of {target} at '{plan.Schedule.Cron}'. "
+                        + $"The newest {plan.Schedule.Keep} are kept.{uploads}"
+                )
             );
         }
 
@@ -145,16 +164,23 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
         if (withoutManifest is not null)
         {
             await NotifyAsync(
-                $"The uploaded backups do not include the current manifest of {target}, so keep a copy of the set's settings yourself. {withoutManifest}"
+                $"The uploaded backups do not include the current manifest of {target}, "
+                    + $"so keep a copy of the set's settings yourself. {withoutManifest}"
             );
         }
 
         if (plan.ChecksDestination)
         {
             await NotifyAsync(
-                $"To rebuild {target} elsewhere, keep these outside the cluster: the name {destination!.Path}, and all entries of the Secret "
+                $"To rebuild {target} elsewhere, keep these outside the cluster: "
+                    + $"the name {destination!.Path}, "
+                    + "and all entries of the Secret "
                     + $"'{destination.Secret}'.{(destination.IsEncrypted == true ? " Without that Secret's password, nobody can read the backups." : null)} "
-                    + (destination.ServiceAccount is null ? null : "The new cluster also needs a service account with the cloud identity. ")
+                    + (
+                        destination.ServiceAccount is null
+                            ? null
+                            : "The new cluster also needs a service account with the cloud identity. "
+                    )
                     + "The steps are in docs/runbooks/cluster-gone.md in the module folder."
             );
         }

@@ -6,7 +6,9 @@ using ConsulPets.Hosting;
 
 namespace ConsulPets.Commands;
 
-/// <summary>Lists the backups that are stored in the cluster or at a destination, also of pet sets that no longer exist.</summary>
+/// <summary>
+/// Lists the backups that are stored in the cluster or at a destination, also of pet sets that no longer exist.
+/// </summary>
 [Cmdlet(VerbsCommon.Get, "ConsulBackup", DefaultParameterSetName = InCluster)]
 [OutputType(typeof(ConsulBackup))]
 public sealed class GetConsulBackupCommand : PetSetCmdlet
@@ -49,14 +51,24 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
         ClusterConnection cluster = await OpenAsync();
         PetSetReference? reference = OrSession(PetSet);
         string namespaceName = NamespaceOf(cluster, reference);
-        string? set = reference is null || WildcardPattern.ContainsWildcardCharacters(reference.Name) ? null : reference.Name;
-        IReadOnlyList<ObservedBackups> all = await new BackupReader(cluster.Api).ReadAsync(namespaceName, set, StopToken);
+        string? set =
+            reference is null || WildcardPattern.ContainsWildcardCharacters(reference.Name) ? null : reference.Name;
+        IReadOnlyList<ObservedBackups> all = await new BackupReader(cluster.Api).ReadAsync(
+            namespaceName,
+            set,
+            StopToken
+        );
         var names = new NamePatterns(reference is null ? null : [reference.Name]);
         if (Destination is not null)
         {
             BackupDestination? scheduled = all.Select(static backups => backups.Schedule.Destination)
                 .FirstOrDefault(one => one?.Path == Destination.TrimEnd('/'));
-            await ListAsync(cluster, namespaceName, BackupDestination.Of(new(Destination, DestinationSecret, ServiceAccount, UploadImage), scheduled)!, names);
+            await ListAsync(
+                cluster,
+                namespaceName,
+                BackupDestination.Of(new(Destination, DestinationSecret, ServiceAccount, UploadImage), scheduled)!,
+                names
+            );
             return;
         }
 
@@ -70,7 +82,9 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
             if (FromVolume)
             {
                 var volume = new BackupVolume(Show(cluster, "Reading the volume"), namespaceName, backups.PetSet);
-                await ReportErrorsAsync(async () => await WriteAllAsync(await volume.ListAsync(backups.Schedule.Destination, StopToken)));
+                await ReportErrorsAsync(async () =>
+                    await WriteAllAsync(await volume.ListAsync(backups.Schedule.Destination, StopToken))
+                );
                 continue;
             }
 
@@ -80,20 +94,25 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
             }
             else if (backups is { Report: null, LastRun: null, HasActivePod: true })
             {
-                await WarnAsync($"The first backup of '{backups.PetSet}' has not finished yet. To look for older ones, use -FromVolume.");
+                await WarnAsync(
+                    $"The first backup of '{backups.PetSet}' has not finished yet. "
+                        + "To look for older ones, use -FromVolume."
+                );
             }
             else if (backups is { Report: null, LastRun: null })
             {
                 string run = Location.Locate($"Enable-ConsulBackup {backups.PetSet} -RunNow");
                 await WarnAsync(
-                    $"No backup of '{backups.PetSet}' has reported a result. To look for older ones, use -FromVolume. To start one now, run: {run}"
+                    $"No backup of '{backups.PetSet}' has reported a result. "
+                        + $"To look for older ones, use -FromVolume. To start one now, run: {run}"
                 );
             }
             else if (backups.LacksResult(DateTimeOffset.UtcNow))
             {
                 string read = Location.Locate($"Get-ConsulBackup {backups.PetSet} -FromVolume");
                 await WarnAsync(
-                    $"The last backup of '{backups.PetSet}' has not reported its result, so newer ones might exist. To read the volume, run: {read}"
+                    $"The last backup of '{backups.PetSet}' has not reported its result, "
+                        + $"so newer ones might exist. To read the volume, run: {read}"
                 );
             }
 
@@ -101,7 +120,12 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
         }
     }
 
-    private async Task ListAsync(ClusterConnection cluster, string namespaceName, BackupDestination destination, NamePatterns names)
+    private async Task ListAsync(
+        ClusterConnection cluster,
+        string namespaceName,
+        BackupDestination destination,
+        NamePatterns names
+    )
     {
         var remote = new RemoteBackups(Show(cluster, $"Reading {destination.Path}"), namespaceName, destination);
         ConsulBackup[] backups = [.. (await remote.ListAsync(StopToken)).Where(backup => names.Match(backup.PetSet))];
@@ -122,10 +146,12 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
         {
             await WarnAsync(
                 $"The backups of '{set.Key}' belong to {set.Count()} series, "
-                    + "so the newest backup might be from servers that started without data, or from another cluster. "
-                    + "Choose a backup by its property Series. "
-                    + $"The last backup of each series is: {string.Join(", ", set.Select(static one => $"{one.Name} in {one.Series}"))}. "
-                    + $"To delete a series that you no longer need, delete its folder: rclone purge {destination.Path}/<series>"
+                    + "so the newest backup might be from servers that started without data, "
+                    + "or from another cluster. Choose a backup by its property Series. "
+                    + "The last backup of each series is: "
+                    + $"{string.Join(", ", set.Select(static one => $"{one.Name} in {one.Series}"))}. "
+                    + "To delete a series that you no longer need, delete its folder: "
+                    + $"rclone purge {destination.Path}/<series>"
             );
         }
 

@@ -23,7 +23,9 @@ public sealed class ImportConsulPetSetCommand : OnePetSetCmdlet
         }
         else
         {
-            string note = plan.ManagingTool is null ? "No Pod restarts." : $"No Pod restarts. The pet set remains managed by {plan.ManagingTool.Name}.";
+            string note = plan.ManagingTool is null
+                ? "No Pod restarts."
+                : $"No Pod restarts. The pet set remains managed by {plan.ManagingTool.Name}.";
             string question = $"Import {Describe(cluster, set)}? {note}";
             if (
                 !await TryChangeAsync(cluster, set, $"{TableText.Plan(target, plan.Steps)}\n  {note}", question, () =>

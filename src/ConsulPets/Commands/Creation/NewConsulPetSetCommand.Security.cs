@@ -60,13 +60,26 @@ public sealed partial class NewConsulPetSetCommand
     {
         if (CACertificate is not null && CASecret is not null)
         {
-            throw ErrorRecords.InvalidArgument("-CACertificate and -CASecret cannot be used together.", "Omit one of them.", Name);
+            throw ErrorRecords.InvalidArgument(
+                "-CACertificate and -CASecret cannot be used together.",
+                "Omit one of them.",
+                Name
+            );
         }
 
         PemFile.ValidateCA(CACertificate, CAKey, Name);
-        if (CACertificate is not null && manifests.Count == 0 && Switch(Tls, nameof(Tls)) != true && Switch(Secure, nameof(Secure)) != true)
+        if (
+            CACertificate is not null
+            && manifests.Count == 0
+            && Switch(Tls, nameof(Tls)) != true
+            && Switch(Secure, nameof(Secure)) != true
+        )
         {
-            throw ErrorRecords.InvalidArgument("-CACertificate and -CAKey require TLS.", "Specify -Tls or -Secure.", Name);
+            throw ErrorRecords.InvalidArgument(
+                "-CACertificate and -CAKey require TLS.",
+                "Specify -Tls or -Secure.",
+                Name
+            );
         }
     }
 }

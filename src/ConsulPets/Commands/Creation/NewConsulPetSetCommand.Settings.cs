@@ -34,7 +34,8 @@ public sealed partial class NewConsulPetSetCommand
     [PetSetRow]
     public PetSetReference? Row { get; set; }
 
-    private protected override bool WarnsAbout(string column) => !Columns.Contains(column, StringComparer.OrdinalIgnoreCase);
+    private protected override bool WarnsAbout(string column) =>
+        !Columns.Contains(column, StringComparer.OrdinalIgnoreCase);
 
     // A parameter that was not specified never differs from a set that exists.
     private async Task<GivenSettings> GivenAsync()
@@ -44,11 +45,13 @@ public sealed partial class NewConsulPetSetCommand
         {
             Kind =
                 IsBound(nameof(Kind)) ? Kind
-                : Cell(nameof(Kind), "^(Stateful|Daemon)Set$", "StatefulSet or DaemonSet") is { } kind ? Enum.Parse<PetSetKind>(kind, ignoreCase: true)
+                : Cell(nameof(Kind), "^(Stateful|Daemon)Set$", "StatefulSet or DaemonSet") is { } kind
+                    ? Enum.Parse<PetSetKind>(kind, ignoreCase: true)
                 : null,
             Replicas =
                 IsBound(nameof(Replicas)) ? Replicas
-                : Cell(nameof(Replicas), "^[1-9][0-9]?$", "a number from 1 to 99") is { } size ? int.Parse(size, CultureInfo.InvariantCulture)
+                : Cell(nameof(Replicas), "^[1-9][0-9]?$", "a number from 1 to 99") is { } size
+                    ? int.Parse(size, CultureInfo.InvariantCulture)
                 : null,
             Datacenter = IsBound(nameof(Datacenter))
                 ? Datacenter
@@ -56,29 +59,39 @@ public sealed partial class NewConsulPetSetCommand
             StorageSize = IsBound(nameof(StorageSize)) ? StorageSize : Cell(nameof(StorageSize)),
             StorageClass = StorageClass ?? Cell(nameof(StorageClass)),
             Ephemeral = Switch(Ephemeral, nameof(Ephemeral)),
-            GossipEncryption = Switch(GossipEncryption, nameof(GossipEncryption), isSecure || GossipKeySecret is not null),
+            GossipEncryption = Switch(
+                GossipEncryption,
+                nameof(GossipEncryption),
+                isSecure || GossipKeySecret is not null
+            ),
             Tls = Switch(Tls, nameof(Tls), isSecure || CASecret is not null),
             Acl = Switch(Acl, nameof(Acl), isSecure || PrimaryTokenSecret is not null),
             Template = PodSettingParameters.ForNewSet(Argument) with
             {
-                ServerConfigJson = await ServerConfigParameter.ReadAsync(this, ServerConfig ?? Cell(nameof(ServerConfig))),
+                ServerConfigJson = await ServerConfigParameter.ReadAsync(
+                    this,
+                    ServerConfig ?? Cell(nameof(ServerConfig))
+                ),
             },
             EarlierTemplate = PodSettingParameters.ForNewSet(name => NumberLiteral.AsNumbers(Argument(name))),
         };
 
-        object? Argument(string name) => MyInvocation.BoundParameters.GetValueOrDefault(name) ?? (WarnsAbout(name) ? null : Cell(name));
+        object? Argument(string name) =>
+            MyInvocation.BoundParameters.GetValueOrDefault(name) ?? (WarnsAbout(name) ? null : Cell(name));
     }
 
     private bool? Switch(SwitchParameter value, string name, bool isImplied = false) =>
         value || isImplied ? true
         : IsBound(name) ? false
-        : Cell(name, "^(true|false|yes|no|1|0)$", "true or false") is { } cell ? cell.ToLowerInvariant() is "true" or "yes" or "1"
+        : Cell(name, "^(true|false|yes|no|1|0)$", "true or false") is { } cell
+            ? cell.ToLowerInvariant() is "true" or "yes" or "1"
         : null;
 
     private string? Cell(string column) => Row?.Columns?.GetValueOrDefault(column);
 
     private string? Cell(string column, string pattern, string expected) =>
-        Cell(column) is { } cell && !Regex.IsMatch(cell, pattern, RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)
+        Cell(column) is { } cell
+        && !Regex.IsMatch(cell, pattern, RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)
             ? throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
                 $"The column '{column}' of '{Name}' has the invalid value '{cell}'.",

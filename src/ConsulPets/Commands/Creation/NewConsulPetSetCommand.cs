@@ -12,8 +12,16 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Commands;
 
-/// <summary>Creates a pet set: a Consul cluster on Kubernetes. If the command is interrupted, run it again to continue.</summary>
-[Cmdlet(VerbsCommon.New, "ConsulPetSet", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.Medium, DefaultParameterSetName = ValuesSet)]
+/// <summary>
+/// Creates a pet set: a Consul cluster on Kubernetes. If the command is interrupted, run it again to continue.
+/// </summary>
+[Cmdlet(
+    VerbsCommon.New,
+    "ConsulPetSet",
+    SupportsShouldProcess = true,
+    ConfirmImpact = ConfirmImpact.Medium,
+    DefaultParameterSetName = ValuesSet
+)]
 [OutputType(typeof(ConsulPetSet))]
 public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
 {
@@ -22,8 +30,14 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
     private const string ObjectSet = "ManifestObject";
     private readonly List<object> manifests = [];
 
-    // If -Name were mandatory, PowerShell would prefer this parameter, and take only the name from a manifest or a row in the pipeline.
-    [Parameter(Position = 0, ValueFromPipeline = true, ValueFromPipelineByPropertyName = true, ParameterSetName = ValuesSet)]
+    // If -Name were mandatory, PowerShell would prefer this parameter, and take only the name from a manifest or a row
+    // in the pipeline.
+    [Parameter(
+        Position = 0,
+        ValueFromPipeline = true,
+        ValueFromPipelineByPropertyName = true,
+        ParameterSetName = ValuesSet
+    )]
     [Parameter(Position = 0, ParameterSetName = ManifestSet)]
     [Parameter(Position = 0, ParameterSetName = ObjectSet)]
     [Parameter(Position = 0, ParameterSetName = RowSet)]
@@ -148,12 +162,15 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
 
     private async Task CreateAsync()
     {
-        Name = IsBound(nameof(Name)) ? Name : Row?.Name ?? throw ErrorRecords.InvalidArgument("No name is specified.", "Specify -Name or -Manifest.", "Name");
+        Name = IsBound(nameof(Name))
+            ? Name
+            : Row?.Name
+                ?? throw ErrorRecords.InvalidArgument("No name is specified.", "Specify -Name or -Manifest.", "Name");
         if (MyInvocation.ExpectingInput && Row is null && WasSpecified(nameof(Name)))
         {
             await WarnAsync(
-                "The object from the pipeline has no property Name, so only its Namespace, Context, and KubeConfig are used. "
-                    + "To use its other values, add the property Name."
+                "The object from the pipeline has no property Name, so only its Namespace, Context, "
+                    + "and KubeConfig are used. To use its other values, add the property Name."
             );
         }
 
@@ -163,9 +180,13 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         string namespaceName = NamespaceOf(cluster, Namespace is null ? Row : null);
         given = NewServerConfiguration.WithoutParameters(given) with
         {
-            License = LicenseSecret is null ? null : await ServerLicense.FindAsync(cluster.Api, namespaceName, LicenseSecret, StopToken),
+            License = LicenseSecret is null
+                ? null
+                : await ServerLicense.FindAsync(cluster.Api, namespaceName, LicenseSecret, StopToken),
         };
-        PetSetSpecification specification = given.Over(new PetSetSpecification { Name = Name, Namespace = namespaceName });
+        PetSetSpecification specification = given.Over(
+            new PetSetSpecification { Name = Name, Namespace = namespaceName }
+        );
         if (ServerStart.RunsScripts(specification.ServerConfigJson))
         {
             specification = specification with { HasGuard = false };
@@ -183,13 +204,20 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             Remark(remark);
         }
 
-        await CreateAsync(cluster, specification, (creator, choices) => creator.PlanAsync(specification, given, choices, StopToken));
+        await CreateAsync(cluster, specification, (creator, choices) =>
+            creator.PlanAsync(specification, given, choices, StopToken)
+        );
     }
 
     private async Task CreateFromManifestAsync()
     {
         ClusterConnection cluster = await OpenAsync();
-        ConsulPetManifest[] converted = [.. (await ManifestParameter.ConvertAsync(this, manifests, nameof(Manifest))).Select(static item => item.Manifest)];
+        ConsulPetManifest[] converted =
+        [
+            .. (await ManifestParameter.ConvertAsync(this, manifests, nameof(Manifest))).Select(static item =>
+                item.Manifest
+            ),
+        ];
         var supplied = PreparedManifest.Prepare(
             [.. converted.Select(static manifest => ManifestParameter.Json(manifest, nameof(Manifest)))],
             new ManifestOverrides(
@@ -203,16 +231,26 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             cluster.Api.Connection.Namespace
         );
         Validate(supplied.Specification.Name, supplied.Specification.Replicas);
-        foreach (ConsulPetManifestChange change in converted.SelectMany(static manifest => manifest.Changes).Concat(supplied.Changes))
+        foreach (
+            ConsulPetManifestChange change in converted
+                .SelectMany(static manifest => manifest.Changes)
+                .Concat(supplied.Changes)
+        )
         {
             // A note about the image of the manifest does not apply to -Image.
-            if (change.Action != ManifestAction.Noted || !IsBound(nameof(Image)) || !change.Path.EndsWith(".image", StringComparison.Ordinal))
+            if (
+                change.Action != ManifestAction.Noted
+                || !IsBound(nameof(Image))
+                || !change.Path.EndsWith(".image", StringComparison.Ordinal)
+            )
             {
                 await ManifestParameter.ReportAsync(this, change);
             }
         }
 
-        await CreateAsync(cluster, supplied.Specification, (creator, choices) => creator.PlanAsync(supplied, choices, StopToken));
+        await CreateAsync(cluster, supplied.Specification, (creator, choices) =>
+            creator.PlanAsync(supplied, choices, StopToken)
+        );
     }
 
     private async Task CreateAsync(
@@ -226,7 +264,12 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         SuppliedCA? ca = CACertificate is null ? null : await PemFile.ReadCAAsync(this, CACertificate, CAKey!);
         var choices = new CreationChoices(AdoptVolumes, PurgeVolumes, Force, ca)
         {
-            Shared = await SharedSecrets.ReadAsync(cluster.Api, specification.Namespace, (GossipKeySecret, CASecret, PrimaryTokenSecret), StopToken),
+            Shared = await SharedSecrets.ReadAsync(
+                cluster.Api,
+                specification.Namespace,
+                (GossipKeySecret, CASecret, PrimaryTokenSecret),
+                StopToken
+            ),
             IsPreview = await OnPipelineThreadAsync(IsWhatIf),
         };
         CreationPlan plan = await planAsync(creator, choices);
@@ -241,25 +284,38 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         string description = TableText.Plan(
             plan.Running is null
                 ? $"{target}, {Phrases.Count(specification.Replicas, "server")}, {specification.Image}"
-                : $"{target} exists, but {(plan.Correction is null ? "some of its objects are missing" : "has no Pods")}",
+                : $"{target} exists, "
+                    + $"but {(plan.Correction is null ? "some of its objects are missing" : "has no Pods")}",
             plan.Steps
         );
         string question = $"Create pet set '{specification.Name}' {LocationOf(cluster, specification.Namespace)}?";
         string data = PurgeVolumes && plan.LeftoverClaims.Count > 0 ? DescribeLoss(plan) : string.Empty;
-        if (!await ConfirmAsync(description, $"{question}{data}", plan.Notes.Append(plan.Rejection).OfType<string>(), plan.Risks))
+        if (
+            !await ConfirmAsync(
+                description,
+                $"{question}{data}",
+                plan.Notes.Append(plan.Rejection).OfType<string>(),
+                plan.Risks
+            )
+        )
         {
             return;
         }
 
         // PowerShell does not ask before it creates a pet set by default, but it must ask before it deletes data.
         bool isConfirmed = data.Length == 0 || Force || IsBound("Confirm");
-        if (!isConfirmed && !await PromptAsync(() => ShouldContinue(PlainText.Of(question + data), MyInvocation.MyCommand.Name)))
+        if (
+            !isConfirmed
+            && !await PromptAsync(() => ShouldContinue(PlainText.Of(question + data), MyInvocation.MyCommand.Name))
+        )
         {
             return;
         }
 
         ObservedWorkload? created = null;
-        await this.RecordAsync(cluster, specification.Namespace, specification.Name, async () => created = await creator.CreateAsync(plan, choices, StopToken));
+        await this.RecordAsync(cluster, specification.Namespace, specification.Name, async () =>
+            created = await creator.CreateAsync(plan, choices, StopToken)
+        );
         if (plan.Running is null && manifests.Count == 0)
         {
             await NotifyAsync(string.Join('\n', AccessNotes.Of(specification, created!)));
@@ -268,7 +324,9 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         await (plan.Rejection is null ? Task.CompletedTask : NotifyAsync(plan.Rejection));
         if (AdoptVolumes && !Wait && plan.LeftoverClaims.Count > 0)
         {
-            await NotifyAsync("If the earlier set had client agents, run this command again with -Wait to reconnect them.");
+            await NotifyAsync(
+                "If the earlier set had client agents, run this command again with -Wait to reconnect them."
+            );
         }
 
         await ReturnAsync(cluster, created!);
@@ -279,7 +337,9 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
         bool isSuspended = set is { Kind: PetSetKind.StatefulSet, Replicas: 0 };
         if (isSuspended)
         {
-            await WarnAsync($"'{set.FullName}' is suspended. To start its servers, run: {new Suggestion.Resume().Text(set)}");
+            await WarnAsync(
+                $"'{set.FullName}' is suspended. To start its servers, run: {new Suggestion.Resume().Text(set)}"
+            );
         }
 
         PetSetObservation observation =
@@ -297,7 +357,8 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
     }
 
     private static string DescribeLoss(CreationPlan plan) =>
-        $" This deletes all data of an earlier pet set in {string.Join(", ", plan.LeftoverClaims)}. It cannot be undone.";
+        $" This deletes all data of an earlier pet set in {string.Join(", ", plan.LeftoverClaims)}. "
+        + "It cannot be undone.";
 
     private void Validate(string name, int replicas)
     {
@@ -310,7 +371,11 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
 
         if (AdoptVolumes && PurgeVolumes)
         {
-            throw ErrorRecords.InvalidArgument("-AdoptVolumes and -PurgeVolumes cannot be used together.", "Omit one of them.", Name);
+            throw ErrorRecords.InvalidArgument(
+                "-AdoptVolumes and -PurgeVolumes cannot be used together.",
+                "Omit one of them.",
+                Name
+            );
         }
     }
 }

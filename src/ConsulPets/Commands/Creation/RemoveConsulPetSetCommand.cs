@@ -78,19 +78,35 @@ public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
         ClusterConnection cluster = await OpenAsync();
         string namespaceName = NamespaceOf(cluster, petSet);
         string target = $"{namespaceName}/{petSet.Name}";
-        var remover = new PetSetRemover(cluster with { OnWaiting = remaining => ShowProgress($"Removing {target}", $"waiting for {remaining}") });
+        var remover = new PetSetRemover(
+            cluster with
+            {
+                OnWaiting = remaining => ShowProgress($"Removing {target}", $"waiting for {remaining}"),
+            }
+        );
         RemovalPlan plan = await remover.PlanAsync(namespaceName, petSet.Name, KeepPets, PurgeVolumes, StopToken);
-        string[] reverted = plan.Workload is { } set ? await CheckControllerAsync(cluster, set, [GitOpsRules.Removal], Force) : [];
+        string[] reverted = plan.Workload is { } set
+            ? await CheckControllerAsync(cluster, set, [GitOpsRules.Removal], Force)
+            : [];
         string data = plan.Consequence is { } consequence ? $"{consequence} {DescribeData(plan)}" : DescribeData(plan);
         string servers = KeepPets ? "Its Pods continue to run." : "This stops its servers.";
         string question = $"Delete pet set '{petSet.Name}' {LocationOf(cluster, namespaceName)}? {servers} {data}";
         string backups = PurgeVolumes ? await DescribeBackupsAsync(cluster, namespaceName, petSet.Name) : string.Empty;
-        if (!await ConfirmAsync($"{TableText.Plan(target, plan.Steps)}\n  {data}{backups}", question, [.. plan.Copies, .. plan.Notes], reverted))
+        if (
+            !await ConfirmAsync(
+                $"{TableText.Plan(target, plan.Steps)}\n  {data}{backups}",
+                question,
+                [.. plan.Copies, .. plan.Notes],
+                reverted
+            )
+        )
         {
             return;
         }
 
-        await this.RecordAsync(cluster, namespaceName, petSet.Name, () => remover.RemoveAsync(plan, Wait, TimeSpan.FromSeconds(TimeoutSeconds), StopToken));
+        await this.RecordAsync(cluster, namespaceName, petSet.Name, () =>
+            remover.RemoveAsync(plan, Wait, TimeSpan.FromSeconds(TimeoutSeconds), StopToken)
+        );
         string removed = (PurgeVolumes.IsPresent, plan.Copies) switch
         {
             (true, []) => $"{target} and its data",
@@ -115,7 +131,10 @@ public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
 
         string[] kept = [.. plan.Claims.Except(plan.LostClaims)];
         string remains = kept.Length == 0 ? string.Empty : $"The data in {string.Join(", ", kept)} remains.";
-        string lost = plan.LostClaims.Count == 0 ? string.Empty : $"Already marked for deletion: {string.Join(", ", plan.LostClaims)}.";
+        string lost =
+            plan.LostClaims.Count == 0
+                ? string.Empty
+                : $"Already marked for deletion: {string.Join(", ", plan.LostClaims)}.";
         return $"{remains} {lost}".Trim();
     }
 }

@@ -54,12 +54,20 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
     {
         if (Follow && Previous)
         {
-            throw ErrorRecords.InvalidArgument("-Follow and -Previous cannot be used together.", "Omit one of them.", MyInvocation.MyCommand.Name);
+            throw ErrorRecords.InvalidArgument(
+                "-Follow and -Previous cannot be used together.",
+                "Omit one of them.",
+                MyInvocation.MyCommand.Name
+            );
         }
 
         if (Since < TimeSpan.FromSeconds(1))
         {
-            throw ErrorRecords.InvalidArgument("-Since is less than one second.", "Specify a longer time, such as 10m.", MyInvocation.MyCommand.Name);
+            throw ErrorRecords.InvalidArgument(
+                "-Since is less than one second.",
+                "Specify a longer time, such as 10m.",
+                MyInvocation.MyCommand.Name
+            );
         }
 
         if (InputObject is not null)
@@ -80,7 +88,9 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
         if (namesBySet.TryAdd(set.Uid, []))
         {
             var query = new LogQuery(Container, Level, Since, Tail, Previous);
-            logs.Add(new PetSetLog(cluster, set, query, name => namesBySet[set.Uid].Any(patterns => patterns.Match(name))));
+            logs.Add(
+                new PetSetLog(cluster, set, query, name => namesBySet[set.Uid].Any(patterns => patterns.Match(name)))
+            );
         }
 
         namesBySet[set.Uid].Add(names);
@@ -106,20 +116,31 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
         }
         else if (Level < ConsulLogLevel.Info && entries.Count > 0 && entries.All(entry => entry.Severity > Level))
         {
-            await WarnAsync($"The stored logs have no lines of the level {Level}. To get new lines of this level without a restart, use -Follow.");
+            await WarnAsync(
+                $"The stored logs have no lines of the level {Level}. "
+                    + "To get new lines of this level without a restart, use -Follow."
+            );
         }
     }
 
     // A name that no pet set has can be that of a server.
-    private async Task<(ObservedWorkload Set, string? Server)> FindAsync(ClusterConnection cluster, PetSetReference? reference)
+    private async Task<(ObservedWorkload Set, string? Server)> FindAsync(
+        ClusterConnection cluster,
+        PetSetReference? reference
+    )
     {
         try
         {
             return (await FindOnePetSetAsync(cluster, reference), null);
         }
-        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.PetSetNotFound && reference is not null && Pet is null)
+        catch (ConsulPetsException exception)
+            when (exception.ErrorId == ErrorId.PetSetNotFound && reference is not null && Pet is null)
         {
-            IReadOnlyList<ObservedWorkload> sets = await cluster.Observer.FindWorkloadsAsync(NamespaceOf(cluster, reference), null, StopToken);
+            IReadOnlyList<ObservedWorkload> sets = await cluster.Observer.FindWorkloadsAsync(
+                NamespaceOf(cluster, reference),
+                null,
+                StopToken
+            );
             if (sets.FirstOrDefault(set => PetName.CanBelongTo(reference.Name, set)) is { } owner)
             {
                 return (owner, reference.Name);
@@ -133,11 +154,18 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
     private async Task<bool> CheckNamesAsync(ClusterConnection cluster, ObservedWorkload set, NamePatterns names)
     {
         string[] pods = [.. (await cluster.Observer.PodsAsync(set, StopToken)).Select(static pod => pod.Name)];
-        string[] unknown = [.. names.Missing(pods).Where(name => Kubernetes.PetName.Ordinal(name, set.Name) is not { } ordinal || !set.Wants(ordinal))];
+        string[] unknown =
+        [
+            .. names
+                .Missing(pods)
+                .Where(name => Kubernetes.PetName.Ordinal(name, set.Name) is not { } ordinal || !set.Wants(ordinal)),
+        ];
         foreach (string name in unknown)
         {
             Advice action = Advice.Run("To list its servers", $"Get-ConsulPet -PetSet {set.Name}");
-            await WriteErrorAsync(new ConsulPetsException(ErrorId.PetNotFound, $"'{set.Name}' has no server '{name}'.", action, name));
+            await WriteErrorAsync(
+                new ConsulPetsException(ErrorId.PetNotFound, $"'{set.Name}' has no server '{name}'.", action, name)
+            );
         }
 
         return unknown.Length < Pet!.Length;

@@ -3,7 +3,9 @@ using ConsulPets.Diagnostics;
 
 namespace ConsulPets.Commands;
 
-/// <summary>Draws on the alternate screen of a terminal. It has its own loop, so keys and resizing work while a request hangs.</summary>
+/// <summary>
+/// Draws on the alternate screen of a terminal. It has its own loop, so keys and resizing work while a request hangs.
+/// </summary>
 internal sealed class LiveScreen(PSHost host, bool isPlain)
 {
     // The alternate screen, no cursor, and no wrapping, because some characters need two columns.
@@ -28,7 +30,9 @@ internal sealed class LiveScreen(PSHost host, bool isPlain)
 
     public void Show(ConsulPetSetState state) => (recent, Problem) = ([.. recent.TakeLast(4), state], null);
 
-    /// <summary>Draws until the task ends or the user presses Q. Then it prints the last state on the normal screen.</summary>
+    /// <summary>
+    /// Draws until the task ends or the user presses Q. Then it prints the last state on the normal screen.
+    /// </summary>
     public async Task RunAsync(Task until)
     {
         Console.Out.Write(Enter);
@@ -53,7 +57,12 @@ internal sealed class LiveScreen(PSHost host, bool isPlain)
         finally
         {
             Console.Out.Write(Leave);
-            host.UI.WriteLine(string.Join(Environment.NewLine, Lines([.. recent.TakeLast(1)], Console.WindowWidth - 1, Console.WindowHeight - 2)));
+            host.UI.WriteLine(
+                string.Join(
+                    Environment.NewLine,
+                    Lines([.. recent.TakeLast(1)], Console.WindowWidth - 1, Console.WindowHeight - 2)
+                )
+            );
         }
     }
 
@@ -78,7 +87,8 @@ internal sealed class LiveScreen(PSHost host, bool isPlain)
         }
 
         TimeSpan age = DateTime.UtcNow - last.Time.ToUniversalTime();
-        string? problem = Problem ?? (age > Outdated ? FormattableString.Invariant($"No response for {age.TotalSeconds:0} seconds.") : null);
+        string? problem = Problem
+            ?? (age > Outdated ? FormattableString.Invariant($"No response for {age.TotalSeconds:0} seconds.") : null);
         return new WatchFrame(states, problem).Lines(width, height).Select(Paint);
     }
 

@@ -22,7 +22,10 @@ public sealed class SaveConsulDiagnosticCommand : OnePetSetCmdlet
         string path = await ResolvePathAsync(Path);
         if (Directory.Exists(path))
         {
-            path = System.IO.Path.Combine(path, FormattableString.Invariant($"{set.Namespace}-{set.Name}-{DateTime.UtcNow:yyyyMMdd'T'HHmmss'Z'}.zip"));
+            path = System.IO.Path.Combine(
+                path,
+                FormattableString.Invariant($"{set.Namespace}-{set.Name}-{DateTime.UtcNow:yyyyMMdd'T'HHmmss'Z'}.zip")
+            );
         }
 
         string action = $"Save the state and the logs of {set.FullName} to '{path}'";
@@ -32,7 +35,10 @@ public sealed class SaveConsulDiagnosticCommand : OnePetSetCmdlet
             ConsulDiagnostic saved = await saver.SaveAsync(path, Force, TokenText());
             if (saved.Missing.Length > 0)
             {
-                await WarnAsync("The file is incomplete. The property Missing, and summary.txt in the file, list what could not be read.");
+                await WarnAsync(
+                    "The file is incomplete. The property Missing, and summary.txt in the file, "
+                        + "list what could not be read."
+                );
             }
 
             await WriteAsync(saved);

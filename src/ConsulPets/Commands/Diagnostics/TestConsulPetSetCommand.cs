@@ -57,7 +57,11 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
     private async Task CheckAsync(ClusterConnection cluster, ObservedWorkload set)
     {
         started++;
-        IReadOnlyList<ConsulPetSetCheck> checks = await new PetSetChecker(cluster) { ColdStart = ColdStart, Deep = Deep }.RunAsync(set, StopToken);
+        IReadOnlyList<ConsulPetSetCheck> checks = await new PetSetChecker(cluster)
+        {
+            ColdStart = ColdStart,
+            Deep = Deep,
+        }.RunAsync(set, StopToken);
         healthy += PetSetChecks.AllWell(checks) ? 1 : 0;
         if (!Quiet)
         {

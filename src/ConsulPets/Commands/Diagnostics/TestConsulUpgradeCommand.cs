@@ -29,7 +29,10 @@ public sealed class TestConsulUpgradeCommand : OnePetSetCmdlet
             {
                 PetSetObservation set = await cluster.Observer.ObserveAsync(workload, default, running);
                 UpgradeTrial trial = await new UpgradeTester(cluster, set, Image).TryAsync(running);
-                checks = [.. UpgradeChecks.Judge(trial).Select(check => PetSetChecks.Result(check.Name, check.Verdict, set))];
+                checks =
+                [
+                    .. UpgradeChecks.Judge(trial).Select(check => PetSetChecks.Result(check.Name, check.Verdict, set)),
+                ];
             },
             StopToken
         );

@@ -29,7 +29,8 @@ public sealed class WatchConsulPetSetCommand : OnePetSetCmdlet
     {
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: true);
         (previous, problem, missing) = (null, null, null);
-        bool isLive = !PassThru && MyInvocation.PipelinePosition == MyInvocation.PipelineLength && LiveScreen.IsAvailable(Host);
+        bool isLive =
+            !PassThru && MyInvocation.PipelinePosition == MyInvocation.PipelineLength && LiveScreen.IsAvailable(Host);
         LiveScreen? screen = isLive ? new LiveScreen(Host, await OnPipelineThreadAsync(IsPlain)) : null;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(StopToken);
         if (IsBound(nameof(For)) || IsBound(nameof(TimeoutSeconds)))
@@ -69,7 +70,10 @@ public sealed class WatchConsulPetSetCommand : OnePetSetCmdlet
 
     private bool IsPlain() =>
         Environment.GetEnvironmentVariable("NO_COLOR") is { Length: > 0 }
-        || (GetVariableValue("PSStyle") is { } style && PSObject.AsPSObject(style).Properties["OutputRendering"]?.Value.ToString() == "PlainText");
+        || (
+            GetVariableValue("PSStyle") is { } style
+            && PSObject.AsPSObject(style).Properties["OutputRendering"]?.Value.ToString() == "PlainText"
+        );
 
     private async Task<bool> ShowAsync(LiveScreen? screen, ConsulPetSetState state, PetSetObservation observation)
     {

@@ -28,16 +28,25 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
         SuppliedCA? ca = CACertificate is null ? null : await PemFile.ReadCAAsync(this, CACertificate, CAKey!);
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         string target = workload.FullName;
-        var rotator = new CARotator(Show(cluster, $"Rotating the CA of {target}"), workload, ca) { TrustOnly = TrustOnly };
+        var rotator = new CARotator(Show(cluster, $"Rotating the CA of {target}"), workload, ca)
+        {
+            TrustOnly = TrustOnly,
+        };
         (CAObservation observation, Decision<CAStep> first) = await rotator.PlanAsync(StopToken);
         first.Refusal?.Throw(target);
-        string[] notes = first.IsDone && observation.Rotation is null ? [] : [.. ClientAgents.Notes(observation, TrustOnly)];
+        string[] notes =
+            first.IsDone && observation.Rotation is null ? [] : [.. ClientAgents.Notes(observation, TrustOnly)];
         if (!first.IsDone)
         {
             string headline = observation.Rotation is null ? target : $"{target} (continuing the rotation)";
             string question = $"Rotate the CA of {Describe(cluster, workload)}? No server restarts.";
             if (
-                !await ConfirmAsync(TableText.Plan(headline, CAOutline.Of(observation, TrustOnly)), question, [.. notes, .. MeshClients.Notes(observation)], [])
+                !await ConfirmAsync(
+                    TableText.Plan(headline, CAOutline.Of(observation, TrustOnly)),
+                    question,
+                    [.. notes, .. MeshClients.Notes(observation)],
+                    []
+                )
             )
             {
                 return;
@@ -48,7 +57,9 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
 
         notes = [.. notes, .. MeshClients.Notes(rotator.WithMesh ?? observation)];
         await FinishAsync(Result(observation, isUnchanged: first.IsDone, notes), async () =>
-            await WriteAllAsync(await new CertificateReader(cluster.Api, workload).ReadAllAsync(cluster, WriteErrorAsync, StopToken))
+            await WriteAllAsync(
+                await new CertificateReader(cluster.Api, workload).ReadAllAsync(cluster, WriteErrorAsync, StopToken)
+            )
         );
     }
 
@@ -71,9 +82,16 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
         bool hasUnseenPods = workload.Credentials.IsCAOfChart && before.Mesh is not { Pods.Count: > 0 };
         string state = rotation is { IsPromoted: true }
             ? $"The new CA of {target} already issues certificates."
-            : $"All servers of {target} trust both CAs. Copy both certificates to the clients, from the entry '{trusted.Key}' of the {trusted.Kind} "
-                + $"'{trusted.Name}'."
-                + (hasUnseenPods ? " Restart the Deployments of the Helm release with 'kubectl rollout restart'." : string.Empty);
-        return string.Join(notes.Length == 0 ? ' ' : '\n', [state, .. notes, Advice.Run("To continue", $"Update-ConsulCA {workload.Name}").In(Location)]);
+            : $"All servers of {target} trust both CAs. Copy both certificates to the clients, "
+                + $"from the entry '{trusted.Key}' of the {trusted.Kind} '{trusted.Name}'."
+                + (
+                    hasUnseenPods
+                        ? " Restart the Deployments of the Helm release with 'kubectl rollout restart'."
+                        : string.Empty
+                );
+        return string.Join(
+            notes.Length == 0 ? ' ' : '\n',
+            [state, .. notes, Advice.Run("To continue", $"Update-ConsulCA {workload.Name}").In(Location)]
+        );
     }
 }

@@ -23,7 +23,9 @@ public sealed class UpdateConsulGossipKeyCommand() : ChangeCmdlet(timeoutSeconds
         bool isCorrection = first.Step == GossipKeyStep.Correct;
         string action = isCorrection ? "Store the gossip key in use" : "Rotate the gossip key";
         string question = $"{action} of {Describe(cluster, workload)}?";
-        IEnumerable<string> notes = isCorrection ? [] : [.. GossipKeyOutline.Notes(observation), .. ClientAgents.Notes(observation)];
+        IEnumerable<string> notes = isCorrection
+            ? []
+            : [.. GossipKeyOutline.Notes(observation), .. ClientAgents.Notes(observation)];
         if (!await ConfirmAsync(TableText.Plan(headline, GossipKeyOutline.Of(observation)), question, notes, []))
         {
             return;
@@ -34,7 +36,8 @@ public sealed class UpdateConsulGossipKeyCommand() : ChangeCmdlet(timeoutSeconds
             cluster,
             workload,
             isCorrection
-                ? $"The Secret of {target} had a different gossip key than the servers. It now has the servers' key, which was not rotated."
+                ? $"The Secret of {target} had a different gossip key than the servers. "
+                    + "It now has the servers' key, which was not rotated."
                 : string.Join('\n', [$"Rotated the gossip key of {target}.", .. ClientAgents.Notes(observation)])
         );
     }

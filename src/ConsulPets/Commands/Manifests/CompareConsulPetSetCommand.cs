@@ -5,7 +5,10 @@ using ConsulPets.Hosting;
 
 namespace ConsulPets.Commands;
 
-/// <summary>Compares a pet set with its manifest, or with what New-ConsulPetSet creates, and the settings of its servers with the cluster.</summary>
+/// <summary>
+/// Compares a pet set with its manifest, or with what New-ConsulPetSet creates, and the settings of its servers with
+/// the cluster.
+/// </summary>
 [Cmdlet(VerbsData.Compare, "ConsulPetSet")]
 [OutputType(typeof(ConsulPetSetDifference))]
 public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
@@ -16,7 +19,8 @@ public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
     [Parameter(Position = 1)]
     public object[]? Manifest { get; set; }
 
-    // No output means no difference, so a script must not continue after an error, unless it asks for that or looks for the error.
+    // No output means no difference, so a script must not continue after an error, unless it asks for that or looks for
+    // the error.
     private bool StopsScript =>
         stopsScript ??= MyInvocation.BoundParameters.GetValueOrDefault("ErrorAction") is { } action
             ? action is ActionPreference.Stop
@@ -30,7 +34,8 @@ public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
         {
             differences = await CompareAsync(warnings.Add);
         }
-        catch (Exception exception) when (exception is not PipelineStoppedException && !StopToken.IsCancellationRequested)
+        catch (Exception exception)
+            when (exception is not PipelineStoppedException && !StopToken.IsCancellationRequested)
         {
             if (!await OnPipelineThreadAsync(() => StopsScript))
             {
@@ -38,7 +43,10 @@ public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
             }
 
             ErrorRecord error = ErrorRecords.Of(exception, Location, ErrorTarget);
-            if (error.Exception is not ConsulPetsException { EndsCommand: false } || !(MyInvocation.ExpectingInput || IsBound("ErrorAction")))
+            if (
+                error.Exception is not ConsulPetsException { EndsCommand: false }
+                || !(MyInvocation.ExpectingInput || IsBound("ErrorAction"))
+            )
             {
                 Terminate(error);
             }
@@ -75,15 +83,31 @@ public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
 
         // PowerShell adds the command to the ID only if the error is not thrown.
         string id = $"{error.FullyQualifiedErrorId},{GetType().FullName}";
-        throw ErrorRecords.Thrown(new(error.Exception, id, error.CategoryInfo.Category, error.TargetObject) { ErrorDetails = error.ErrorDetails });
+        throw ErrorRecords.Thrown(
+            new(error.Exception, id, error.CategoryInfo.Category, error.TargetObject)
+            {
+                ErrorDetails = error.ErrorDetails,
+            }
+        );
     }
 
     private async Task<IReadOnlyList<ConsulPetSetDifference>> CompareAsync(Action<string> onWarning)
     {
         // A validation attribute would end only the statement, for example after 'helm template' has failed.
-        if (IsBound(nameof(Manifest)) && (Manifest is null || Manifest.Contains(null) || Manifest.All(static item => ManifestInput.Unwrap(item) is "")))
+        if (
+            IsBound(nameof(Manifest))
+            && (
+                Manifest is null
+                || Manifest.Contains(null)
+                || Manifest.All(static item => ManifestInput.Unwrap(item) is "")
+            )
+        )
         {
-            throw ErrorRecords.InvalidArgument("The value of -Manifest is empty.", "Specify a manifest, or omit the parameter.", MyInvocation.MyCommand.Name);
+            throw ErrorRecords.InvalidArgument(
+                "The value of -Manifest is empty.",
+                "Specify a manifest, or omit the parameter.",
+                MyInvocation.MyCommand.Name
+            );
         }
 
         ClusterConnection cluster = await OpenAsync();
@@ -96,12 +120,14 @@ public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
 
     private async Task<DesiredObject[]> ReadAsync(object[] manifest, Action<string> onWarning)
     {
-        IReadOnlyList<(ConsulPetManifest Manifest, JsonObject? Written)> converted = await ManifestParameter.ConvertAsync(
-            this,
-            manifest,
-            nameof(Manifest),
-            onWarning
-        );
-        return [.. converted.Select(static item => new DesiredObject(ManifestParameter.Json(item.Manifest, nameof(Manifest)), item.Written))];
+        IReadOnlyList<(ConsulPetManifest Manifest, JsonObject? Written)> converted =
+            await ManifestParameter.ConvertAsync(this, manifest, nameof(Manifest), onWarning);
+        return
+        [
+            .. converted.Select(static item => new DesiredObject(
+                ManifestParameter.Json(item.Manifest, nameof(Manifest)),
+                item.Written
+            )),
+        ];
     }
 }

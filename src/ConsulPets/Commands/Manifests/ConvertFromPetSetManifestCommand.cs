@@ -59,10 +59,14 @@ public sealed class ConvertFromPetSetManifestCommand : AsyncCmdlet
         {
             await ReportErrorsAsync(async () =>
             {
-                string?[] files = Directory.Exists(path) ? [.. await ManifestParameter.FindFilesAsync(this, path, isLiteral: true)] : [path];
+                string?[] files = Directory.Exists(path)
+                    ? [.. await ManifestParameter.FindFilesAsync(this, path, isLiteral: true)]
+                    : [path];
                 foreach (string? file in files)
                 {
-                    await WriteManifestAsync(ManifestConverter.Convert(text ?? await ManifestFile.ReadAsync(file!, StopToken), file));
+                    await WriteManifestAsync(
+                        ManifestConverter.Convert(text ?? await ManifestFile.ReadAsync(file!, StopToken), file)
+                    );
                 }
             });
         }

@@ -37,7 +37,8 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
         export = GitOps ? export.ForGitOps(set, objects, await cluster.Observer.PodsAsync(set, StopToken)) : export;
         foreach (string note in export.PlainSecrets)
         {
-            // A private export does no harm, so it must not stop a script. A line for the host would end up among the manifests on the standard output.
+            // A private export does no harm, so it must not stop a script. A line for the host would end up among the
+            // manifests on the standard output.
             Action<string> report =
                 GitOps ? Warn
                 : ParameterSetName == FileSet ? Notify
@@ -53,7 +54,10 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
         if (export.MissingSecrets.Count > 0)
         {
             string secrets = string.Join(", ", export.MissingSecrets);
-            await WarnAsync($"The export of '{set.Namespace}/{set.Name}' does not include the Secrets {secrets}. To export their values, use -IncludeSecret.");
+            await WarnAsync(
+                $"The export of '{set.Namespace}/{set.Name}' does not include the Secrets {secrets}. "
+                    + "To export their values, use -IncludeSecret."
+            );
         }
 
         if (ParameterSetName == FileSet)
@@ -80,7 +84,8 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
         {
             throw new ConsulPetsException(
                 ErrorId.ExportNeedsOneNamespace,
-                $"Cannot export pet sets from several namespaces ({string.Join(", ", namespaces)}) together, because the manifests contain no namespace.",
+                $"Cannot export pet sets from several namespaces ({string.Join(", ", namespaces)}) together, "
+                    + "because the manifests contain no namespace.",
                 "Export each namespace to its own path.",
                 Path
             );
@@ -111,7 +116,13 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
 
         foreach ((string file, ExportedFile content) in files)
         {
-            await ManifestFile.WriteAsync(file, content.Text, createsFolder: Layout != ManifestLayout.File, content.IsSecret, StopToken);
+            await ManifestFile.WriteAsync(
+                file,
+                content.Text,
+                createsFolder: Layout != ManifestLayout.File,
+                content.IsSecret,
+                StopToken
+            );
             Detail($"written: {file}");
         }
     }

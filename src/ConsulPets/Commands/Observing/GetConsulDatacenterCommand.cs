@@ -13,10 +13,17 @@ public sealed class GetConsulDatacenterCommand : AgentCmdlet
 
     protected override Task EndAsync() =>
         WriteAllAsync(
-            found.Select(static one => one.Row).OrderByDescending(static row => row.IsPrimary).ThenBy(static row => row.Name, StringComparer.Ordinal)
+            found
+                .Select(static one => one.Row)
+                .OrderByDescending(static row => row.IsPrimary)
+                .ThenBy(static row => row.Name, StringComparer.Ordinal)
         );
 
-    private protected override async Task ProcessAsync(ConsulClient agent, ObservedConsul consul, PetSetObservation? observation)
+    private protected override async Task ProcessAsync(
+        ConsulClient agent,
+        ObservedConsul consul,
+        PetSetObservation? observation
+    )
     {
         if (consul is not { Datacenter: { } own, IsDenied: false })
         {
@@ -58,13 +65,19 @@ public sealed class GetConsulDatacenterCommand : AgentCmdlet
     }
 
     private static string?[] ServersOf(string datacenter, IEnumerable<ObservedMember> members) =>
-        [.. members.Where(member => member.IsServer && member.Datacenter == datacenter).Select(static member => member.NodeId)];
+        [
+            .. members
+                .Where(member => member.IsServer && member.Datacenter == datacenter)
+                .Select(static member => member.NodeId),
+        ];
 
     private async Task<ObservedConsul?> AskAsync(ConsulClient agent, ObservedWan wan, string name)
     {
         try
         {
-            return wan.StatusOf(name) is WanStatus.Connected or WanStatus.Degraded ? await agent.DatacenterAsync(name, wan, StopToken) : null;
+            return wan.StatusOf(name) is WanStatus.Connected or WanStatus.Degraded
+                ? await agent.DatacenterAsync(name, wan, StopToken)
+                : null;
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {

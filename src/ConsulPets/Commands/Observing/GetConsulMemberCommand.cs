@@ -24,13 +24,19 @@ public sealed class GetConsulMemberCommand : AgentCmdlet
 
     private protected override ConsulQuestions Questions() => new(Wan);
 
-    private protected override async Task ProcessAsync(ConsulClient agent, ObservedConsul consul, PetSetObservation? observation)
+    private protected override async Task ProcessAsync(
+        ConsulClient agent,
+        ObservedConsul consul,
+        PetSetObservation? observation
+    )
     {
         var names = new NamePatterns(Name);
         IReadOnlyList<ConsulMember> members = observation?.ToMembers(Wan) ?? PetSetProjection.ToMembers(consul, Wan);
         if (consul.FilteredByAcls)
         {
-            await WarnAsync("The Consul ACLs hide some members. To see all, use -Token with a token that has node:read.");
+            await WarnAsync(
+                "The Consul ACLs hide some members. To see all, use -Token with a token that has node:read."
+            );
         }
 
         foreach (
@@ -51,8 +57,13 @@ public sealed class GetConsulMemberCommand : AgentCmdlet
         // Without any member, there was another error.
         foreach (string missing in found.Count == 0 ? [] : new NamePatterns(Name).Missing(found))
         {
-            Advice action = Advice.Run("To list the members", $"Get-ConsulMember{(sets.Contains(missing) ? missing : null):-PetSet}");
-            await WriteErrorAsync(new ConsulPetsException(ErrorId.MemberNotFound, $"Consul has no member '{missing}'.", action, missing));
+            Advice action = Advice.Run(
+                "To list the members",
+                $"Get-ConsulMember{(sets.Contains(missing) ? missing : null):-PetSet}"
+            );
+            await WriteErrorAsync(
+                new ConsulPetsException(ErrorId.MemberNotFound, $"Consul has no member '{missing}'.", action, missing)
+            );
         }
     }
 }

@@ -49,7 +49,12 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
         foreach (string missing in namespaceName is null ? [] : new NamePatterns(Name).Missing(servers))
         {
             // Only a name that no server has means a pet set.
-            var meant = sets.FindAll(item => missing.Equals(missing.Contains('/') ? item.Set.FullName : item.Set.Name, StringComparison.OrdinalIgnoreCase));
+            var meant = sets.FindAll(item =>
+                missing.Equals(
+                    missing.Contains('/') ? item.Set.FullName : item.Set.Name,
+                    StringComparison.OrdinalIgnoreCase
+                )
+            );
             await (
                 meant.Count > 0
                     ? WriteAllAsync(meant.SelectMany(static item => item.Unlisted))
@@ -86,7 +91,9 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
         PetSetObservation observation = await cluster.Observer.ObserveAsync(set, default, StopToken);
         if (observation.Consul is null && observation.Pods.Any(static pod => pod.Ready))
         {
-            await WarnAsync($"No server of {set.FullName} responds, so gossip and Raft are unknown. {observation.ConsulProblem}");
+            await WarnAsync(
+                $"No server of {set.FullName} responds, so gossip and Raft are unknown. {observation.ConsulProblem}"
+            );
         }
 
         ConsulPet[] pets = [.. observation.ToPets().Select(pet => pet with { IsOnlyFound = isOnlyFound })];

@@ -29,14 +29,23 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
         var names = new NamePatterns(Name);
         string? onlyName = Name is [{ } only] && !WildcardPattern.ContainsWildcardCharacters(only) ? only : null;
         string? namespaceName = AllNamespaces ? null : NamespaceOf(cluster, null);
-        using ReadAhead? ahead = AllNamespaces || onlyName is null ? null : new(MemoryOf(cluster, new PetSetReference(onlyName)).Reads, StopToken);
-        IReadOnlyList<ObservedWorkload> found = await cluster.Observer.FindWorkloadsAsync(namespaceName, onlyName, StopToken);
+        using ReadAhead? ahead =
+            AllNamespaces || onlyName is null
+                ? null
+                : new(MemoryOf(cluster, new PetSetReference(onlyName)).Reads, StopToken);
+        IReadOnlyList<ObservedWorkload> found = await cluster.Observer.FindWorkloadsAsync(
+            namespaceName,
+            onlyName,
+            StopToken
+        );
         ObservedWorkload[] sets = [.. found.Where(set => names.Match(set.Name))];
         foreach (ObservedWorkload[] some in sets.Chunk(ParallelSets))
         {
             Task<PetSetObservation>[] observations =
             [
-                .. some.Select(set => cluster.Observer.ObserveAsync(set, new ConsulQuestions(ToleratesRefusal: true), StopToken)),
+                .. some.Select(set =>
+                    cluster.Observer.ObserveAsync(set, new ConsulQuestions(ToleratesRefusal: true), StopToken)
+                ),
             ];
             foreach (Task<PetSetObservation> observation in observations)
             {
@@ -58,7 +67,12 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
     private async Task WriteSetAsync(ClusterConnection cluster, PetSetObservation observation)
     {
         observation = await cluster.DiagnoseAsync(observation, StopToken);
-        await WriteAsync(observation.ToPetSet() with { IsOnlyFound = IsOnlyFound(cluster.Api.Connection, observation.Workload.Namespace) });
+        await WriteAsync(
+            observation.ToPetSet() with
+            {
+                IsOnlyFound = IsOnlyFound(cluster.Api.Connection, observation.Workload.Namespace),
+            }
+        );
         if (observation.ConsulRefusal is { } refusal)
         {
             string action = WithheldToken.Of(observation) ?? refusal.Advice.In(Location);

@@ -40,8 +40,18 @@ public sealed class WaitConsulPetSetCommand : OnePetSetCmdlet
         };
         string activity = $"Waiting until {workload.FullName} {goal}";
         bool isStarting = false;
-        cluster = cluster with { OnWaiting = missing => cmdlet.ShowProgress(activity, isStarting ? "the servers are starting" : missing) };
-        return new PetSetWaiter(cluster).WaitAsync(workload, Judge, problem, TimeSpan.FromSeconds(timeoutSeconds), cmdlet.StopToken, condition);
+        cluster = cluster with
+        {
+            OnWaiting = missing => cmdlet.ShowProgress(activity, isStarting ? "the servers are starting" : missing),
+        };
+        return new PetSetWaiter(cluster).WaitAsync(
+            workload,
+            Judge,
+            problem,
+            TimeSpan.FromSeconds(timeoutSeconds),
+            cmdlet.StopToken,
+            condition
+        );
 
         // A server that starts refuses connections for some seconds, which is not a problem to report.
         WaitVerdict Judge(PetSetObservation observation)

@@ -10,5 +10,10 @@ namespace ConsulPets.Commands;
 public sealed class GetConsulRevisionCommand : PetSetListCmdlet
 {
     private protected override async Task ProcessAsync(ClusterConnection cluster, ObservedWorkload set) =>
-        await WriteAllAsync(await new RevisionReader(cluster, set).ListAsync(await cluster.Observer.PodsAsync(set, StopToken), StopToken));
+        await WriteAllAsync(
+            await new RevisionReader(cluster, set).ListAsync(
+                await cluster.Observer.PodsAsync(set, StopToken),
+                StopToken
+            )
+        );
 }

@@ -36,7 +36,11 @@ public sealed class ProtectConsulPetSetCommand : ChangeCmdlet
         string target = workload.FullName;
         var request = new ProtectionRequest(Features(), Enforce)
         {
-            HasToken = Token is not null || (CurrentSession() is { HasToken: true } session && $"{session.Namespace}/{session.PetSet}" == target),
+            HasToken =
+                Token is not null
+                || (
+                    CurrentSession() is { HasToken: true } session && $"{session.Namespace}/{session.PetSet}" == target
+                ),
         };
         string features = ProtectionStages.Describe(request.Features);
         ClusterConnection shown = Show(cluster, $"Protecting {target}");
@@ -55,7 +59,14 @@ public sealed class ProtectConsulPetSetCommand : ChangeCmdlet
             ];
             string question = $"{(Enforce ? "Require" : "Turn on")} {features} for {Describe(cluster, workload)}?";
             string plan = TableText.Plan(target, [.. found.Steps.Select(static step => step.Shown), .. steps]);
-            if (!await ConfirmAsync(plan, question, notes, [.. ProtectionAdvice.Warnings(request, observation.Stages), .. reverted]))
+            if (
+                !await ConfirmAsync(
+                    plan,
+                    question,
+                    notes,
+                    [.. ProtectionAdvice.Warnings(request, observation.Stages), .. reverted]
+                )
+            )
             {
                 return;
             }
@@ -66,27 +77,43 @@ public sealed class ProtectConsulPetSetCommand : ChangeCmdlet
         PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, default, StopToken);
         if (set.Workload.Protection is { } stages)
         {
-            string next = Advice.Run("When all clients are ready", $"{stages.Command(workload.Name)} -Enforce").In(workload.Scope);
+            string next = Advice
+                .Run("When all clients are ready", $"{stages.Command(workload.Name)} -Enforce")
+                .In(workload.Scope);
             string clients = Indent([.. await new PlainClientReader(cluster, set).DescribeAsync(StopToken), next]);
             await WarnAsync($"{target} does not enforce {ProtectionStages.Describe(stages.Pending)} yet.{clients}");
         }
 
-        string result = $"{target} {(set.Workload.Protection?.Pending.Intersect(request.Features).Any() == true ? "accepts" : "requires")} {features}.";
+        string result =
+            $"{target} "
+            + $"{(set.Workload.Protection?.Pending.Intersect(request.Features).Any() == true ? "accepts" : "requires")} "
+            + $"{features}.";
         await FinishAsync(cluster, workload, steps.Count == 0 ? $"Nothing to do: {result}" : result);
 
         OperationRunner CreateRunner(PreparedRollout stage, string purpose) =>
             new OperationProgress(this, $"Protecting {target} ({purpose})", stage.Plan).CreateRunner(cluster);
     }
 
-    private static string Indent(IEnumerable<string> lines) => string.Concat(lines.Select(static line => $"\n  {line}"));
+    private static string Indent(IEnumerable<string> lines) =>
+        string.Concat(lines.Select(static line => $"\n  {line}"));
 
     // If no switch is on, the result contains all features except those that are off, as in -Acl:$false.
     private SecurityFeature[] Features()
     {
         bool[] selected = [Gossip, Tls, Acl];
-        SecurityFeature[] features = [.. ProtectionStages.Features.Where(feature => Gossip || Tls || Acl ? selected[(int)feature] : !IsBound($"{feature}"))];
+        SecurityFeature[] features =
+        [
+            .. ProtectionStages.Features.Where(feature =>
+                Gossip || Tls || Acl ? selected[(int)feature] : !IsBound($"{feature}")
+            ),
+        ];
         return features.Length > 0
             ? features
-            : throw new ConsulPetsException(ErrorId.InvalidArgument, "No feature is selected.", "Specify -Gossip, -Tls, or -Acl.", PetSet);
+            : throw new ConsulPetsException(
+                ErrorId.InvalidArgument,
+                "No feature is selected.",
+                "Specify -Gossip, -Tls, or -Acl.",
+                PetSet
+            );
     }
 }

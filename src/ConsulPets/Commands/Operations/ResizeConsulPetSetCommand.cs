@@ -37,13 +37,27 @@ public sealed class ResizeConsulPetSetCommand : OperationCmdlet
             Replicas = Replicas,
             Volumes = VolumePolicy,
         };
-        PreparedRollout rollout = await Preparer(cluster, workload, Terms).PrepareAsync(workload, request, null, StopToken);
+        PreparedRollout rollout = await Preparer(cluster, workload, Terms)
+            .PrepareAsync(workload, request, null, StopToken);
 
         // The command deletes no other volumes, even if the pet set changes after the question.
         IReadOnlyList<string> claims = ResizeGoal.ClaimsToDelete(rollout.Operation, rollout.Observation);
         string question =
-            $"Resize {Describe(cluster, workload)} from {Phrases.Count(rollout.Workload.Replicas, "server")} to {Replicas}?"
-            + (claims.Count == 0 ? string.Empty : $" This deletes the data in {string.Join(", ", claims)}. It cannot be undone.");
-        await RunAsync(cluster, rollout with { Operation = rollout.Operation with { ConfirmedClaims = claims } }, Terms, question);
+            $"Resize {Describe(cluster, workload)} from {Phrases.Count(rollout.Workload.Replicas, "server")} to "
+            + $"{Replicas}?"
+            + (
+                claims.Count == 0
+                    ? string.Empty
+                    : $" This deletes the data in {string.Join(", ", claims)}. It cannot be undone."
+            );
+        await RunAsync(
+            cluster,
+            rollout with
+            {
+                Operation = rollout.Operation with { ConfirmedClaims = claims },
+            },
+            Terms,
+            question
+        );
     }
 }

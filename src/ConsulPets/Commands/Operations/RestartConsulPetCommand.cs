@@ -5,7 +5,13 @@ using ConsulPets.Operations;
 namespace ConsulPets.Commands;
 
 /// <summary>Restarts Consul servers, one at a time, if the others keep quorum.</summary>
-[Cmdlet(VerbsLifecycle.Restart, "ConsulPet", DefaultParameterSetName = ByName, SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
+[Cmdlet(
+    VerbsLifecycle.Restart,
+    "ConsulPet",
+    DefaultParameterSetName = ByName,
+    SupportsShouldProcess = true,
+    ConfirmImpact = ConfirmImpact.High
+)]
 [OutputType(typeof(ConsulPet))]
 public sealed class RestartConsulPetCommand : PetOperationCmdlet
 {

@@ -35,10 +35,15 @@ public sealed class RestartConsulPetSetCommand : OperationCmdlet
             UnhealthyFirst = UnhealthyFirst,
             InPlace = InPlace,
         };
-        PreparedRollout rollout = await Preparer(cluster, workload, Terms).PrepareAsync(workload, request, null, StopToken);
-        string[] servers = [.. rollout.Plan(rollout.Observation).Steps.Select(static step => step.Server).OfType<string>()];
+        PreparedRollout rollout = await Preparer(cluster, workload, Terms)
+            .PrepareAsync(workload, request, null, StopToken);
+        string[] servers =
+        [
+            .. rollout.Plan(rollout.Observation).Steps.Select(static step => step.Server).OfType<string>(),
+        ];
         string question =
-            $"Restart {string.Join(", ", servers)} of {Describe(cluster, workload)}, one at a time?{DescribeLeader(rollout.Observation, servers)}";
+            $"Restart {string.Join(", ", servers)} of {Describe(cluster, workload)}, "
+            + $"one at a time?{DescribeLeader(rollout.Observation, servers)}";
         await RunAsync(cluster, rollout, Terms, question);
     }
 }

@@ -16,7 +16,8 @@ public sealed class SuspendConsulPetSetCommand : OperationCmdlet
     {
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         var request = new OperationRequest { Kind = OperationKind.Suspend };
-        PreparedRollout rollout = await Preparer(cluster, workload, Terms).PrepareAsync(workload, request, null, StopToken);
+        PreparedRollout rollout = await Preparer(cluster, workload, Terms)
+            .PrepareAsync(workload, request, null, StopToken);
         string effect =
             rollout.Observation.Set.NeighborServers > 0
                 ? "The servers of the other sets in its Consul cluster continue to run."

@@ -50,10 +50,17 @@ public sealed class UndoConsulPetSetCommand : OperationCmdlet
         await UndoAsync(ToRevision);
     }
 
-    /// <summary>Rolls back to the revisions from the pipeline. All revisions of a pet set, one after another, are never what the user meant.</summary>
+    /// <summary>
+    /// Rolls back to the revisions from the pipeline. All revisions of a pet set, one after another, are never what the
+    /// user meant.
+    /// </summary>
     protected override async Task EndAsync()
     {
-        foreach (IGrouping<string, PetSetReference> set in revisions.GroupBy(static one => $"{one.KubeConfig} {one.Context} {one}"))
+        foreach (
+            IGrouping<string, PetSetReference> set in revisions.GroupBy(static one =>
+                $"{one.KubeConfig} {one.Context} {one}"
+            )
+        )
         {
             await ReportErrorsAsync(() =>
             {
@@ -63,7 +70,8 @@ public sealed class UndoConsulPetSetCommand : OperationCmdlet
                     ? UndoAsync(ToRevision ?? PetSet.Revision!.Revision)
                     : throw new ConsulPetsException(
                         ErrorId.InvalidArgument,
-                        $"The pipeline has {Phrases.Count(set.Count(), "revision")} of '{PetSet}', and a pet set can return to only one.",
+                        $"The pipeline has {Phrases.Count(set.Count(), "revision")} of '{PetSet}', "
+                            + "and a pet set can return to only one.",
                         "Select one with Where-Object, or specify -ToRevision.",
                         PetSet
                     );
@@ -84,8 +92,16 @@ public sealed class UndoConsulPetSetCommand : OperationCmdlet
         };
         RolloutPreparer preparer = await PreparerAsync(cluster, workload, Terms, SnapshotPath, SkipSnapshot);
         PreparedRollout rollout = await preparer.UndoAsync(workload, request, revision, StopToken);
-        string to = rollout.Template!.Revision is { } number ? FormattableString.Invariant($" to revision {number}") : string.Empty;
+        string to = rollout.Template!.Revision is { } number
+            ? FormattableString.Invariant($" to revision {number}")
+            : string.Empty;
         string upgrade = rollout.Change.Version is { IsUpgrade: true } ? " This is an upgrade." : string.Empty;
-        await RunAsync(cluster, rollout, Terms, $"Roll back {Describe(cluster, workload)}{to}, one server at a time?{upgrade}", showsBackups: true);
+        await RunAsync(
+            cluster,
+            rollout,
+            Terms,
+            $"Roll back {Describe(cluster, workload)}{to}, one server at a time?{upgrade}",
+            showsBackups: true
+        );
     }
 }

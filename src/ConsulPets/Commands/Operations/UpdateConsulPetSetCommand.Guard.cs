@@ -19,13 +19,18 @@ public sealed partial class UpdateConsulPetSetCommand
         string container = ConsulContainer.Find((await cluster.GetAsync(workload, StopToken)).PodSpec()).Text("name");
         await WriteAsync(ManifestWriter.Write(Engine.Manifests.StartGuard.Patch(workload, container)));
         await WarnAsync(
-            $"{workload.FullName} has no start guard yet, because another tool applies it. Add this patch to its source, then run Update-ConsulPetSet."
+            $"{workload.FullName} has no start guard yet, because another tool applies it. "
+                + "Add this patch to its source, then run Update-ConsulPetSet."
         );
     }
 
     private async Task CheckGuardAsync(ClusterConnection cluster, ObservedWorkload workload)
     {
-        PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, new ConsulQuestions(EveryServer: true), StopToken);
+        PetSetObservation set = await cluster.Observer.ObserveAgainAsync(
+            workload,
+            new ConsulQuestions(EveryServer: true),
+            StopToken
+        );
         if (GuardRules.Failure(set, ServerStart.UnguardedIn(set)) is { } failure)
         {
             await WarnAsync(failure);

@@ -45,7 +45,11 @@ public sealed partial class UpdateConsulPetSetCommand
         string activity = $"Changing the volumes of {target}";
         var updater = new StorageUpdater(Show(cluster, activity), workload, StorageSize, StorageClass);
         (StorageSettings wanted, StorageObservation storage, ManagingTool? tool) = await updater.PlanAsync(StopToken);
-        OperationRequest needed = VolumeReplacement.For(new() { Kind = OperationKind.Reset }, StopAfter, StoragePlanner.ToReplace(wanted, storage.Volumes));
+        OperationRequest needed = VolumeReplacement.For(
+            new() { Kind = OperationKind.Reset },
+            StopAfter,
+            StoragePlanner.ToReplace(wanted, storage.Volumes)
+        );
         RolloutPreparer preparer = Preparer(cluster, workload, Terms);
         PreparedRollout rollout = await preparer.PrepareAsync(workload, needed, null, StopToken);
         var plan = VolumeReplacement.Plan(rollout.Operation, StopAfter, wanted, storage, rollout.Observation);
@@ -64,15 +68,24 @@ public sealed partial class UpdateConsulPetSetCommand
         if (tool is not null && workload.Controller is null)
         {
             await WarnAsync(
-                $"'{workload.Name}' belongs to {tool.Name}. Also change the size or class there (in HashiCorp's chart: server.storage, "
-                    + "server.storageClass). Otherwise, the next update from that tool fails."
+                $"'{workload.Name}' belongs to {tool.Name}. Also change the size or class there (in HashiCorp's "
+                    + "chart: server.storage, server.storageClass). Otherwise, the next update from that tool fails."
             );
         }
 
         string question =
             $"Change the volumes of {Describe(cluster, workload)}?"
-            + (plan.Servers.Count == 0 ? string.Empty : $" These servers restart with an empty volume, one at a time: {string.Join(", ", plan.Servers)}.");
-        ConsulPetPlan? resets = plan.Preview is { } preview ? preview with { Steps = [.. rollout.FirstSteps, .. preview.Steps] } : null;
+            + (
+                plan.Servers.Count == 0
+                    ? string.Empty
+                    : $" These servers restart with an empty volume, one at a time: {string.Join(", ", plan.Servers)}."
+            );
+        ConsulPetPlan? resets = plan.Preview is { } preview
+            ? preview with
+            {
+                Steps = [.. rollout.FirstSteps, .. preview.Steps],
+            }
+            : null;
         string steps = TableText.Plan(target, StorageOutline.Of(workload.Name, wanted, storage, resets, plan.Later));
         string[] risks = [.. carried.Warnings(rollout.View), .. rollout.Findings.Risks, .. reverted];
         if (!await ConfirmAsync(steps, question, [.. carried.Describe(), .. rollout.Findings.Notes], risks))
@@ -84,11 +97,18 @@ public sealed partial class UpdateConsulPetSetCommand
         await new StoredManifest(cluster, workload).RefreshAsync(StopToken);
         if (plan.Busy is { } busy)
         {
-            await WarnAsync($"New volumes of {target} still get the previous size. Run this command again after the other operation. {busy.RecommendedAction}");
+            await WarnAsync(
+                $"New volumes of {target} still get the previous size. "
+                    + $"Run this command again after the other operation. {busy.RecommendedAction}"
+            );
         }
 
         string result = $"Changed the volumes of {target}.";
-        await FinishAsync(cluster, workload, plan.Servers.Count == 0 ? result : CatalogRules.WithLostTokens(result, rollout.Observation.Set));
+        await FinishAsync(
+            cluster,
+            workload,
+            plan.Servers.Count == 0 ? result : CatalogRules.WithLostTokens(result, rollout.Observation.Set)
+        );
 
         async Task ChangeAsync()
         {
@@ -114,9 +134,15 @@ public sealed partial class UpdateConsulPetSetCommand
             if (request.Pets!.Count > 0)
             {
                 // The StatefulSet can have been replaced.
-                ObservedWorkload current = await cluster.Observer.GetWorkloadAsync(namespaceName, workload.Name, StopToken);
+                ObservedWorkload current = await cluster.Observer.GetWorkloadAsync(
+                    namespaceName,
+                    workload.Name,
+                    StopToken
+                );
                 PreparedRollout reset = await preparer.PrepareAsync(current, request, null, StopToken);
-                await new OperationProgress(this, activity, reset.Plan).CreateRunner(cluster).RunAsync(reset, StepTimeout, StopToken);
+                await new OperationProgress(this, activity, reset.Plan)
+                    .CreateRunner(cluster)
+                    .RunAsync(reset, StepTimeout, StopToken);
             }
         }
     }
@@ -126,13 +152,21 @@ public sealed partial class UpdateConsulPetSetCommand
     private async Task<bool> CreateMissingStatefulSetAsync(ClusterConnection cluster, string namespaceName, string name)
     {
         var copy = new StatefulSetCopy(cluster, namespaceName, name);
-        if ((await cluster.Observer.FindWorkloadsAsync(namespaceName, name, StopToken)).Count > 0 || await copy.FindAsync(StopToken) is null)
+        if (
+            (await cluster.Observer.FindWorkloadsAsync(namespaceName, name, StopToken)).Count > 0
+            || await copy.FindAsync(StopToken) is null
+        )
         {
             return true;
         }
 
         string target = $"{namespaceName}/{name}";
-        if (!await ConfirmAsync($"{target}: create the StatefulSet that an interrupted command has deleted", $"Create {target} again?"))
+        if (
+            !await ConfirmAsync(
+                $"{target}: create the StatefulSet that an interrupted command has deleted",
+                $"Create {target} again?"
+            )
+        )
         {
             return false;
         }

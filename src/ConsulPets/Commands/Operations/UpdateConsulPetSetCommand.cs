@@ -10,8 +10,16 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Commands;
 
-/// <summary>Updates the image, the configuration, the Pod settings, or the volumes of a pet set, one server at a time.</summary>
-[Cmdlet(VerbsData.Update, "ConsulPetSet", DefaultParameterSetName = TemplateSet, SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
+/// <summary>
+/// Updates the image, the configuration, the Pod settings, or the volumes of a pet set, one server at a time.
+/// </summary>
+[Cmdlet(
+    VerbsData.Update,
+    "ConsulPetSet",
+    DefaultParameterSetName = TemplateSet,
+    SupportsShouldProcess = true,
+    ConfirmImpact = ConfirmImpact.High
+)]
 [OutputType(typeof(ConsulPetSet), typeof(string))]
 public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
 {
@@ -99,7 +107,10 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         {
             ServerConfigJson = await ServerConfigParameter.ReadAsync(this, ServerConfig),
             ReadyWhenVoting = ReadyWhenVoting && workload.Tool is null,
-            HasGuard = MyInvocation.BoundParameters.ContainsKey(nameof(StartGuard)) && !NeedsGuardPatch(workload) ? StartGuard.IsPresent : null,
+            HasGuard =
+                MyInvocation.BoundParameters.ContainsKey(nameof(StartGuard)) && !NeedsGuardPatch(workload)
+                    ? StartGuard.IsPresent
+                    : null,
             IsGuardRequested = StartGuard,
         };
         bool hasPatch = ReadyWhenVoting && await TryWriteProbePatchAsync(cluster, workload);
@@ -119,14 +130,20 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             Remark(note);
         }
 
-        foreach (string warning in change.ServerConfigJson is { } settings ? ServerConfiguration.Check(settings, Image ?? workload.Image) : [])
+        foreach (
+            string warning in change.ServerConfigJson is { } settings
+                ? ServerConfiguration.Check(settings, Image ?? workload.Image)
+                : []
+        )
         {
             await WarnAsync(warning);
         }
 
         if (change.ServerConfigJson is { } json && ServerConfiguration.SecretsIn(json) is [var secret, ..])
         {
-            Remark($"-ServerConfig contains {secret}. Everyone who can read the ConfigMaps of the namespace can read it.");
+            Remark(
+                $"-ServerConfig contains {secret}. Everyone who can read the ConfigMaps of the namespace can read it."
+            );
         }
 
         if (change is { Values.Count: 0, ServerConfigJson: null })
@@ -147,7 +164,9 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         string verb = "Update";
         if (OperationPlanner.Continues(rollout.Operation, rollout.Observation))
         {
-            verb = rollout.Observation.State!.PausedAfter is null ? "Resume the interrupted update of" : "Continue the paused update of";
+            verb = rollout.Observation.State!.PausedAfter is null
+                ? "Resume the interrupted update of"
+                : "Continue the paused update of";
         }
 
         await RunAsync(
@@ -167,7 +186,10 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
     private async Task<ObservedWorkload> HandOverAsync(ClusterConnection cluster, ObservedWorkload workload)
     {
         var handover = new Handover(cluster, workload);
-        if (await cluster.TryAsync("cannot check who owns the fields", () => handover.PlanAsync(StopToken)) is not { } deleted)
+        if (
+            await cluster.TryAsync("cannot check who owns the fields", () => handover.PlanAsync(StopToken))
+            is not { } deleted
+        )
         {
             return workload;
         }
@@ -175,15 +197,24 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         string effect =
             deleted.Count == 0
                 ? "This does not change any server."
-                : $"This deletes these fields from the Pod template, because they are not in Git: {Phrases.List(deleted)}.";
+                : "This deletes these fields from the Pod template, because they are not in Git: "
+                    + $"{Phrases.List(deleted)}.";
         string target = workload.FullName;
-        if (!await ConfirmAsync($"{target}: leave all fields to {workload.Tool}. {effect}", $"Let only {workload.Tool} own the fields of {target}? {effect}"))
+        if (
+            !await ConfirmAsync(
+                $"{target}: leave all fields to {workload.Tool}. {effect}",
+                $"Let only {workload.Tool} own the fields of {target}? {effect}"
+            )
+        )
         {
             return workload;
         }
 
         await this.RecordAsync(cluster, workload, () => handover.RunAsync(StopToken));
-        await NotifyAsync($"Only {workload.Tool} owns the fields of {target} now.{(deleted.Count == 0 ? null : $" Deleted: {Phrases.List(deleted)}.")}");
+        await NotifyAsync(
+            $"Only {workload.Tool} owns the fields of {target} "
+                + $"now.{(deleted.Count == 0 ? null : $" Deleted: {Phrases.List(deleted)}.")}"
+        );
         return (await new PetSetWaiter(cluster).WaitForControllerAsync(workload, StopToken)).Workload;
     }
 
@@ -191,7 +222,11 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
     private async Task<bool> TryWriteProbePatchAsync(ClusterConnection cluster, ObservedWorkload workload)
     {
         var probe = new ProbePreparer(cluster, workload);
-        PetSetObservation set = await cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), StopToken);
+        PetSetObservation set = await cluster.Observer.ObserveAsync(
+            workload,
+            new ConsulQuestions(ToleratesRefusal: true),
+            StopToken
+        );
         if (await probe.AccessAsync(set, StopToken) == ProbeAccess.Denied)
         {
             await WarnAsync(BudgetChecks.MissingToken);
@@ -202,12 +237,20 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             return false;
         }
 
-        string apply = workload.Scope.Locate($"kubectl patch {KubernetesResource.Of(workload.Kind).Plural} {workload.Name} --patch-file probe.yaml");
-        string next = workload.Controller is null ? $"To apply it, run: {apply}" : "Add the file to the patches in Git.";
+        string apply = workload.Scope.Locate(
+            $"kubectl patch {KubernetesResource.Of(workload.Kind).Plural} {workload.Name} --patch-file probe.yaml"
+        );
+        string next = workload.Controller is null
+            ? $"To apply it, run: {apply}"
+            : "Add the file to the patches in Git.";
         string rollout =
-            "With the patch, Kubernetes replaces each Pod as soon as the previous server is a voter again. If the rollout pauses, run Update-ConsulPetSet.";
+            "With the patch, Kubernetes replaces each Pod as soon as the previous server is a voter again. "
+            + "If the rollout pauses, run Update-ConsulPetSet.";
         await WriteAsync(patch);
-        await WarnAsync($"{workload.FullName} is unchanged, because {workload.Tool} applies it. Save this patch as probe.yaml. {rollout} {next}");
+        await WarnAsync(
+            $"{workload.FullName} is unchanged, because {workload.Tool} applies it. "
+                + $"Save this patch as probe.yaml. {rollout} {next}"
+        );
         return true;
     }
 }

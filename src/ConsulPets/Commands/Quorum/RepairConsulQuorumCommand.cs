@@ -9,7 +9,9 @@ using ConsulPets.Raft;
 
 namespace ConsulPets.Commands;
 
-/// <summary>Recovers a pet set that has permanently lost the majority of its servers, with the newest data that is left.</summary>
+/// <summary>
+/// Recovers a pet set that has permanently lost the majority of its servers, with the newest data that is left.
+/// </summary>
 [Cmdlet(VerbsDiagnostic.Repair, "ConsulQuorum", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
 [OutputType(typeof(ConsulPetSet))]
 public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 600)
@@ -29,9 +31,13 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
         var repairer = new QuorumRepairer(Show(cluster, $"Repairing {target}"), workload, await ResolvePathAsync(Path))
         {
             LostServers = LostServer,
-            OnSaved = path => NotifyAsync($"Saved '{path}'. Delete it when you no longer need it, because it can contain secrets."),
+            OnSaved = path =>
+                NotifyAsync($"Saved '{path}'. Delete it when you no longer need it, because it can contain secrets."),
         };
-        (QuorumRepairObservation observation, Decision<QuorumRepairStep> first) = await repairer.PlanAsync(StepTimeout, StopToken);
+        (QuorumRepairObservation observation, Decision<QuorumRepairStep> first) = await repairer.PlanAsync(
+            StepTimeout,
+            StopToken
+        );
         string result = $"Nothing to do: {target} has a leader.";
         if (!first.IsDone)
         {
@@ -48,7 +54,10 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
             DescribeStop = () => repairer.CleanupWarning;
             await this.RecordAsync(cluster, workload, () => repairer.RunAsync(outline.End, StepTimeout, StopToken));
             result = $"Repaired {target}.";
-            if (observation.Repaired is not null || LeaderDiagnosis.Of(observation.Set)?.Loss == LeaderLoss.MajorityLost)
+            if (
+                observation.Repaired is not null
+                || LeaderDiagnosis.Of(observation.Set)?.Loss == LeaderLoss.MajorityLost
+            )
             {
                 result = CatalogRules.WithLostTokens(result, observation.Set);
             }
@@ -63,6 +72,8 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
         RolloutChange? waiting = await cluster.TryAsync("cannot read the revisions", () =>
             new RevisionReader(cluster, set.Workload).ChangeAsync(set, null, StopToken)
         );
-        return waiting is { Summary.Length: > 0 } ? [$"A server that restarts can get a change that is not rolled out yet: {waiting.Summary}."] : [];
+        return waiting is { Summary.Length: > 0 }
+            ? [$"A server that restarts can get a change that is not rolled out yet: {waiting.Summary}."]
+            : [];
     }
 }

@@ -4,14 +4,23 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Commands;
 
-/// <summary>Replaces the volume of a Consul server with an empty one. The server gets its data from the other servers.</summary>
-[Cmdlet(VerbsCommon.Reset, "ConsulPet", DefaultParameterSetName = ByName, SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
+/// <summary>
+/// Replaces the volume of a Consul server with an empty one. The server gets its data from the other servers.
+/// </summary>
+[Cmdlet(
+    VerbsCommon.Reset,
+    "ConsulPet",
+    DefaultParameterSetName = ByName,
+    SupportsShouldProcess = true,
+    ConfirmImpact = ConfirmImpact.High
+)]
 [OutputType(typeof(ConsulPet))]
 public sealed class ResetConsulPetCommand : PetOperationCmdlet
 {
     private protected override (string Active, string Verb) Terms => ("Resetting", "Reset");
 
-    private protected override OperationRequest Request(IReadOnlyList<string> servers) => new() { Kind = OperationKind.Reset, Pets = servers };
+    private protected override OperationRequest Request(IReadOnlyList<string> servers) =>
+        new() { Kind = OperationKind.Reset, Pets = servers };
 
     private protected override string Result(string servers, bool hasWaited) => $"Reset {servers}.";
 }

@@ -39,16 +39,26 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
         string[] nodes = ParameterSetName == ByZone ? await NodesOfZonesAsync(cluster) : Node;
 
         // One Consul cluster can have a set for each zone.
-        IReadOnlyList<ObservedNeighbor> neighbors = nodes.Length == 0 ? [] : await new NeighborFinder(cluster).FindAsync(workload, StopToken);
+        IReadOnlyList<ObservedNeighbor> neighbors =
+            nodes.Length == 0 ? [] : await new NeighborFinder(cluster).FindAsync(workload, StopToken);
         (PetSetObservation set, ConsulQuorumTest test) = await cluster.Observer.CheckWithRetryAsync(
             workload,
             default,
             observation =>
-                ConsulQuorumTest.Of(observation, nodes.Length > 0 ? ServersOn(nodes, observation with { Neighbors = neighbors }) : Without, Graceful),
+                ConsulQuorumTest.Of(
+                    observation,
+                    nodes.Length > 0 ? ServersOn(nodes, observation with { Neighbors = neighbors }) : Without,
+                    Graceful
+                ),
             static (test, observation) => test.Answer != QuorumAnswer.Yes && WaitRules.CanRecoverSoon(observation),
             StopToken
         );
-        foreach (string node in Node.Except(set.Pods.Select(static pod => pod.Node).OfType<string>(), StringComparer.OrdinalIgnoreCase))
+        foreach (
+            string node in Node.Except(
+                set.Pods.Select(static pod => pod.Node).OfType<string>(),
+                StringComparer.OrdinalIgnoreCase
+            )
+        )
         {
             await CheckNodeAsync(cluster, node);
         }
@@ -68,7 +78,11 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
         {
             // The roles of the module can list nodes. Other roles can have only the verb get.
             (KubernetesResource nodes, string name) = (KubernetesResource.Nodes, node.ToLowerInvariant());
-            int? listed = (await cluster.TryAsync(node, () => cluster.Api.ListAsync(nodes, null, null, $"metadata.name={name}", StopToken)))?.Count;
+            int? listed = (
+                await cluster.TryAsync(node, () =>
+                    cluster.Api.ListAsync(nodes, null, null, $"metadata.name={name}", StopToken)
+                )
+            )?.Count;
             if (listed == 0 || (listed is null && await cluster.Api.FindAsync(nodes, null, name, StopToken) is null))
             {
                 throw new ConsulPetsException(
@@ -87,7 +101,9 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
 
     private async Task<string[]> NodesOfZonesAsync(ClusterConnection cluster)
     {
-        ILookup<string, string> zones = (await cluster.Api.ListAsync(KubernetesResource.Nodes, null, null, null, StopToken)).ToLookup(
+        ILookup<string, string> zones = (
+            await cluster.Api.ListAsync(KubernetesResource.Nodes, null, null, null, StopToken)
+        ).ToLookup(
             static node => node.Text("metadata", "labels", PlacementRules.Zone),
             static node => node.Name(),
             StringComparer.OrdinalIgnoreCase
@@ -103,5 +119,9 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
     }
 
     private static string[] ServersOn(string[] nodes, PetSetObservation observation) =>
-        [.. observation.PodsWithNeighbors.Where(pod => nodes.Contains(pod.Node, StringComparer.OrdinalIgnoreCase)).Select(static pod => pod.Name)];
+        [
+            .. observation
+                .PodsWithNeighbors.Where(pod => nodes.Contains(pod.Node, StringComparer.OrdinalIgnoreCase))
+                .Select(static pod => pod.Name),
+        ];
 }

@@ -13,7 +13,13 @@ public sealed class FindStalePetCommand : PetSetListCmdlet
 {
     private const string All = nameof(All);
 
-    private static readonly string[] OfServers = [StalePetKind.Member, StalePetKind.RaftPeer, StalePetKind.WanMember, StalePetKind.Volume];
+    private static readonly string[] OfServers =
+    [
+        StalePetKind.Member,
+        StalePetKind.RaftPeer,
+        StalePetKind.WanMember,
+        StalePetKind.Volume,
+    ];
 
     /// <summary>Specifies what to search for. The default is what servers leave behind.</summary>
     [Parameter]
@@ -46,7 +52,11 @@ public sealed class FindStalePetCommand : PetSetListCmdlet
         if (OfServers.Any(IsWanted))
         {
             ShowProgress(activity, $"checking twice within {IntervalSeconds} seconds");
-            found.AddRange((await new StaleRemover(cluster).FindAsync(set, interval, StopToken)).Where(stale => IsWanted(stale.Kind)));
+            found.AddRange(
+                (await new StaleRemover(cluster).FindAsync(set, interval, StopToken)).Where(stale =>
+                    IsWanted(stale.Kind)
+                )
+            );
             await WriteAllAsync(found);
         }
 
@@ -67,13 +77,19 @@ public sealed class FindStalePetCommand : PetSetListCmdlet
         if (searched.Length > 0)
         {
             string result = found.Count == 0 ? "nothing stale" : Phrases.Count(found.Count, "stale item");
-            string? more = IsBound(nameof(Kind)) ? null : "\nTo also find what application Pods have left in Consul, add -Kind All.";
-            await InformAsync($"Searched {set.FullName} for {string.Join(", ", searched)}, and found {result}.{more}", isLogged: true);
+            string? more = IsBound(nameof(Kind))
+                ? null
+                : "\nTo also find what application Pods have left in Consul, add -Kind All.";
+            await InformAsync(
+                $"Searched {set.FullName} for {string.Join(", ", searched)}, and found {result}.{more}",
+                isLogged: true
+            );
         }
     }
 
     // A row from Get-ConsulPetSet has the kind of its workload.
-    private protected override bool WarnsAbout(string column) => !column.Equals(nameof(Kind), StringComparison.OrdinalIgnoreCase) && base.WarnsAbout(column);
+    private protected override bool WarnsAbout(string column) =>
+        !column.Equals(nameof(Kind), StringComparison.OrdinalIgnoreCase) && base.WarnsAbout(column);
 
     private bool IsWanted(string kind) => Kind.Intersect([kind, All], StringComparer.OrdinalIgnoreCase).Any();
 }

@@ -9,12 +9,19 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulAutopilot))]
 public sealed class GetConsulAutopilotCommand : AgentCmdlet
 {
-    private protected override async Task ProcessAsync(ConsulClient agent, ObservedConsul consul, PetSetObservation? observation)
+    private protected override async Task ProcessAsync(
+        ConsulClient agent,
+        ObservedConsul consul,
+        PetSetObservation? observation
+    )
     {
         ConsulAutopilot autopilot = await new AutopilotConfigurator(agent, consul, observation).ReadAsync(StopToken);
         if (!consul.HasLeader)
         {
-            await WarnAsync($"Consul has no leader. The configuration is the last one that '{consul.AnsweredBy}' received, and the health is unknown.");
+            await WarnAsync(
+                $"Consul has no leader. The configuration is the last one that '{consul.AnsweredBy}' received, "
+                    + "and the health is unknown."
+            );
         }
 
         await WriteAsync(autopilot);

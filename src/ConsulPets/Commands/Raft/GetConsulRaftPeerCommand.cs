@@ -8,13 +8,18 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulRaftPeer))]
 public sealed class GetConsulRaftPeerCommand : AgentCmdlet
 {
-    private protected override async Task ProcessAsync(ConsulClient agent, ObservedConsul consul, PetSetObservation? observation)
+    private protected override async Task ProcessAsync(
+        ConsulClient agent,
+        ObservedConsul consul,
+        PetSetObservation? observation
+    )
     {
         if (consul.Peers is null)
         {
             throw new ConsulPetsException(
                 consul.IsDenied ? ErrorId.ConsulPermissionDenied : ErrorId.RaftPeersUnavailable,
-                $"'{consul.AnsweredBy}' did not return the Raft configuration: {consul.Problem?.TrimEnd('.') ?? "no reason given"}.",
+                $"'{consul.AnsweredBy}' did not return the Raft configuration: "
+                    + $"{consul.Problem?.TrimEnd('.') ?? "no reason given"}.",
                 "Use -Token with a token that has operator:read. If the error persists, check the server's log.",
                 consul.AnsweredBy
             );

@@ -39,8 +39,12 @@ public sealed class MoveConsulLeaderCommand() : ChangeCmdlet(timeoutSeconds: 30)
         {
             string question = $"Transfer leadership of {Describe(cluster, set)} to {move.To!.Name}?";
             if (
-                !await TryChangeAsync(cluster, set, TableText.Plan(move.Plan.Target, move.Plan.Steps), question, async () =>
-                    observation = await mover.MoveAsync(set, To, StepTimeout, StopToken)
+                !await TryChangeAsync(
+                    cluster,
+                    set,
+                    TableText.Plan(move.Plan.Target, move.Plan.Steps),
+                    question,
+                    async () => observation = await mover.MoveAsync(set, To, StepTimeout, StopToken)
                 )
             )
             {
@@ -58,7 +62,9 @@ public sealed class MoveConsulLeaderCommand() : ChangeCmdlet(timeoutSeconds: 30)
             }
         }
 
-        if (PassThru && observation.ToPets().FirstOrDefault(static pet => pet.RaftRole == RaftRole.Leader) is { } leader)
+        if (
+            PassThru && observation.ToPets().FirstOrDefault(static pet => pet.RaftRole == RaftRole.Leader) is { } leader
+        )
         {
             await WriteAsync(leader);
         }
@@ -71,16 +77,27 @@ public sealed class MoveConsulLeaderCommand() : ChangeCmdlet(timeoutSeconds: 30)
         {
             return await OpenPetSetAsync(isReading: true);
         }
-        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.PetSetNotFound && PetSet is { IsPath: false, Name: var name } && To is null)
+        catch (ConsulPetsException exception)
+            when (exception.ErrorId == ErrorId.PetSetNotFound
+                && PetSet is { IsPath: false, Name: var name }
+                && To is null
+            )
         {
             ClusterConnection cluster = await OpenAsync();
-            IReadOnlyList<ObservedWorkload> sets = await cluster.Observer.FindWorkloadsAsync(NamespaceOf(cluster, PetSet), null, StopToken);
+            IReadOnlyList<ObservedWorkload> sets = await cluster.Observer.FindWorkloadsAsync(
+                NamespaceOf(cluster, PetSet),
+                null,
+                StopToken
+            );
             if (sets.FirstOrDefault(set => PetName.CanBelongTo(name, set)) is not { } owner)
             {
                 throw;
             }
 
-            Advice advice = Advice.Run("To transfer leadership to this server", $"Move-ConsulLeader {owner.Name} -To {name}");
+            Advice advice = Advice.Run(
+                "To transfer leadership to this server",
+                $"Move-ConsulLeader {owner.Name} -To {name}"
+            );
             throw new ConsulPetsException(exception.ErrorId, exception.Message, advice, exception.Target);
         }
     }

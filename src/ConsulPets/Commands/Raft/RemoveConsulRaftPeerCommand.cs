@@ -7,7 +7,13 @@ using ConsulPets.Hosting;
 namespace ConsulPets.Commands;
 
 /// <summary>Removes a dead server from the Raft configuration.</summary>
-[Cmdlet(VerbsCommon.Remove, "ConsulRaftPeer", DefaultParameterSetName = ById, SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
+[Cmdlet(
+    VerbsCommon.Remove,
+    "ConsulRaftPeer",
+    DefaultParameterSetName = ById,
+    SupportsShouldProcess = true,
+    ConfirmImpact = ConfirmImpact.High
+)]
 [OutputType(typeof(ConsulRaftPeer))]
 public sealed class RemoveConsulRaftPeerCommand : PetSetCmdlet
 {
@@ -50,7 +56,8 @@ public sealed class RemoveConsulRaftPeerCommand : PetSetCmdlet
             ? new PetSetReference(peer.Namespace is null ? set : $"{peer.Namespace}/{set}")
             : throw new ConsulPetsException(
                 ErrorId.RaftPeerHasNoPetSet,
-                $"Raft peer {peer.NodeId} was read with -Address instead of from a pet set, so the command cannot check whether its Pod exists.",
+                $"Raft peer {peer.NodeId} was read with -Address instead of from a pet set, "
+                    + "so the command cannot check whether its Pod exists.",
                 "Read the peer from its pet set, for example with: Get-ConsulRaftPeer -PetSet consul",
                 peer
             );
@@ -59,7 +66,10 @@ public sealed class RemoveConsulRaftPeerCommand : PetSetCmdlet
     {
         var remover = new StaleRemover(cluster);
         (PetSetObservation observation, ConsulPetPlan plan) = await remover.PlanAsync(set, id, StopToken);
-        if (observation.ToRaftPeers().Where(candidate => candidate.Name == id && candidate.NodeId != id).ToArray() is [var named])
+        if (
+            observation.ToRaftPeers().Where(candidate => candidate.Name == id && candidate.NodeId != id).ToArray()
+            is [var named]
+        )
         {
             id = named.NodeId;
             (observation, plan) = await remover.PlanAsync(set, id, StopToken);

@@ -38,19 +38,34 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
         }
     }
 
-    /// <summary>Removes what other Pods have left. There can be thousands of items, so those of a pet set share one observation and its Events.</summary>
+    /// <summary>
+    /// Removes what other Pods have left. There can be thousands of items, so those of a pet set share one observation
+    /// and its Events.
+    /// </summary>
     protected override async Task EndAsync()
     {
-        foreach (IGrouping<object, StalePet> set in leftovers.GroupBy(static stale => (object)(stale.KubeConfig, stale.Context, stale.Namespace, stale.PetSet)))
+        foreach (
+            IGrouping<object, StalePet> set in leftovers.GroupBy(static stale =>
+                (object)(stale.KubeConfig, stale.Context, stale.Namespace, stale.PetSet)
+            )
+        )
         {
-            await ReportErrorsAsync(() => RemoveLeftoversAsync([.. set.OrderBy(static stale => stale.Kind != StalePetKind.Service)]));
+            await ReportErrorsAsync(() =>
+                RemoveLeftoversAsync([.. set.OrderBy(static stale => stale.Kind != StalePetKind.Service)])
+            );
         }
 
         if (removed.Count + gone > 0 && !PassThru)
         {
-            string kinds = string.Join(", ", removed.GroupBy(static stale => stale.Kind).Select(static kind => $"{kind.Key}: {kind.Count()}"));
+            string kinds = string.Join(
+                ", ",
+                removed.GroupBy(static stale => stale.Kind).Select(static kind => $"{kind.Key}: {kind.Count()}")
+            );
             string? already = gone == 0 ? null : $" Already gone: {Phrases.Count(gone, "item")}.";
-            await NotifyAsync($"Removed {(removed.Count == 0 ? "nothing" : $"{Phrases.Count(removed.Count, "stale item")} ({kinds})")}.{already}");
+            await NotifyAsync(
+                "Removed "
+                    + $"{(removed.Count == 0 ? "nothing" : $"{Phrases.Count(removed.Count, "stale item")} ({kinds})")}.{already}"
+            );
         }
     }
 
@@ -58,9 +73,17 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
     {
         UseLocationOf(items[0]);
         ClusterConnection cluster = await OpenAsync();
-        ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(items[0].Namespace ?? NamespaceOf(cluster, null), items[0].PetSet, StopToken);
+        ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(
+            items[0].Namespace ?? NamespaceOf(cluster, null),
+            items[0].PetSet,
+            StopToken
+        );
         var confirmed = new List<StalePet>();
-        foreach (StalePet stale in await OnPipelineThreadAsync(IsWhatIf) ? await StillStaleAsync(cluster, workload, items) : items)
+        foreach (
+            StalePet stale in await OnPipelineThreadAsync(IsWhatIf)
+                ? await StillStaleAsync(cluster, workload, items)
+                : items
+        )
         {
             string action = $"{stale.Kind} {stale.Name} from Consul";
             if (
@@ -74,7 +97,11 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
             }
         }
 
-        await (confirmed.Count == 0 ? Task.CompletedTask : this.RecordAsync(cluster, workload, RemoveAllAsync, Phrases.Count(confirmed.Count, "item")));
+        await (
+            confirmed.Count == 0
+                ? Task.CompletedTask
+                : this.RecordAsync(cluster, workload, RemoveAllAsync, Phrases.Count(confirmed.Count, "item"))
+        );
 
         async Task RemoveAllAsync()
         {
@@ -82,14 +109,25 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
             for (int done = 0; done < confirmed.Count; done++)
             {
                 StalePet stale = confirmed[done];
-                ShowProgress($"Removing stale items of {workload.FullName}", $"{stale.Kind} {stale.Name}", done, confirmed.Count);
-                await ReportErrorsAsync(async () => await CountAsync(stale, await remover.RemoveAsync(stale, StopToken)));
+                ShowProgress(
+                    $"Removing stale items of {workload.FullName}",
+                    $"{stale.Kind} {stale.Name}",
+                    done,
+                    confirmed.Count
+                );
+                await ReportErrorsAsync(async () =>
+                    await CountAsync(stale, await remover.RemoveAsync(stale, StopToken))
+                );
             }
         }
     }
 
     // A removal checks each item just before it. -WhatIf removes nothing, so it checks them here.
-    private async Task<StalePet[]> StillStaleAsync(ClusterConnection cluster, ObservedWorkload workload, StalePet[] items)
+    private async Task<StalePet[]> StillStaleAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload,
+        StalePet[] items
+    )
     {
         var remover = new LeftoverRemover(cluster, await LeftoverFinder.ObserveAsync(cluster, workload, StopToken));
         var still = new List<StalePet>();
@@ -142,14 +180,20 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
             return;
         }
 
-        string question = $"Remove stale {stale.Kind} {stale.Name} of pet set '{stale.PetSet}' {LocationOf(cluster, namespaceName)}?";
+        string question =
+            $"Remove stale {stale.Kind} {stale.Name} of pet set '{stale.PetSet}' {LocationOf(cluster, namespaceName)}?";
         if (!await ConfirmAsync(TableText.Plan(plan.Target, plan.Steps), question))
         {
             return;
         }
 
         ShowProgress($"Removing stale {stale.Kind} {stale.Name}", "waiting until gossip and Raft agree");
-        await this.RecordAsync(cluster, observation.Workload, () => remover.RemoveAsync(stale, observation.Workload, StopToken), $"{stale.Kind} {stale.Name}");
+        await this.RecordAsync(
+            cluster,
+            observation.Workload,
+            () => remover.RemoveAsync(stale, observation.Workload, StopToken),
+            $"{stale.Kind} {stale.Name}"
+        );
         await CountAsync(stale, isRemoved: true);
     }
 
@@ -158,7 +202,12 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
     {
         public override object Transform(EngineIntrinsics engineIntrinsics, object inputData) =>
             (inputData is PSObject wrapped ? wrapped.BaseObject : inputData) is string name
-                ? throw new ArgumentException(PlainText.Of($"Remove-StalePet needs objects from Find-StalePet, as in: Find-StalePet {name} | Remove-StalePet"))
+                ? throw new ArgumentException(
+                    PlainText.Of(
+                        "Remove-StalePet needs objects from Find-StalePet, as in: "
+                            + $"Find-StalePet {name} | Remove-StalePet"
+                    )
+                )
                 : inputData;
     }
 }

@@ -42,20 +42,35 @@ public sealed class SetConsulAutopilotCommand : AgentCmdlet
     }
 
     private protected override async Task ProcessSetsAsync(ClusterConnection cluster) =>
-        await ForEachPetSetAsync(cluster, PetSet ?? new PetSetReference((await FindOnePetSetAsync(cluster, null)).Name), set => ProcessAsync(cluster, set));
+        await ForEachPetSetAsync(
+            cluster,
+            PetSet ?? new PetSetReference((await FindOnePetSetAsync(cluster, null)).Name),
+            set => ProcessAsync(cluster, set)
+        );
 
-    private protected override async Task ProcessAsync(ConsulClient agent, ObservedConsul consul, PetSetObservation? observation)
+    private protected override async Task ProcessAsync(
+        ConsulClient agent,
+        ObservedConsul consul,
+        PetSetObservation? observation
+    )
     {
         var configurator = new AutopilotConfigurator(agent, consul, observation);
         AutopilotChange change = Change();
         (AutopilotConfiguration settings, ConsulPetPlan plan) = await configurator.PlanAsync(change, Force, StopToken);
         plan.Refusal?.Throw(configurator.Target);
-        await (observation is null ? Task.CompletedTask : new MergeReader(Cluster!).RefuseAsync(observation, StopToken));
+        await (
+            observation is null ? Task.CompletedTask : new MergeReader(Cluster!).RefuseAsync(observation, StopToken)
+        );
         if (plan.Steps.Count == 0)
         {
             Detail($"Autopilot of '{configurator.Target}' already has these settings.");
         }
-        else if (!await ConfirmAsync(TableText.Plan(plan.Target, plan.Steps), $"Change the autopilot settings of {plan.Target}?"))
+        else if (
+            !await ConfirmAsync(
+                TableText.Plan(plan.Target, plan.Steps),
+                $"Change the autopilot settings of {plan.Target}?"
+            )
+        )
         {
             return;
         }

@@ -64,13 +64,22 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
     private async Task ReportAsync()
     {
         Report report = (await CompleteAsync(WarningAsError)).Accept(Accepted());
-        foreach (string line in JobLog.Lines(report, CIJob.Current).Append(await CIJob.AddSummaryAsync(report, StopToken)).OfType<string>())
+        foreach (
+            string line in JobLog
+                .Lines(report, CIJob.Current)
+                .Append(await CIJob.AddSummaryAsync(report, StopToken))
+                .OfType<string>()
+        )
         {
             await TellRunnerAsync(line);
         }
 
         // A file that cannot be written does not prevent the others.
-        await Task.WhenAll(ReportPath.Select(async path => await ReportFile.WriteAsync(await ResolvePathAsync(path), report, StopToken)));
+        await Task.WhenAll(
+            ReportPath.Select(async path =>
+                await ReportFile.WriteAsync(await ResolvePathAsync(path), report, StopToken)
+            )
+        );
         if (report.Failure() is { } failure)
         {
             throw failure;
@@ -85,7 +94,8 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
         {
             await work;
         }
-        catch (Exception exception) when (exception is not PipelineStoppedException && !StopToken.IsCancellationRequested)
+        catch (Exception exception)
+            when (exception is not PipelineStoppedException && !StopToken.IsCancellationRequested)
         {
             Terminate(ErrorRecords.Of(exception, Location, ErrorTarget));
         }

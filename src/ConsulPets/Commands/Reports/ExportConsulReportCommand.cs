@@ -42,7 +42,14 @@ public sealed class ExportConsulReportCommand : ReportCmdlet
             string action = $"Write a report to '{path}'";
             if (NoClobber && File.Exists(path))
             {
-                await WriteErrorAsync(new(ErrorId.ReportExists, $"The file '{path}' already exists.", "Specify another path, or omit -NoClobber.", path));
+                await WriteErrorAsync(
+                    new(
+                        ErrorId.ReportExists,
+                        $"The file '{path}' already exists.",
+                        "Specify another path, or omit -NoClobber.",
+                        path
+                    )
+                );
             }
             else if (await ConfirmAsync(action, $"{action}?"))
             {

@@ -15,7 +15,12 @@ public abstract class ReportCmdlet : PetSetCmdlet
     private readonly Stopwatch clock = Stopwatch.StartNew();
 
     /// <summary>Checks the sets that match. An error, or no match, becomes a failed check.</summary>
-    private protected async Task CheckAsync(PetSetReference? reference, string[] paths, bool coldStart = false, bool deep = false)
+    private protected async Task CheckAsync(
+        PetSetReference? reference,
+        string[] paths,
+        bool coldStart = false,
+        bool deep = false
+    )
     {
         // A wrong extension ends the command before it waits for the cluster.
         Array.ForEach(paths, static path => ReportFile.FormatOf(path));
@@ -24,7 +29,9 @@ public abstract class ReportCmdlet : PetSetCmdlet
             int before = sets.Count;
             ClusterConnection cluster = await OpenAsync() with { OnWarning = text => Warn(ReportText.Line(text)) };
             var checker = new PetSetChecker(cluster) { ColdStart = coldStart, Deep = deep };
-            await ForEachPetSetAsync(cluster, reference, set => RecordErrorsAsync(set.FullName, () => AddAsync(checker, set)));
+            await ForEachPetSetAsync(cluster, reference, set =>
+                RecordErrorsAsync(set.FullName, () => AddAsync(checker, set))
+            );
             if (sets.Count == before)
             {
                 string pattern = reference is null ? string.Empty : $" that matches '{reference.Name}'";
@@ -60,7 +67,8 @@ public abstract class ReportCmdlet : PetSetCmdlet
         }
         catch (Exception exception) when (exception is ConsulPetsException or HttpRequestException or IOException)
         {
-            ConsulPetsException error = exception as ConsulPetsException ?? ErrorRecords.ConnectionLost(exception, name);
+            ConsulPetsException error =
+                exception as ConsulPetsException ?? ErrorRecords.ConnectionLost(exception, name);
             sets.Add(ReportedSet.Unreadable(name, error.ErrorId, $"{error.Message} {error.Advice.In(Location)}"));
             await OnErrorAsync(error);
         }

@@ -18,7 +18,13 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
     private int healthy;
 
     // The values are checked later. If PowerShell refused one from the pipeline, -Quiet would not count it.
-    [Parameter(Mandatory = true, Position = 0, ParameterSetName = nameof(Name), ValueFromPipeline = true, ValueFromPipelineByPropertyName = true)]
+    [Parameter(
+        Mandatory = true,
+        Position = 0,
+        ParameterSetName = nameof(Name),
+        ValueFromPipeline = true,
+        ValueFromPipelineByPropertyName = true
+    )]
     [ArgumentCompleter(typeof(ServiceCompleter))]
     [AllowEmptyString]
     public string? Name { get; set; }
@@ -48,10 +54,19 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
         string? name = ParameterSetName == nameof(Pod) ? null : CheckName();
         ServiceSource? source = ParseSource();
         ClusterConnection cluster = await OpenAsync();
-        using var ahead = new ReadAhead(CommandMemory.Of((MemoryOf(cluster, PetSet), Name, Pod, From)).Reads, StopToken);
+        using var ahead = new ReadAhead(
+            CommandMemory.Of((MemoryOf(cluster, PetSet), Name, Pod, From)).Reads,
+            StopToken
+        );
         ObservedWorkload set = await FindOnePetSetAsync(cluster, PetSet);
         NamedPod? pod = name is null ? ParsePod(set.Namespace) : null;
-        IReadOnlyList<ConsulPetSetCheck> checks = await new ServiceChecker(cluster).RunAsync(set, name, pod, source, StopToken);
+        IReadOnlyList<ConsulPetSetCheck> checks = await new ServiceChecker(cluster).RunAsync(
+            set,
+            name,
+            pod,
+            source,
+            StopToken
+        );
         healthy += PetSetChecks.AllWell(checks) ? 1 : 0;
         if (!Quiet)
         {
@@ -70,12 +85,20 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
         return item;
     }
 
-    private static bool IsService(string? name) => !string.IsNullOrWhiteSpace(name?.Trim('.')) && !name.AsSpan().ContainsAny('/', '*');
+    private static bool IsService(string? name) =>
+        !string.IsNullOrWhiteSpace(name?.Trim('.')) && !name.AsSpan().ContainsAny('/', '*');
 
     private string CheckName() =>
-        IsService(Name) ? Name! : throw Invalid(nameof(Name), Name, "Specify one service, without wildcards or a namespace. For a Pod, use -Pod.");
+        IsService(Name)
+            ? Name!
+            : throw Invalid(
+                nameof(Name),
+                Name,
+                "Specify one service, without wildcards or a namespace. For a Pod, use -Pod."
+            );
 
-    // A row can have an empty column. An empty argument is an undefined variable, and must not pass for an allowed connection.
+    // A row can have an empty column. An empty argument is an undefined variable, and must not pass for an allowed
+    // connection.
     private ServiceSource? ParseSource() =>
         From?.Split('/') switch
         {
@@ -92,5 +115,9 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
             : throw Invalid(nameof(Pod), Pod, "Specify the Pod as namespace/name.");
 
     private ConsulPetsException Invalid(string parameter, string? value, string action) =>
-        ErrorRecords.InvalidArgument($"'{value}' is not a valid value for -{parameter}.", action, MyInvocation.MyCommand.Name);
+        ErrorRecords.InvalidArgument(
+            $"'{value}' is not a valid value for -{parameter}.",
+            action,
+            MyInvocation.MyCommand.Name
+        );
 }

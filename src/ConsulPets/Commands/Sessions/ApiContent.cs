@@ -12,7 +12,15 @@ namespace ConsulPets.Commands;
 /// <summary>Converts between PowerShell values and the bodies of Consul's HTTP API.</summary>
 internal static class ApiContent
 {
-    private static readonly string[] ReservedNames = [string.Empty, "PSObject", "PSBase", "PSAdapted", "PSExtended", "PSTypeNames"];
+    private static readonly string[] ReservedNames =
+    [
+        string.Empty,
+        "PSObject",
+        "PSBase",
+        "PSAdapted",
+        "PSExtended",
+        "PSTypeNames",
+    ];
 
     public static byte[] Encode(object body) =>
         PSObject.AsPSObject(body).BaseObject switch
@@ -20,14 +28,16 @@ internal static class ApiContent
             byte[] bytes => bytes,
 
             // Get-Content -AsByteStream returns this without -Raw.
-            object[] { Length: > 0 } items when items.All(static item => item is byte or PSObject { BaseObject: byte }) => LanguagePrimitives.ConvertTo<byte[]>(
-                items
-            ),
+            object[] { Length: > 0 } items
+                when items.All(static item => item is byte or PSObject { BaseObject: byte }) =>
+                LanguagePrimitives.ConvertTo<byte[]>(items),
             SecureString secret => Encoding.UTF8.GetBytes(new NetworkCredential(string.Empty, secret).Password),
             _ => Encoding.UTF8.GetBytes(JsonValues.Text(body, "Body")),
         };
 
-    /// <summary>Returns objects for JSON, else text, else bytes. Consul does not declare the content type of all JSON.</summary>
+    /// <summary>
+    /// Returns objects for JSON, else text, else bytes. Consul does not declare the content type of all JSON.
+    /// </summary>
     public static object? Decode(byte[] body, bool isRaw)
     {
         if (!Utf8.IsValid(body))
@@ -47,7 +57,9 @@ internal static class ApiContent
         }
     }
 
-    /// <summary>Returns a result with its exact values. If it has text that can act, it gets a view that neutralizes this text.</summary>
+    /// <summary>
+    /// Returns a result with its exact values. If it has text that can act, it gets a view that neutralizes this text.
+    /// </summary>
     public static object ForOutput(object item)
     {
         if (!CanAct(item))

@@ -26,12 +26,21 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
         ObservedWorkload set = await FindOnePetSetAsync(cluster, PetSet);
         ConsulTls tls = await TlsAsync();
         bool isOnlyFound = IsOnlyFound(cluster.Api.Connection, set.Namespace);
-        var request = new SessionRequest(cluster.Api.Connection, set, Via, isOnlyFound ? SpecifiedToken() : TokenText(), RunspaceId, tls, isOnlyFound);
+        var request = new SessionRequest(
+            cluster.Api.Connection,
+            set,
+            Via,
+            isOnlyFound ? SpecifiedToken() : TokenText(),
+            RunspaceId,
+            tls,
+            isOnlyFound
+        );
         PetSetSession session = PetSetSessions.Prepare(request, TimeProvider.System);
         bool isOpen = false;
         try
         {
-            // A session is open only after an agent answered through it. -SkipCertificateCheck applies to this request alone.
+            // A session is open only after an agent answered through it. -SkipCertificateCheck applies to this request
+            // alone.
             var test = new ClusterConnection(cluster.Api)
             {
                 OnDetail = Detail,
@@ -65,6 +74,12 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
             tls = tls with { CAFile = await ResolvePathAsync(CACertificate), CAFolder = null };
         }
 
-        return ClientCertificate is null ? tls : tls with { CertificateFile = await ResolvePathAsync(ClientCertificate), KeyFile = null };
+        return ClientCertificate is null
+            ? tls
+            : tls with
+            {
+                CertificateFile = await ResolvePathAsync(ClientCertificate),
+                KeyFile = null,
+            };
     }
 }

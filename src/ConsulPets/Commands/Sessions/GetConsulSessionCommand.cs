@@ -18,7 +18,9 @@ public sealed class GetConsulSessionCommand : AsyncCmdlet
     protected override async Task ProcessAsync()
     {
         IReadOnlyList<PetSetSession> open = PetSetSessions.Of(RunspaceId);
-        await WriteAllAsync(open.Where(session => Id is null || Id.Contains(session.Id)).Select(static session => session.ToSession()));
+        await WriteAllAsync(
+            open.Where(session => Id is null || Id.Contains(session.Id)).Select(static session => session.ToSession())
+        );
 
         foreach (int missing in (Id ?? []).Except(open.Select(static session => session.Id)))
         {

@@ -53,9 +53,21 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
     {
         shortcut = null;
         request = new ApiRequest(Method, Path);
-        Refuse(Body is not null && InFile is not null, "-Body and -InFile cannot be used together.", "Omit one of them.");
-        Refuse(!request.IsWrite && (Body ?? InFile) is not null, "A GET request cannot have a body.", "Specify a method, for example: -Method Put");
-        Refuse(request.IsEndless && (FullResponse || OutFile is not null), $"The response to {request} never ends.", "Omit -OutFile and -FullResponse.");
+        Refuse(
+            Body is not null && InFile is not null,
+            "-Body and -InFile cannot be used together.",
+            "Omit one of them."
+        );
+        Refuse(
+            !request.IsWrite && (Body ?? InFile) is not null,
+            "A GET request cannot have a body.",
+            "Specify a method, for example: -Method Put"
+        );
+        Refuse(
+            request.IsEndless && (FullResponse || OutFile is not null),
+            $"The response to {request} never ends.",
+            "Omit -OutFile and -FullResponse."
+        );
         Refuse(
             HasWildcards && (request.IsWrite || OutFile is not null),
             "-PetSet cannot contain wildcards if the command changes data or writes a file.",
@@ -69,10 +81,17 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
     {
         CommandMemory memory = MemoryOf(cluster, PetSet);
         bool isPlain =
-            (InFile ?? OutFile) is null && !request.IsEndless && !request.Address.StartsWith("v1/snapshot", StringComparison.Ordinal) && !HasWildcards;
-        bool canStart = !request.IsWrite || (!request.ChangesSet && OrSession(PetSet) is not null && !await OnPipelineThreadAsync(ShowsAction));
-        Task<ConsulApiResponse> SendAsync(ConsulClient agent, CancellationToken token) => ReadAsync(agent, Call(Content(), null), token);
-        using ApiShortcut? used = shortcut = isPlain && canStart ? new(memory, request, SendAsync, StopToken) { OnEarly = Detail } : null;
+            (InFile ?? OutFile) is null
+            && !request.IsEndless
+            && !request.Address.StartsWith("v1/snapshot", StringComparison.Ordinal)
+            && !HasWildcards;
+        bool canStart =
+            !request.IsWrite
+            || (!request.ChangesSet && OrSession(PetSet) is not null && !await OnPipelineThreadAsync(ShowsAction));
+        Task<ConsulApiResponse> SendAsync(ConsulClient agent, CancellationToken token) =>
+            ReadAsync(agent, Call(Content(), null), token);
+        using ApiShortcut? used = shortcut =
+            isPlain && canStart ? new(memory, request, SendAsync, StopToken) { OnEarly = Detail } : null;
         if (shortcut is not null && await shortcut.TryAsync() is { } response)
         {
             await ShowAsync(response);
@@ -80,23 +99,39 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
         }
 
         using var ahead = new ReadAhead(memory.Reads, StopToken);
-        await ForEachPetSetAsync(cluster, PetSet ?? new PetSetReference((await FindOnePetSetAsync(cluster, null)).Name), set => ProcessAsync(cluster, set));
+        await ForEachPetSetAsync(
+            cluster,
+            PetSet ?? new PetSetReference((await FindOnePetSetAsync(cluster, null)).Name),
+            set => ProcessAsync(cluster, set)
+        );
     }
 
-    private protected override async Task ProcessAsync(ConsulClient agent, ObservedConsul consul, PetSetObservation? observation)
+    private protected override async Task ProcessAsync(
+        ConsulClient agent,
+        ObservedConsul consul,
+        PetSetObservation? observation
+    )
     {
         using HttpContent? content = InFile is null ? Content() : Open(await ResolvePathAsync(InFile));
 
         // This buffers a file, so that the command sends what it has checked.
-        byte[]? transaction = request.IsTransaction && content is not null ? await content.ReadAsByteArrayAsync(StopToken) : null;
+        byte[]? transaction =
+            request.IsTransaction && content is not null ? await content.ReadAsByteArrayAsync(StopToken) : null;
         RequireForce(transaction);
         string? file = OutFile is null ? null : await ResolvePathAsync(OutFile);
         if (Directory.Exists(file) || (File.Exists(file) && !Force))
         {
-            throw new ConsulPetsException(ErrorId.OutFileExists, $"'{file}' already exists.", "Specify a new file, or use -Force to replace a file.", file);
+            throw new ConsulPetsException(
+                ErrorId.OutFileExists,
+                $"'{file}' already exists.",
+                "Specify a new file, or use -Force to replace a file.",
+                file
+            );
         }
 
-        string size = content?.Headers.ContentLength is { } length ? FormattableString.Invariant($" with a {length}-byte body") : string.Empty;
+        string size = content?.Headers.ContentLength is { } length
+            ? FormattableString.Invariant($" with a {length}-byte body")
+            : string.Empty;
         string saving = file is null ? string.Empty : $", and save the response to '{file}'";
         string action = $"Send {request}{size} to {observation?.Workload.FullName ?? agent.Name}{saving}";
         string? deleted =
@@ -111,8 +146,15 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
         ApiCall call = Call(content, file);
         ConsulApiResponse response = null!;
         async Task SendAsync() =>
-            response = await (shortcut?.SendAsync(agent) ?? (file is null ? ReadAsync(agent, call, StopToken) : SaveAsync(agent, call, file)));
-        await (request.ChangesSet && observation is not null ? this.RecordAsync(Cluster!, observation.Workload, SendAsync, $"{request}") : SendAsync());
+            response = await (
+                shortcut?.SendAsync(agent)
+                ?? (file is null ? ReadAsync(agent, call, StopToken) : SaveAsync(agent, call, file))
+            );
+        await (
+            request.ChangesSet && observation is not null
+                ? this.RecordAsync(Cluster!, observation.Workload, SendAsync, $"{request}")
+                : SendAsync()
+        );
         await ShowAsync(response);
     }
 
@@ -121,7 +163,9 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
     private ApiCall Call(HttpContent? content, string? file)
     {
         TimeSpan timeout = IsBound(nameof(TimeoutSeconds)) ? TimeSpan.FromSeconds(TimeoutSeconds) : request.Timeout;
-        return new(request, content, timeout, HideSecrets, AcceptsRefusal: FullResponse && file is null, line => WriteAsync(ApiContent.ForOutput(line)));
+        return new(request, content, timeout, HideSecrets, AcceptsRefusal: FullResponse && file is null, line =>
+            WriteAsync(ApiContent.ForOutput(line))
+        );
     }
 
     private static StreamContent Open(string file)
@@ -136,11 +180,18 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
         }
     }
 
-    private async Task<ConsulApiResponse> ReadAsync(ConsulClient agent, ApiCall call, CancellationToken cancellationToken)
+    private async Task<ConsulApiResponse> ReadAsync(
+        ConsulClient agent,
+        ApiCall call,
+        CancellationToken cancellationToken
+    )
     {
         using var received = new MemoryStream();
         ConsulApiResponse response = await agent.InvokeAsync(call, received, cancellationToken);
-        return response with { Content = ApiContent.Decode(received.ToArray(), request.IsRaw && response.StatusCode == 200) };
+        return response with
+        {
+            Content = ApiContent.Decode(received.ToArray(), request.IsRaw && response.StatusCode == 200),
+        };
     }
 
     // The file is created first, because some responses cannot be requested again.
@@ -172,13 +223,19 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
 
         if (response.StatusCode >= 400)
         {
-            await WarnAsync(FormattableString.Invariant($"Consul reports a health problem (status {response.StatusCode}). The response has the details."));
+            await WarnAsync(
+                FormattableString.Invariant(
+                    $"Consul reports a health problem (status {response.StatusCode}). The response has the details."
+                )
+            );
         }
 
         if (response.Content is { } content)
         {
             // A raw value is the content of a file, which must arrive unchanged also through a redirection.
-            await WriteAllAsync(request.IsRaw ? [content] : (content as object[] ?? [content]).Select(ApiContent.ForOutput));
+            await WriteAllAsync(
+                request.IsRaw ? [content] : (content as object[] ?? [content]).Select(ApiContent.ForOutput)
+            );
         }
     }
 
@@ -196,7 +253,8 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
         Refuse(
             request.ReplacesAll(content) && !Force,
             $"{request} would delete or replace all keys.",
-            $"Check the {(request.IsTransaction ? "key of delete-tree" : "path")}. To send the request anyway, use -Force."
+            $"Check the {(request.IsTransaction ? "key of delete-tree" : "path")}. "
+                + "To send the request anyway, use -Force."
         );
 
     private string HideSecrets(string text)

@@ -39,7 +39,10 @@ public sealed class GetConsulSnapshotKeyCommand : ClusterCmdlet
             return;
         }
 
-        await new StoredBackup(Show(await OpenAsync(), $"Reading {Backup.Name}"), Backup).UseAsync(ListAsync, StopToken);
+        await new StoredBackup(Show(await OpenAsync(), $"Reading {Backup.Name}"), Backup).UseAsync(
+            ListAsync,
+            StopToken
+        );
     }
 
     private async Task ListAsync(string path)
@@ -48,7 +51,10 @@ public sealed class GetConsulSnapshotKeyCommand : ClusterCmdlet
         var keys = new SnapshotKeys(file, Backup?.Name ?? path, Key);
         (SnapshotContent snapshot, IReadOnlyList<KeyPattern> unmatched) = await keys.VerifyAsync(StopToken);
         var origin = new KeyOrigin(Backup?.Name ?? path, snapshot, Backup);
-        await keys.ForEachBatchAsync(batch => WriteAllAsync(batch.Select(key => new ConsulSnapshotKey(key, origin))), StopToken);
+        await keys.ForEachBatchAsync(
+            batch => WriteAllAsync(batch.Select(key => new ConsulSnapshotKey(key, origin))),
+            StopToken
+        );
         foreach (KeyPattern pattern in unmatched.Where(static pattern => !pattern.HasWildcard))
         {
             await WriteErrorAsync(keys.NotFound(pattern));

@@ -33,11 +33,15 @@ public sealed class MeasureConsulSnapshotCommand : SnapshotSourceCmdlet
     {
         using SortedItems older = new(),
             newer = new();
-        (string Name, SnapshotContent Content)? since = Since is null ? null : await ReadAsync(Since, forComparing: false, older);
+        (string Name, SnapshotContent Content)? since = Since is null
+            ? null
+            : await ReadAsync(Since, forComparing: false, older);
         SnapshotContent content =
             ParameterSetName == nameof(PetSet)
                 ? (await ReadSetAsync(PetSet, forComparing: false, newer)).Content
-                : (await ReadAsync(ParameterSetName == nameof(Path) ? Path! : Backup!, forComparing: false, newer)).Content;
+                : (
+                    await ReadAsync(ParameterSetName == nameof(Path) ? Path! : Backup!, forComparing: false, newer)
+                ).Content;
         if (since is var (name, before))
         {
             await CheckOrderAsync(name, before, content);

@@ -66,8 +66,13 @@ public sealed partial class RestoreConsulSnapshotCommand
         async Task FromFileAsync(string path)
         {
             using FileStream file = SnapshotFile.Open(path);
-            ILookup<bool, ConsulSnapshotChange> areKeys = changes.ToLookup(static change => change.Kind == SnapshotItem.Key);
-            var keys = new SnapshotKeys(file, sources.Path, [], scope) { Names = areKeys[true].Select(static change => change.Name).ToHashSet() };
+            ILookup<bool, ConsulSnapshotChange> areKeys = changes.ToLookup(static change =>
+                change.Kind == SnapshotItem.Key
+            );
+            var keys = new SnapshotKeys(file, sources.Path, [], scope)
+            {
+                Names = areKeys[true].Select(static change => change.Name).ToHashSet(),
+            };
             (SnapshotContent snapshot, _) = await keys.VerifyAsync(StopToken);
             (SnapshotContent again, SavedEntries entries) = areKeys.Contains(false)
                 ? await SnapshotEntries.ReadAsync(file, areKeys[false], scope, StopToken)
@@ -78,7 +83,14 @@ public sealed partial class RestoreConsulSnapshotCommand
             }
 
             keys = areKeys.Contains(true) ? keys : new SnapshotKeys(sources.Path, []);
-            await RestoreItemsAsync(cluster, workload, new KeyOrigin(sources.Path, snapshot, sources.Backup), keys, scope, entries);
+            await RestoreItemsAsync(
+                cluster,
+                workload,
+                new KeyOrigin(sources.Path, snapshot, sources.Backup),
+                keys,
+                scope,
+                entries
+            );
         }
     }
 }

@@ -27,13 +27,18 @@ public sealed partial class RestoreConsulSnapshotCommand
     [ValidateNotNullOrEmpty]
     public string ConsulPartition { get; set; } = KeyScope.Default.Partition;
 
-    /// <summary>Restores the keys from the pipeline. They contain their values, so the snapshot is not read again.</summary>
+    /// <summary>
+    /// Restores the keys from the pipeline. They contain their values, so the snapshot is not read again.
+    /// </summary>
     protected override async Task EndAsync()
     {
         // PowerShell has taken the name for a file, and so has rejected each item from the pipeline.
         if (MyInvocation.ExpectingInput && PetSet is null && WasSpecified(nameof(Path)) && PetSetName().IsMatch(Path))
         {
-            await InformAsync($"The first argument is a file. To restore items from the pipeline into a pet set, specify: -PetSet {Path}");
+            await InformAsync(
+                "The first argument is a file. To restore items from the pipeline into a pet set, "
+                    + $"specify: -PetSet {Path}"
+            );
         }
 
         await RestoreChangesAsync();
@@ -44,7 +49,9 @@ public sealed partial class RestoreConsulSnapshotCommand
 
         RefuseKeyParameters(origin.Path);
         var keys = new SnapshotKeys(origin.Path, KeyRestoreRules.Distinct(received));
-        (ClusterConnection cluster, ObservedWorkload workload) = await OpenTargetAsync(origin.Backup is { } backup ? (backup.PetSet, backup) : null);
+        (ClusterConnection cluster, ObservedWorkload workload) = await OpenTargetAsync(
+            origin.Backup is { } backup ? (backup.PetSet, backup) : null
+        );
         await RestoreItemsAsync(cluster, workload, origin, keys, received[0].Entry.Scope, SavedEntries.None);
     }
 
@@ -52,19 +59,36 @@ public sealed partial class RestoreConsulSnapshotCommand
     {
         if (Array.Find([nameof(Key), nameof(ConsulNamespace), nameof(ConsulPartition)], WasSpecified) is { } other)
         {
-            throw ErrorRecords.InvalidArgument($"-{other} cannot be used with keys from the pipeline.", "Select the keys with Where-Object.", source);
+            throw ErrorRecords.InvalidArgument(
+                $"-{other} cannot be used with keys from the pipeline.",
+                "Select the keys with Where-Object.",
+                source
+            );
         }
     }
 
-    // As for a backup from the pipeline, the keys are for their own set by default. A session and a pet set object have their own location.
-    private async Task<(ClusterConnection Cluster, ObservedWorkload Workload)> OpenTargetAsync((string Name, ClusterObject Place)? own)
+    // As for a backup from the pipeline, the keys are for their own set by default. A session and a pet set object have
+    // their own location.
+    private async Task<(ClusterConnection Cluster, ObservedWorkload Workload)> OpenTargetAsync(
+        (string Name, ClusterObject Place)? own
+    )
     {
-        if (own is { Place: var place } && Session is null && PetSet is null or { Text: not null, Context: null, KubeConfig: null })
+        if (
+            own is { Place: var place }
+            && Session is null
+            && PetSet is null or { Text: not null, Context: null, KubeConfig: null }
+        )
         {
-            (Namespace, Context, KubeConfig) = (Namespace ?? place.Namespace, Context ?? place.Context, KubeConfig ?? place.KubeConfig);
+            (Namespace, Context, KubeConfig) = (
+                Namespace ?? place.Namespace,
+                Context ?? place.Context,
+                KubeConfig ?? place.KubeConfig
+            );
         }
 
-        PetSetReference petSet = RequirePetSet(PetSet ?? (Session is null && own is { Name: var name } ? new PetSetReference(name) : null));
+        PetSetReference petSet = RequirePetSet(
+            PetSet ?? (Session is null && own is { Name: var name } ? new PetSetReference(name) : null)
+        );
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, petSet);
         return (Show(cluster, $"Restoring into {workload.FullName}"), workload);
@@ -74,7 +98,11 @@ public sealed partial class RestoreConsulSnapshotCommand
     {
         if (Key is null)
         {
-            throw ErrorRecords.InvalidArgument("-ConsulNamespace and -ConsulPartition need -Key.", "Specify the keys with -Key.", path);
+            throw ErrorRecords.InvalidArgument(
+                "-ConsulNamespace and -ConsulPartition need -Key.",
+                "Specify the keys with -Key.",
+                path
+            );
         }
 
         // If the property were ignored, the command would replace all data.
@@ -98,11 +126,17 @@ public sealed partial class RestoreConsulSnapshotCommand
         {
             // A Pod must read the backup, and -WhatIf creates none.
             string plan = $"{workload.FullName}: restore the keys '{string.Join("', '", Key)}' from {path}.";
-            await ConfirmAsync($"{plan} To see which keys differ, save the backup with Save-ConsulSnapshot, and specify the file.", plan);
+            await ConfirmAsync(
+                $"{plan} To see which keys differ, save the backup with Save-ConsulSnapshot, and specify the file.",
+                plan
+            );
         }
         else
         {
-            await new StoredBackup(cluster, Backup).UseAsync(copy => CompareKeysAsync(cluster, workload, copy), StopToken);
+            await new StoredBackup(cluster, Backup).UseAsync(
+                copy => CompareKeysAsync(cluster, workload, copy),
+                StopToken
+            );
         }
     }
 
@@ -117,7 +151,14 @@ public sealed partial class RestoreConsulSnapshotCommand
             throw keys.NotFound(unmatched[0]);
         }
 
-        await RestoreItemsAsync(cluster, workload, new KeyOrigin(path, snapshot, Backup), keys, scope, SavedEntries.None);
+        await RestoreItemsAsync(
+            cluster,
+            workload,
+            new KeyOrigin(path, snapshot, Backup),
+            keys,
+            scope,
+            SavedEntries.None
+        );
     }
 
     private async Task RestoreItemsAsync(
@@ -129,7 +170,13 @@ public sealed partial class RestoreConsulSnapshotCommand
         SavedEntries savedEntries
     )
     {
-        var request = new RestoreRequest(origin.Path, origin.Snapshot, await PreviousFileAsync(workload), Force, SkipTest);
+        var request = new RestoreRequest(
+            origin.Path,
+            origin.Snapshot,
+            await PreviousFileAsync(workload),
+            Force,
+            SkipTest
+        );
         var target = new RestoreTarget(cluster, workload, request, scope, TimeSpan.FromSeconds(TimeoutSeconds));
         var keys = new KeyRestorer(target, savedKeys);
         var entries = new EntryRestorer(target, savedEntries);
@@ -138,12 +185,22 @@ public sealed partial class RestoreConsulSnapshotCommand
         await entries.PlanAsync(StopToken);
 
         KeyTally[] tallies = [keys.Tally, entries.Entries, entries.Intentions];
-        string source = FormattableString.Invariant($"'{request.File}' from {origin.Snapshot.Time?.LocalDateTime:yyyy-MM-dd HH:mm}");
-        string[] lines = [.. tallies.Where(static tally => !tally.IsEmpty).Select(static tally => tally.ToString()), .. entries.Notes];
-        await NotifyAsync(
-            $"{(savedEntries.Selected.Count == 0 ? "Keys" : "Items")} in {source}, compared with {workload.FullName}:\n{string.Join('\n', lines)}"
+        string source = FormattableString.Invariant(
+            $"'{request.File}' from {origin.Snapshot.Time?.LocalDateTime:yyyy-MM-dd HH:mm}"
         );
-        (string missing, string changed) = (KeyTally.CountOf(KeyState.New, tallies), KeyTally.CountOf(KeyState.Changed, tallies));
+        string[] lines =
+        [
+            .. tallies.Where(static tally => !tally.IsEmpty).Select(static tally => tally.ToString()),
+            .. entries.Notes,
+        ];
+        await NotifyAsync(
+            $"{(savedEntries.Selected.Count == 0 ? "Keys" : "Items")} in {source}, "
+                + $"compared with {workload.FullName}:\n{string.Join('\n', lines)}"
+        );
+        (string missing, string changed) = (
+            KeyTally.CountOf(KeyState.New, tallies),
+            KeyTally.CountOf(KeyState.Changed, tallies)
+        );
         if (changed.Length > 0)
         {
             RequireNewFile(request.PreviousPath);
@@ -151,7 +208,10 @@ public sealed partial class RestoreConsulSnapshotCommand
 
         // Items from the pipeline are already the user's selection, so one question is enough.
         bool asksOnce = received.Count + changes.Count > 0 && missing.Length > 0 && changed.Length > 0;
-        bool creates = await AskAsync(asksOnce ? $"Save the current data, then overwrite {changed} and create" : "Create", missing);
+        bool creates = await AskAsync(
+            asksOnce ? $"Save the current data, then overwrite {changed} and create" : "Create",
+            missing
+        );
         bool overwrites = asksOnce ? creates : await AskAsync("Save the current data, then overwrite", changed);
         if (creates || overwrites)
         {
@@ -167,7 +227,9 @@ public sealed partial class RestoreConsulSnapshotCommand
             await NotifyAsync(line);
         }
 
-        foreach (ConsulPetsException error in KeyRestoreRules.Errors(keys.Tally, workload.FullName).Concat(entries.Errors))
+        foreach (
+            ConsulPetsException error in KeyRestoreRules.Errors(keys.Tally, workload.FullName).Concat(entries.Errors)
+        )
         {
             await (await OnPipelineThreadAsync(IsWhatIf) ? WarnAsync(error.Message) : WriteErrorAsync(error));
         }
@@ -179,12 +241,19 @@ public sealed partial class RestoreConsulSnapshotCommand
         }
     }
 
-    private async Task WriteItemsAsync(RestoreTarget target, KeyTally[] tallies, bool overwrites, Func<CancellationToken, Task> write)
+    private async Task WriteItemsAsync(
+        RestoreTarget target,
+        KeyTally[] tallies,
+        bool overwrites,
+        Func<CancellationToken, Task> write
+    )
     {
         DescribeStop = () => $"{Result()}\nThe command was stopped. To restore the rest, run it again.";
         try
         {
-            await this.RecordAsync(target.Cluster, target.Workload, () => target.RunAsync(overwrites, write, StopToken));
+            await this.RecordAsync(target.Cluster, target.Workload, () =>
+                target.RunAsync(overwrites, write, StopToken)
+            );
         }
         finally
         {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Management.Automation;
 using System.Text.RegularExpressions;
 using ConsulPets.Completion;
@@ -9,7 +10,9 @@ using ConsulPets.Snapshots;
 
 namespace ConsulPets.Commands;
 
-/// <summary>Replaces all data of a pet set with a snapshot, or writes only some keys, config entries, and intentions back.</summary>
+/// <summary>
+/// Replaces all data of a pet set with a snapshot, or writes only some keys, config entries, and intentions back.
+/// </summary>
 [Cmdlet(VerbsData.Restore, "ConsulSnapshot", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
 [OutputType(typeof(ConsulSnapshot))]
 public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
@@ -80,20 +83,28 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         }
 
         // A Pod must read the backup, and -WhatIf creates none. So its content is checked after the prompt.
-        SnapshotContent snapshot = Backup is null ? await SnapshotFile.ReadAsync(path, StopToken) : new SnapshotContent { Time = Backup.Time };
+        SnapshotContent snapshot = Backup is null
+            ? await SnapshotFile.ReadAsync(path, StopToken)
+            : new SnapshotContent { Time = Backup.Time };
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, petSet);
         string previous = await PreviousFileAsync(workload);
         var request = new RestoreRequest(path, snapshot, previous, Force, SkipTest);
         string target = workload.FullName;
-        (PetSetObservation set, RestoreState? unfinished) = await new SnapshotRestorer(cluster, workload, request).PlanAsync(StopToken);
-        bool continues = unfinished is not null && (Backup is null ? unfinished.IsOf(snapshot) : unfinished.File == Backup.Name);
+        (PetSetObservation set, RestoreState? unfinished) = await new SnapshotRestorer(
+            cluster,
+            workload,
+            request
+        ).PlanAsync(StopToken);
+        bool continues =
+            unfinished is not null && (Backup is null ? unfinished.IsOf(snapshot) : unfinished.File == Backup.Name);
         if (!await ConfirmRestoreAsync(cluster, set, request, unfinished, continues))
         {
             return;
         }
 
-        DescribeStop = () => $"Restoring {target}: stopped. {new RestoreProgress { Known = continues ? unfinished : null }.Outcome}";
+        DescribeStop = () =>
+            $"Restoring {target}: stopped. {new RestoreProgress { Known = continues ? unfinished : null }.Outcome}";
         if (Backup is null)
         {
             await RestoreAsync(cluster, set, request, unfinished);
@@ -104,9 +115,14 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         await stored.UseAsync(
             async copy =>
             {
-                RestoreRequest read = request with { Path = copy, Snapshot = await SnapshotFile.ReadAsync(copy, StopToken) };
+                RestoreRequest read = request with
+                {
+                    Path = copy,
+                    Snapshot = await SnapshotFile.ReadAsync(copy, StopToken),
+                };
 
-                // The prompt knew only the name of the backup. If the content leads to another plan, the user must agree to that plan.
+                // The prompt knew only the name of the backup. If the content leads to another plan, the user must
+                // agree to that plan.
                 bool isSame = unfinished?.IsOf(read.Snapshot) == true;
                 if (isSame == continues || await ConfirmRestoreAsync(cluster, set, read, unfinished, isSame))
                 {
@@ -133,18 +149,28 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         {
             RequireNewFile(request.PreviousPath);
             headline = workload.FullName;
-            question = FormattableString.Invariant(
-                $"Replace all data of {Describe(cluster, workload)} with '{request.File}' from {request.Snapshot.Time?.LocalDateTime:yyyy-MM-dd HH:mm}?"
+            question = string.Create(
+                CultureInfo.InvariantCulture,
+                $"Replace all data of {Describe(cluster, workload)} with '{request.File}' from "
+                    + $"{request.Snapshot.Time?.LocalDateTime:yyyy-MM-dd HH:mm}?"
             );
         }
 
-        string plan = TableText.Plan(headline, RestoreOutline.Of(set, request.File, request.PreviousPath, SkipTest, unfinished, continues));
+        string plan = TableText.Plan(
+            headline,
+            RestoreOutline.Of(set, request.File, request.PreviousPath, SkipTest, unfinished, continues)
+        );
         plan += Backup?.Series is { } series ? $"\n  The backup is from the series {series}." : null;
         plan += await DescribeBackupsAsync(cluster, workload.Namespace, workload.Name);
         sessions = continues ? [] : await cluster.SessionsAsync(set, StopToken) ?? [];
         mesh = new RestoredMesh(cluster, set);
         IReadOnlyList<string> dependents = continues ? [] : await mesh.PlanAsync(request, StopToken);
-        string?[] notes = [RestoreRules.VersionNote(request.Snapshot, set), RestoreRules.SessionNote(sessions), .. dependents];
+        string?[] notes =
+        [
+            RestoreRules.VersionNote(request.Snapshot, set),
+            RestoreRules.SessionNote(sessions),
+            .. dependents,
+        ];
         return await ConfirmAsync(plan, question, notes.OfType<string>(), []);
     }
 
@@ -155,17 +181,27 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
     {
         if (File.Exists(previous))
         {
-            throw ErrorRecords.InvalidArgument($"The file '{previous}' already exists.", "Specify a new file or a folder with -PreviousPath.", previous);
+            throw ErrorRecords.InvalidArgument(
+                $"The file '{previous}' already exists.",
+                "Specify a new file or a folder with -PreviousPath.",
+                previous
+            );
         }
     }
 
     [GeneratedRegex("^([A-Za-z0-9-]+/)?[A-Za-z0-9-]+$", RegexOptions.CultureInvariant)]
     internal static partial Regex PetSetName();
 
-    // Save-ConsulSnapshot takes the pet set first. Parameter sets cannot offer that order too, because both arguments are text.
+    // Save-ConsulSnapshot takes the pet set first. Parameter sets cannot offer that order too, because both arguments
+    // are text.
     private async Task OrderArgumentsAsync()
     {
-        if (MyInvocation.ExpectingInput || PetSet?.Text is not { } second || !PetSetName().IsMatch(Path) || PetSetName().IsMatch(second))
+        if (
+            MyInvocation.ExpectingInput
+            || PetSet?.Text is not { } second
+            || !PetSetName().IsMatch(Path)
+            || PetSetName().IsMatch(second)
+        )
         {
             return;
         }
@@ -176,7 +212,12 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         }
     }
 
-    private async Task RestoreAsync(ClusterConnection cluster, PetSetObservation set, RestoreRequest request, RestoreState? unfinished)
+    private async Task RestoreAsync(
+        ClusterConnection cluster,
+        PetSetObservation set,
+        RestoreRequest request,
+        RestoreState? unfinished
+    )
     {
         ObservedWorkload workload = set.Workload;
         string target = workload.FullName;
@@ -184,16 +225,24 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         if (unfinished is not null && !continues)
         {
             string earlier = unfinished.DescribePrevious(Environment.MachineName);
-            await NotifyAsync($"The data of {target} from before the interrupted restore of '{unfinished.File}' is in {earlier}");
+            await NotifyAsync(
+                $"The data of {target} from before the interrupted restore of '{unfinished.File}' is in {earlier}"
+            );
         }
 
         var missing = new List<string>();
-        var restorer = new SnapshotRestorer(Show(cluster, $"Restoring {target}"), workload, request) { OnMissing = missing.Add };
+        var restorer = new SnapshotRestorer(Show(cluster, $"Restoring {target}"), workload, request)
+        {
+            OnMissing = missing.Add,
+        };
         DescribeStop = () =>
-            $"Restoring {target}: stopped. {restorer.Outcome}{(restorer.Previous is { } file ? $" The previous data is in {file.Path}" : null)}";
+            $"Restoring {target}: stopped. "
+            + $"{restorer.Outcome}{(restorer.Previous is { } file ? $" The previous data is in {file.Path}" : null)}";
         try
         {
-            await this.RecordAsync(cluster, workload, () => restorer.RunAsync(TimeSpan.FromSeconds(TimeoutSeconds), StopToken));
+            await this.RecordAsync(cluster, workload, () =>
+                restorer.RunAsync(TimeSpan.FromSeconds(TimeoutSeconds), StopToken)
+            );
         }
         finally
         {
@@ -207,13 +256,19 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
 
         foreach (string records in missing)
         {
-            await WarnAsync($"{target} has fewer records than '{request.File}': {records}. Clients might have deleted them since the restore.");
+            await WarnAsync(
+                $"{target} has fewer records than '{request.File}': {records}. "
+                    + "Clients might have deleted them since the restore."
+            );
         }
 
         DescribeStop = null;
         string? version = continues ? null : RestoreRules.VersionNote(request.Snapshot, set);
-        string? ended = sessions.Count == 0 ? null : ObservedSession.Ended(sessions, await cluster.SessionsAsync(set, StopToken));
-        await NotifyAsync(string.Join(' ', new[] { $"Restored '{request.File}' into {target}.", version, ended }.OfType<string>()));
+        string? ended =
+            sessions.Count == 0 ? null : ObservedSession.Ended(sessions, await cluster.SessionsAsync(set, StopToken));
+        await NotifyAsync(
+            string.Join(' ', new[] { $"Restored '{request.File}' into {target}.", version, ended }.OfType<string>())
+        );
         foreach (string line in restorer.TokenNotes.Concat(await mesh!.ResultAsync(restorer.Restored!, StopToken)))
         {
             await NotifyAsync(line);

@@ -39,7 +39,12 @@ public sealed class SaveConsulSnapshotCommand : PetSetCmdlet
     protected override async Task ProcessAsync()
     {
         // Restore-ConsulSnapshot takes the file first. With one argument, the default pet set applies.
-        if (PetSet is { IsPath: true } file && WasSpecified(nameof(PetSet)) && !Path.EndsWith('/') && !MyInvocation.ExpectingInput)
+        if (
+            PetSet is { IsPath: true } file
+            && WasSpecified(nameof(PetSet))
+            && !Path.EndsWith('/')
+            && !MyInvocation.ExpectingInput
+        )
         {
             (PetSet, Path) = (IsBound(nameof(Path)) ? new PetSetReference(Path) : null, file.Name);
         }

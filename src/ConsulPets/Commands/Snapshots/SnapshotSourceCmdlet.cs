@@ -12,14 +12,21 @@ public abstract class SnapshotSourceCmdlet : PetSetCmdlet
 {
     /// <summary>Reads a file or a backup.</summary>
     /// <param name="source">A path, a file, or an object from Get-ConsulSnapshot or Get-ConsulBackup.</param>
-    private protected async Task<(string Name, SnapshotContent Content)> ReadAsync(object source, bool forComparing, SortedItems items)
+    private protected async Task<(string Name, SnapshotContent Content)> ReadAsync(
+        object source,
+        bool forComparing,
+        SortedItems items
+    )
     {
         source = ManifestInput.Unwrap(source);
         if (source is ConsulBackup backup)
         {
             SnapshotContent? content = null;
             var stored = new StoredBackup(Show(await OpenAsync(), $"Reading {backup.Name}"), backup);
-            await stored.UseAsync(async copy => content = await ReadFileAsync(copy, backup.Name, forComparing, items), StopToken);
+            await stored.UseAsync(
+                async copy => content = await ReadFileAsync(copy, backup.Name, forComparing, items),
+                StopToken
+            );
             return (backup.Name, content!);
         }
 
@@ -31,7 +38,8 @@ public abstract class SnapshotSourceCmdlet : PetSetCmdlet
             ConsulSnapshot snapshot => snapshot.Path,
             _ => throw ErrorRecords.InvalidArgument(
                 $"Cannot read a snapshot from a value of the type {source.GetType().Name}.",
-                "Specify one file, or one backup from Get-ConsulBackup. For the present data of a pet set, use -PetSet.",
+                "Specify one file, or one backup from Get-ConsulBackup. "
+                    + "For the present data of a pet set, use -PetSet.",
                 source
             ),
         };
@@ -39,26 +47,44 @@ public abstract class SnapshotSourceCmdlet : PetSetCmdlet
         {
             return (path, await ReadFileAsync(path, path, forComparing, items));
         }
-        catch (ConsulPetsException error) when (source is string name && RestoreConsulSnapshotCommand.PetSetName().IsMatch(name) && !Path.Exists(path))
+        catch (ConsulPetsException error)
+            when (source is string name && RestoreConsulSnapshotCommand.PetSetName().IsMatch(name) && !Path.Exists(path)
+            )
         {
-            throw new ConsulPetsException(error.ErrorId, error.Message, $"Check the path. If you mean a pet set, specify: -PetSet {name}", path, error);
+            throw new ConsulPetsException(
+                error.ErrorId,
+                error.Message,
+                $"Check the path. If you mean a pet set, specify: -PetSet {name}",
+                path,
+                error
+            );
         }
     }
 
     /// <summary>Reads the present state through a temporary file.</summary>
-    private protected async Task<(ConsulSnapshot Saved, SnapshotContent Content)> ReadSetAsync(PetSetReference? petSet, bool forComparing, SortedItems items)
+    private protected async Task<(ConsulSnapshot Saved, SnapshotContent Content)> ReadSetAsync(
+        PetSetReference? petSet,
+        bool forComparing,
+        SortedItems items
+    )
     {
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, petSet);
         using TemporaryPath folder = TemporaryPath.CreateFolder();
         var saver = new SnapshotSaver(Show(cluster, $"Reading {workload.FullName}"), workload, stale: false);
-        ConsulSnapshot saved = await saver.SaveAsync(Path.Combine(folder.FullName, "present.snap"), overwrites: false, StopToken);
+        ConsulSnapshot saved = await saver.SaveAsync(
+            Path.Combine(folder.FullName, "present.snap"),
+            overwrites: false,
+            StopToken
+        );
         return (saved, await ReadFileAsync(saved.Path, workload.FullName, forComparing, items));
     }
 
     /// <summary>Warns if the arguments seem to be swapped, because each result then means the opposite.</summary>
     private protected Task CheckOrderAsync(string olderName, SnapshotContent older, SnapshotContent newer) =>
-        older.Time > newer.Time ? WarnAsync($"'{olderName}' is specified as the older snapshot, but it is newer than the other one.") : Task.CompletedTask;
+        older.Time > newer.Time
+            ? WarnAsync($"'{olderName}' is specified as the older snapshot, but it is newer than the other one.")
+            : Task.CompletedTask;
 
     private async Task<SnapshotContent> ReadFileAsync(string path, string name, bool forComparing, SortedItems items)
     {

@@ -18,10 +18,14 @@ internal static class FilePaths
             );
     }
 
-    /// <summary>Returns the full paths of the files that match a wildcard. A path without wildcards does not have to exist.</summary>
+    /// <summary>
+    /// Returns the full paths of the files that match a wildcard. A path without wildcards does not have to exist.
+    /// </summary>
     public static string[] Match(SessionState session, string path, bool isLiteral)
     {
         string full = Resolve(session, path);
-        return isLiteral || !WildcardPattern.ContainsWildcardCharacters(path) ? [full] : [.. session.Path.GetResolvedProviderPathFromPSPath(path, out _)];
+        return isLiteral || !WildcardPattern.ContainsWildcardCharacters(path)
+            ? [full]
+            : [.. session.Path.GetResolvedProviderPathFromPSPath(path, out _)];
     }
 }

@@ -4,7 +4,9 @@ using System.Text.Json;
 
 namespace ConsulPets.Hosting;
 
-/// <summary>Accepts the text of a JSON object for a hashtable, for example the property Resources of a pet set.</summary>
+/// <summary>
+/// Accepts the text of a JSON object for a hashtable, for example the property Resources of a pet set.
+/// </summary>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class JsonTableAttribute : ArgumentTransformationAttribute
 {
@@ -23,7 +25,10 @@ public sealed class JsonTableAttribute : ArgumentTransformationAttribute
         catch (JsonException exception)
         {
             string position = ServerConfigText.PositionOf(exception);
-            throw new ArgumentTransformationMetadataException($"The text is not valid JSON at {position}. Specify a hashtable or a JSON object.", exception);
+            throw new ArgumentTransformationMetadataException(
+                $"The text is not valid JSON at {position}. Specify a hashtable or a JSON object.",
+                exception
+            );
         }
     }
 

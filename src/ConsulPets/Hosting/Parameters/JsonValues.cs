@@ -11,9 +11,12 @@ internal static class JsonValues
 
     /// <summary>Returns a value as JSON. A string or a number literal stays as it is.</summary>
     public static string Text(object value, string parameter) =>
-        Unwrap(value) as string ?? NumberLiteral.Of(value)?.Text ?? JsonSerializer.Serialize(Element(value, parameter), Escaping);
+        Unwrap(value) as string
+        ?? NumberLiteral.Of(value)?.Text
+        ?? JsonSerializer.Serialize(Element(value, parameter), Escaping);
 
-    public static JsonElement Element(object value, string parameter) => JsonWriting.Element(writer => Write(writer, value, parameter, 0));
+    public static JsonElement Element(object value, string parameter) =>
+        JsonWriting.Element(writer => Write(writer, value, parameter, 0));
 
     /// <summary>Returns labels, sorted by name.</summary>
     public static IReadOnlyDictionary<string, string> Map(Hashtable table)
@@ -33,7 +36,9 @@ internal static class JsonValues
         var changes = new SortedDictionary<string, string?>(StringComparer.Ordinal);
         foreach (DictionaryEntry entry in table)
         {
-            changes[LanguagePrimitives.ConvertTo<string>(entry.Key)] = Unwrap(entry.Value) is null ? null : Label(entry.Value);
+            changes[LanguagePrimitives.ConvertTo<string>(entry.Key)] = Unwrap(entry.Value) is null
+                ? null
+                : Label(entry.Value);
         }
 
         return changes;
@@ -51,7 +56,11 @@ internal static class JsonValues
     {
         if (depth > LimitedParser.MaxDepth)
         {
-            throw ErrorRecords.InvalidArgument($"-{parameter} is nested too deeply.", "Specify fewer levels.", parameter);
+            throw ErrorRecords.InvalidArgument(
+                $"-{parameter} is nested too deeply.",
+                "Specify fewer levels.",
+                parameter
+            );
         }
 
         // Kubernetes has no durations in these objects: tolerationSeconds = 30s means 30.
@@ -70,7 +79,10 @@ internal static class JsonValues
                 break;
             case IDictionary or PSCustomObject:
                 writer.WriteStartObject();
-                foreach ((string name, object? item) in Entries(value!).OrderBy(static entry => entry.Name, StringComparer.Ordinal))
+                foreach (
+                    (string name, object? item) in Entries(value!)
+                        .OrderBy(static entry => entry.Name, StringComparer.Ordinal)
+                )
                 {
                     writer.WritePropertyName(name);
                     Write(writer, item, parameter, depth + 1);

@@ -3,7 +3,10 @@ using System.Text;
 
 namespace ConsulPets.Hosting;
 
-/// <summary>Manifests from the pipeline. Get-Content writes a file line by line, so lines are collected until the text is complete.</summary>
+/// <summary>
+/// Manifests from the pipeline. Get-Content writes a file line by line, so lines are collected until the text is
+/// complete.
+/// </summary>
 internal sealed class ManifestInput
 {
     private readonly StringBuilder lines = new();
@@ -28,11 +31,16 @@ internal sealed class ManifestInput
         return text.Length == 0 ? [] : [(text, null)];
     }
 
-    /// <summary>Returns a parameter value as text or as a file path. A string with one line is a path, unless it is JSON.</summary>
+    /// <summary>
+    /// Returns a parameter value as text or as a file path. A string with one line is a path, unless it is JSON.
+    /// </summary>
     public static (string? Text, string? Path) Read(object input, string parameter) =>
         Unwrap(input) switch
         {
-            string text when text.Contains('\n', StringComparison.Ordinal) || text.TrimStart().StartsWith('{') => (text, null),
+            string text when text.Contains('\n', StringComparison.Ordinal) || text.TrimStart().StartsWith('{') => (
+                text,
+                null
+            ),
             string path => (null, path),
             FileSystemInfo file => (null, file.FullName),
             PathInfo resolved => (null, resolved.ProviderPath),
@@ -41,5 +49,6 @@ internal sealed class ManifestInput
         };
 
     public static object Unwrap(object input) =>
-        NumberLiteral.Of(input)?.Text ?? (input is PSObject { BaseObject: not PSCustomObject } wrapped ? wrapped.BaseObject : input);
+        NumberLiteral.Of(input)?.Text
+        ?? (input is PSObject { BaseObject: not PSCustomObject } wrapped ? wrapped.BaseObject : input);
 }

@@ -5,11 +5,16 @@ namespace ConsulPets.Hosting;
 /// <summary>Names that a user specifies, some with wildcards. No names match everything.</summary>
 internal sealed class NamePatterns(string[]? names)
 {
-    private readonly WildcardPattern[] patterns = [.. (names ?? []).Select(static name => new WildcardPattern(name, WildcardOptions.IgnoreCase))];
+    private readonly WildcardPattern[] patterns =
+    [
+        .. (names ?? []).Select(static name => new WildcardPattern(name, WildcardOptions.IgnoreCase)),
+    ];
 
     public bool Match(string name) => patterns.Length == 0 || patterns.Any(pattern => pattern.IsMatch(name));
 
     /// <summary>Returns the names without wildcards that were not found.</summary>
     public IEnumerable<string> Missing(IReadOnlyCollection<string> found) =>
-        (names ?? []).Where(name => !WildcardPattern.ContainsWildcardCharacters(name) && !found.Contains(name, StringComparer.OrdinalIgnoreCase));
+        (names ?? []).Where(name =>
+            !WildcardPattern.ContainsWildcardCharacters(name) && !found.Contains(name, StringComparer.OrdinalIgnoreCase)
+        );
 }

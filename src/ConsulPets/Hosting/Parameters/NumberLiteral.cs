@@ -6,14 +6,22 @@ using System.Text.RegularExpressions;
 
 namespace ConsulPets.Hosting;
 
-/// <summary>An argument that PowerShell has read as a number, such as <c>30s</c>, <c>1.10</c>, or <c>007</c>, with the text that the user typed.</summary>
-/// <param name="IsWord">Whether it stands where PowerShell also accepts text without quotes. In a hashtable, <c>1mb</c> is meant as a number.</param>
+/// <summary>
+/// An argument that PowerShell has read as a number, such as <c>30s</c>, <c>1.10</c>, or <c>007</c>, with the text that
+/// the user typed.
+/// </summary>
+/// <param name="IsWord">
+/// Whether it stands where PowerShell also accepts text without quotes. In a hashtable, <c>1mb</c> is meant as a
+/// number.
+/// </param>
 internal sealed partial record NumberLiteral(object Value, string Text, bool IsWord = false)
 {
     /// <summary>Whether it ends with s or d, which PowerShell reads as the type of a number.</summary>
     public bool IsDuration => Value is short or decimal && char.IsAsciiLetter(Text[^1]);
 
-    /// <summary>Returns the literal of a value. PowerShell keeps the text of a single argument in its PSObject.</summary>
+    /// <summary>
+    /// Returns the literal of a value. PowerShell keeps the text of a single argument in its PSObject.
+    /// </summary>
     public static NumberLiteral? Of(object? value) =>
         value is PSObject { BaseObject: ValueType number } wrapped
         && LanguagePrimitives.ConvertTo<string>(wrapped) is var text
@@ -21,37 +29,57 @@ internal sealed partial record NumberLiteral(object Value, string Text, bool IsW
             ? new NumberLiteral(number, text)
             : value as NumberLiteral;
 
-    /// <summary>Puts the text back into the lists and hashtables that are written in the command. PowerShell drops it there.</summary>
+    /// <summary>
+    /// Puts the text back into the lists and hashtables that are written in the command. PowerShell drops it there.
+    /// </summary>
     public static void Restore(InvocationInfo invocation)
     {
         // The reference assembly lacks Statement, which PowerShell 7.4 added.
         if (
-            invocation.BoundParameters.Values.Any(static value => Unwrap(value) is IList or IDictionary or PSCustomObject)
+            invocation.BoundParameters.Values.Any(static value =>
+                Unwrap(value) is IList or IDictionary or PSCustomObject
+            )
             && PSObject.AsPSObject(invocation).Properties["Statement"]?.Value is string statement
-            && Parser.ParseInput(statement, out _, out _).Find(static node => node is CommandAst, false) is CommandAst command
+            && Parser.ParseInput(statement, out _, out _).Find(static node => node is CommandAst, false)
+                is CommandAst command
             && command.Find(static node => node is ConstantExpressionAst { Value: ValueType }, false) is not null
         )
         {
-            foreach ((string name, ParameterBindingResult argument) in StaticParameterBinder.BindCommand(command).BoundParameters)
+            foreach (
+                (string name, ParameterBindingResult argument) in StaticParameterBinder
+                    .BindCommand(command)
+                    .BoundParameters
+            )
             {
-                Restore(argument.Value, invocation.BoundParameters.GetValueOrDefault(name), isWord: argument.Value is ArrayLiteralAst);
+                Restore(
+                    argument.Value,
+                    invocation.BoundParameters.GetValueOrDefault(name),
+                    isWord: argument.Value is ArrayLiteralAst
+                );
             }
         }
     }
 
-    /// <summary>Returns a copy of an argument that has numbers instead of literals, as versions before 0.4 received it.</summary>
+    /// <summary>
+    /// Returns a copy of an argument that has numbers instead of literals, as versions before 0.4 received it.
+    /// </summary>
     public static object? AsNumbers(object? value) =>
         Unwrap(value) switch
         {
             NumberLiteral literal => literal.Value,
-            IDictionary table => new Hashtable(table.Keys.Cast<object>().ToDictionary(static key => key, key => AsNumbers(table[key]))),
+            IDictionary table => new Hashtable(
+                table.Keys.Cast<object>().ToDictionary(static key => key, key => AsNumbers(table[key]))
+            ),
             object?[] items => Array.ConvertAll(items, AsNumbers),
             _ => value,
         };
 
     /// <summary>Returns the value for JSON: a number if that is what the user can have meant, else the text.</summary>
     public object ForJson() =>
-        Fraction().IsMatch(Text) && decimal.TryParse(Text, CultureInfo.InvariantCulture, out decimal exact) && (IsWord || !decimal.IsInteger(exact)) ? exact
+        Fraction().IsMatch(Text)
+        && decimal.TryParse(Text, CultureInfo.InvariantCulture, out decimal exact)
+        && (IsWord || !decimal.IsInteger(exact))
+            ? exact
         : IsDuration || IsWord ? Text
         : Value;
 
@@ -75,7 +103,8 @@ internal sealed partial record NumberLiteral(object Value, string Text, bool IsW
             case (ConvertExpressionAst { Child: HashtableAst table }, _):
                 Restore(table, value);
                 break;
-            case (ArrayLiteralAst or ArrayExpressionAst, object?[] items) when Items(syntax).ToArray() is var elements && elements.Length == items.Length:
+            case (ArrayLiteralAst or ArrayExpressionAst, object?[] items)
+                when Items(syntax).ToArray() is var elements && elements.Length == items.Length:
                 for (int index = 0; index < items.Length; index++)
                 {
                     items[index] = Restore(elements[index], items[index], isWord);
@@ -106,7 +135,9 @@ internal sealed partial record NumberLiteral(object Value, string Text, bool IsW
         syntax switch
         {
             ArrayLiteralAst list => list.Elements,
-            ArrayExpressionAst list => list.SubExpression.Statements.SelectMany(static line => Items((line as PipelineAst)?.GetPureExpression())),
+            ArrayExpressionAst list => list.SubExpression.Statements.SelectMany(static line =>
+                Items((line as PipelineAst)?.GetPureExpression())
+            ),
             _ => [syntax],
         };
 

@@ -9,7 +9,11 @@ internal static class PemFile
     {
         if ((certificate is null) != (key is null))
         {
-            throw ErrorRecords.InvalidArgument("-CACertificate and -CAKey must be used together.", "Specify both, or omit both.", target);
+            throw ErrorRecords.InvalidArgument(
+                "-CACertificate and -CAKey must be used together.",
+                "Specify both, or omit both.",
+                target
+            );
         }
     }
 

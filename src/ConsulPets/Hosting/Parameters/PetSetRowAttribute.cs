@@ -10,7 +10,8 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
         (inputData is null ? null : ManifestInput.Unwrap(inputData)) switch
         {
             FileSystemInfo file => throw new ArgumentTransformationMetadataException(
-                $"'{file.Name}' is a file or a folder, not a pet set. To read a table, use Import-Csv. To read a manifest, use New-ConsulPetSet -Manifest."
+                $"'{file.Name}' is a file or a folder, not a pet set. To read a table, use Import-Csv. "
+                    + "To read a manifest, use New-ConsulPetSet -Manifest."
             ),
             object[] rows => WithoutBlanks(Array.ConvertAll(rows, row => Transform(engineIntrinsics, row))),
             PSObject row => Read(row) ?? inputData,
@@ -19,11 +20,14 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
         };
 
     /// <summary>Returns whether the value of a parameter is only a row without any value.</summary>
-    internal static bool IsBlank(object? value) => ReferenceEquals(value is object[] { Length: 1 } list ? list[0] : value, PetSetReference.BlankRow);
+    internal static bool IsBlank(object? value) =>
+        ReferenceEquals(value is object[] { Length: 1 } list ? list[0] : value, PetSetReference.BlankRow);
 
     // An empty list would select all pet sets.
     private static object?[] WithoutBlanks(object?[] rows) =>
-        rows.Length > 0 && rows.All(IsBlank) ? [PetSetReference.BlankRow] : [.. rows.Where(static row => !IsBlank(row))];
+        rows.Length > 0 && rows.All(IsBlank)
+            ? [PetSetReference.BlankRow]
+            : [.. rows.Where(static row => !IsBlank(row))];
 
     private static PetSetReference? Read(PSObject row)
     {
@@ -33,10 +37,12 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
             StringComparer.OrdinalIgnoreCase
         );
 
-        // Otherwise, a column such as "Namespace " would be ignored, and the command would use a pet set in another namespace.
+        // Otherwise, a column such as "Namespace " would be ignored, and the command would use a pet set in another
+        // namespace.
         if (
             columns.Keys.FirstOrDefault(static key =>
-                (key.AsSpan().ContainsAny(";,\t") && key.Contains("Name", StringComparison.OrdinalIgnoreCase)) || key != key.Trim()
+                (key.AsSpan().ContainsAny(";,\t") && key.Contains("Name", StringComparison.OrdinalIgnoreCase))
+                || key != key.Trim()
             ) is
             { } header
         )
@@ -58,7 +64,9 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
         }
 
         // The properties of a pet set from Select-Object or from a job describe it, and are not parameters.
-        bool isPetSet = row.TypeNames.Any(static type => type.EndsWith(typeof(ConsulPetSet).FullName!, StringComparison.Ordinal));
+        bool isPetSet = row.TypeNames.Any(static type =>
+            type.EndsWith(typeof(ConsulPetSet).FullName!, StringComparison.Ordinal)
+        );
         string? namespaceName = Take("Namespace");
 
         // Export-Csv of a pet set writes these columns, which describe it too.
@@ -69,13 +77,19 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
         }
 
         return name.Length == 0
-            ? throw new ArgumentTransformationMetadataException("The column 'Name' is empty. Specify the name of a pet set, or remove the row.")
+            ? throw new ArgumentTransformationMetadataException(
+                "The column 'Name' is empty. Specify the name of a pet set, or remove the row."
+            )
             : new PetSetReference(namespaceName is null ? name : $"{namespaceName}/{name}")
             {
                 Context = Take("Context"),
                 KubeConfig = Take("KubeConfig"),
                 IsOnlyFound = null,
-                Columns = isPetSet ? null : columns.Where(static column => column.Value.Length > 0).ToDictionary(StringComparer.OrdinalIgnoreCase),
+                Columns = isPetSet
+                    ? null
+                    : columns
+                        .Where(static column => column.Value.Length > 0)
+                        .ToDictionary(StringComparer.OrdinalIgnoreCase),
             };
 
         string? Take(string column) => columns.Remove(column, out string? value) && value.Length > 0 ? value : null;

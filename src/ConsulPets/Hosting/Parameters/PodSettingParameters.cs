@@ -10,15 +10,20 @@ namespace ConsulPets.Hosting;
 /// <summary>Reads the parameters that <see cref="PodSetting"/> lists.</summary>
 internal static class PodSettingParameters
 {
-    /// <summary>Returns the values for an existing set. An empty value removes a field, and null removes a label or an annotation.</summary>
-    public static TemplateChange ForUpdate(PSCmdlet cmdlet) => Read(cmdlet.MyInvocation.BoundParameters.GetValueOrDefault, isNew: false);
+    /// <summary>
+    /// Returns the values for an existing set. An empty value removes a field, and null removes a label or an
+    /// annotation.
+    /// </summary>
+    public static TemplateChange ForUpdate(PSCmdlet cmdlet) =>
+        Read(cmdlet.MyInvocation.BoundParameters.GetValueOrDefault, isNew: false);
 
     /// <summary>Returns the values for a new set. Empty ones count only where they replace a default.</summary>
     /// <param name="argument">Returns the value of a parameter, or null.</param>
     public static TemplateChange ForNewSet(Func<string, object?> argument) => Read(argument, isNew: true);
 
     /// <summary>Returns what the plan says about the values.</summary>
-    public static IEnumerable<string> Notes(TemplateChange change) => Quantity.RequestNotes(change.Values.GetValueOrDefault(PodSetting.Resources));
+    public static IEnumerable<string> Notes(TemplateChange change) =>
+        Quantity.RequestNotes(change.Values.GetValueOrDefault(PodSetting.Resources));
 
     private static TemplateChange Read(Func<string, object?> argument, bool isNew) =>
         new()

@@ -3,7 +3,9 @@ using System.Net;
 
 namespace ConsulPets.Hosting;
 
-/// <summary>Accepts text for a SecureString, such as the property SecretID of a token that Consul has returned.</summary>
+/// <summary>
+/// Accepts text for a SecureString, such as the property SecretID of a token that Consul has returned.
+/// </summary>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class SecureTextAttribute : ArgumentTransformationAttribute
 {
