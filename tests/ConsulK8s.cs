@@ -10,7 +10,7 @@ internal static class ConsulK8s
 {
     /// <summary>Returns the body of <c>catalog/register</c> for an instance or its sidecar.</summary>
     /// <param name="node">The Kubernetes node.</param>
-    /// <param name="space">The Pod's namespace.</param>
+    /// <param name="namespaceName">The Pod's namespace.</param>
     /// <param name="pod">The Pod's name.</param>
     /// <param name="uid">The Pod's UID for release 2.0. Null for release 1.0, which does not record it.</param>
     /// <param name="address">The Pod's address.</param>
@@ -18,7 +18,7 @@ internal static class ConsulK8s
     /// <param name="isSidecar">Whether to register the proxy of the instance.</param>
     public static JsonObject Registration(
         string node,
-        string space,
+        string namespaceName,
         string pod,
         string? uid,
         string address,
@@ -38,7 +38,7 @@ internal static class ConsulK8s
             {
                 ["pod-name"] = pod,
                 ["k8s-service-name"] = service,
-                ["k8s-namespace"] = space,
+                ["k8s-namespace"] = namespaceName,
                 ["managed-by"] = "consul-k8s-endpoints-controller",
                 ["synthetic-node"] = "true",
             },
@@ -68,7 +68,7 @@ internal static class ConsulK8s
             ["Service"] = instance,
             ["Check"] = new JsonObject
             {
-                ["CheckID"] = $"{space}/{id}",
+                ["CheckID"] = $"{namespaceName}/{id}",
                 ["Name"] = "Kubernetes Readiness Check",
                 ["Type"] = "kubernetes-readiness",
                 ["Status"] = "passing",

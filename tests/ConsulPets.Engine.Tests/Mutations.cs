@@ -46,11 +46,11 @@ internal static class Mutations
         List<byte> bytes = [.. valid];
         for (int changes = random.Next(1, 4); changes > 0; changes--)
         {
-            int at = random.Next(bytes.Count);
+            int index = random.Next(bytes.Count);
             int kind = random.Next(3);
-            bytes.RemoveRange(at, kind == 0 ? 0 : 1);
+            bytes.RemoveRange(index, kind == 0 ? 0 : 1);
             bytes.InsertRange(
-                at,
+                index,
                 Enumerable.Repeat((byte)random.Next(256), kind == 0 ? random.Next(1, 2000) : kind - 1)
             );
         }
@@ -63,14 +63,14 @@ internal static class Mutations
         List<string> lines = [.. valid.Split('\n')];
         for (int changes = random.Next(1, 4); changes > 0; changes--)
         {
-            int at = random.Next(lines.Count);
+            int index = random.Next(lines.Count);
             (string line, string other, string part) = (
-                lines[at],
+                lines[index],
                 lines[random.Next(lines.Count)],
                 YamlParts[random.Next(YamlParts.Length)]
             );
             string key = line[..(line.IndexOf(':', StringComparison.Ordinal) + 1)];
-            lines[at] = random.Next(6) switch
+            lines[index] = random.Next(6) switch
             {
                 0 => string.Empty,
                 1 => $"{line}\n{other}",

@@ -50,11 +50,11 @@ public sealed class FakeCluster
     /// <summary>Called for each deleted object, to act as its controller.</summary>
     public Action<string, JsonObject>? OnDeleted { get; set; }
 
-    public JsonObject? Find(string space, string plural, string name)
+    public JsonObject? Find(string namespaceName, string plural, string name)
     {
         lock (gate)
         {
-            return objects.TryGetValue((space, plural, name), out JsonObject? found)
+            return objects.TryGetValue((namespaceName, plural, name), out JsonObject? found)
                 ? found.DeepClone().AsObject()
                 : null;
         }
@@ -99,22 +99,22 @@ public sealed class FakeCluster
     }
 
     /// <summary>Changes a stored object, and sends the event.</summary>
-    public void Change(string space, string plural, string name, Action<JsonObject> change)
+    public void Change(string namespaceName, string plural, string name, Action<JsonObject> change)
     {
         ArgumentNullException.ThrowIfNull(change);
-        JsonObject item = Find(space, plural, name)
-            ?? throw new ArgumentException($"there is no {plural} {space}/{name}", nameof(name));
+        JsonObject item = Find(namespaceName, plural, name)
+            ?? throw new ArgumentException($"there is no {plural} {namespaceName}/{name}", nameof(name));
         change(item);
         Put(plural, item, announce: true);
     }
 
     /// <summary>Removes an object, and sends the event.</summary>
-    public bool Remove(string space, string plural, string name)
+    public bool Remove(string namespaceName, string plural, string name)
     {
         JsonObject? item;
         lock (gate)
         {
-            if (!objects.Remove((space, plural, name), out item))
+            if (!objects.Remove((namespaceName, plural, name), out item))
             {
                 return false;
             }
@@ -151,11 +151,11 @@ public sealed class FakeCluster
 
     private Task ListAsync(FakeCall call)
     {
-        string space = call["ns"];
+        string namespaceName = call["ns"];
         JsonNode[] items =
         [
             .. All(call["plural"])
-                .Where(item => space.Length == 0 || (string?)item["metadata"]!["namespace"] == space)
+                .Where(item => namespaceName.Length == 0 || (string?)item["metadata"]!["namespace"] == namespaceName)
                 .Where(item =>
                     FakeSelectors.Fits(item, call.Parameter("labelSelector"), call.Parameter("fieldSelector"))
                 )
@@ -297,14 +297,14 @@ public sealed class FakeCluster
         );
     }
 
-    private void RemoveOwned(string space, string owner)
+    private void RemoveOwned(string namespaceName, string owner)
     {
         foreach (string plural in (string[])["pods", "persistentvolumeclaims"])
         {
             foreach (JsonObject owned in All(plural).Where(item => FakeSelectors.IsOwnedBy(item, owner)))
             {
-                Remove(space, plural, (string)owned["metadata"]!["name"]!);
-                RemoveOwned(space, (string)owned["metadata"]!["uid"]!);
+                Remove(namespaceName, plural, (string)owned["metadata"]!["name"]!);
+                RemoveOwned(namespaceName, (string)owned["metadata"]!["uid"]!);
             }
         }
     }

@@ -12,19 +12,19 @@ public sealed class FakePetSet
 {
     private readonly FakeApiServer server;
 
-    public FakePetSet(FakeApiServer server, int replicas = 3, string name = "consul", string space = "default")
+    public FakePetSet(FakeApiServer server, int replicas = 3, string name = "consul", string namespaceName = "default")
     {
         ArgumentNullException.ThrowIfNull(server);
         this.server = server;
         Name = name;
-        Namespace = space;
+        Namespace = namespaceName;
         Cluster = new FakeCluster(server) { OnDeleted = OnDeleted };
         server.On(
             "*",
             "/api/v1/namespaces/(?<ns>[^/]+)/pods/(?<scheme>https?):(?<pod>[^:/]+):(?<port>[0-9]+)/proxy/v1/(?<path>.+)",
             ProxyAsync
         );
-        Cluster.Put("namespaces", Object("v1", "Namespace", space, null));
+        Cluster.Put("namespaces", Object("v1", "Namespace", namespaceName, null));
         Cluster.Put("storageclasses", Object("storage.k8s.io/v1", "StorageClass", "standard", null));
         for (int node = 1; node <= 3; node++)
         {
@@ -160,12 +160,12 @@ public sealed class FakePetSet
     public void SetReady(string pod, bool isReady) =>
         Cluster.Change(Namespace, "pods", pod, item => item["status"]!["conditions"] = Conditions(isReady));
 
-    private static JsonObject Object(string apiVersion, string kind, string name, string? space)
+    private static JsonObject Object(string apiVersion, string kind, string name, string? namespaceName)
     {
         var metadata = new JsonObject { ["name"] = name };
-        if (space is not null)
+        if (namespaceName is not null)
         {
-            metadata["namespace"] = space;
+            metadata["namespace"] = namespaceName;
         }
 
         return new JsonObject

@@ -64,8 +64,10 @@ public sealed record JobStep(int ExitCode, string Output, string Errors, string 
         };
         Array.ForEach(environment, variable => start.Environment[variable.Name] = variable.Value);
         using Process process = Process.Start(start)!;
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(10));
-        using CancellationTokenRegistration kill = limit.Token.Register(() => process.Kill(entireProcessTree: true));
+        using var timeoutSource = new CancellationTokenSource(TimeSpan.FromMinutes(10));
+        using CancellationTokenRegistration kill = timeoutSource.Token.Register(() =>
+            process.Kill(entireProcessTree: true)
+        );
         Task<string> errors = process.StandardError.ReadToEndAsync();
         string output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();

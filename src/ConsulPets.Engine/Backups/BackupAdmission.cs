@@ -88,13 +88,13 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
     )
     {
         IReadOnlyList<JsonElement>? events = await cluster.ReadOptionalAsync(
-            limit =>
+            timeoutToken =>
                 cluster.Api.ListAsync(
                     KubernetesResource.Events,
                     workload.Namespace,
                     null,
                     "reason=FailedCreate,involvedObject.kind=Job",
-                    limit
+                    timeoutToken
                 ),
             cancellationToken
         );

@@ -293,14 +293,14 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
         }
 
         GitOpsController? controller = await cluster.ReadOptionalAsync(
-            async limit =>
+            async timeoutToken =>
             {
                 (KubernetesResource resource, JsonElement cronJob) = await new BackupReader(api).GetCronJobAsync(
                     workload.Namespace,
                     workload.Name,
-                    limit
+                    timeoutToken
                 );
-                return await RevertingAsync(resource, cronJob, limit);
+                return await RevertingAsync(resource, cronJob, timeoutToken);
             },
             cancellationToken
         );
@@ -310,7 +310,8 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
     private async Task<bool> HarmsVaultAsync(JsonElement cronJob, CancellationToken cancellationToken) =>
         BackupManifest.AllowsHttp(cronJob)
         && await cluster.ReadOptionalAsync(
-            limit => cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), limit),
+            timeoutToken =>
+                cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), timeoutToken),
             cancellationToken
         )
             is { } set
@@ -324,7 +325,10 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
     ) =>
         set.Consul is { HasLeader: true }
         && VaultRisk.StartsMesh(image, set)
-        && await cluster.ReadOptionalAsync(limit => cluster.Agent(set).VaultAsync(limit), cancellationToken)
+        && await cluster.ReadOptionalAsync(
+            timeoutToken => cluster.Agent(set).VaultAsync(timeoutToken),
+            cancellationToken
+        )
             is { } vault
         && VaultRisk.CanLogIn(vault);
 

@@ -55,10 +55,10 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
     /// </summary>
     public Task RefreshAsync(CancellationToken cancellationToken) =>
         cluster.ReadOptionalAsync<object?>(
-            async limit =>
+            async timeoutToken =>
             {
                 if (
-                    await cluster.Api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, limit)
+                    await cluster.Api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, timeoutToken)
                     is not { } stored
                 )
                 {
@@ -67,8 +67,9 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
 
                 // Nobody wants to rebuild a suspended set, or half of an update.
                 if (
-                    await cluster.Observer.ReadAgainAsync(workload, limit) is { Replicas: > 0, HasOperation: false }
-                    && await TextAsync(limit) is var text
+                    await cluster.Observer.ReadAgainAsync(workload, timeoutToken)
+                        is { Replicas: > 0, HasOperation: false }
+                    && await TextAsync(timeoutToken) is var text
                     && text != stored.Text("data", File)
                 )
                 {
@@ -78,7 +79,7 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
                         workload.Namespace,
                         name,
                         patch,
-                        limit
+                        timeoutToken
                     );
                 }
 
@@ -93,18 +94,18 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
     public async Task<bool> IsOutdatedAsync(CancellationToken cancellationToken) =>
         workload is { Replicas: > 0, HasOperation: false }
         && await cluster.ReadOptionalAsync<object>(
-            async limit =>
+            async timeoutToken =>
             {
                 Task<JsonElement?> found = cluster.Api.FindAsync(
                     KubernetesResource.ConfigMaps,
                     workload.Namespace,
                     name,
-                    limit
+                    timeoutToken
                 );
                 PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(
                     workload,
                     withSecrets: false,
-                    limit
+                    timeoutToken
                 );
 
                 // Only a Secret says whether gossip is encrypted, and the account need not be able to read it.

@@ -44,25 +44,25 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
         }
         finally
         {
-            await TryAsync(async limit =>
+            await TryAsync(async timeoutToken =>
             {
-                await StartAsync(limit);
+                await StartAsync(timeoutToken);
                 if (set is not null)
                 {
-                    await WriteAsync(set, end, cluster.Clock.GetUtcNow(), limit);
+                    await WriteAsync(set, end, cluster.Clock.GetUtcNow(), timeoutToken);
                 }
             });
         }
 
         // kubectl finds Events by UID, so a set that the change has created gets its first Event afterwards.
-        async Task StartAsync(CancellationToken limit)
+        async Task StartAsync(CancellationToken cancellationToken)
         {
-            if (await find(limit) is { } found && found.Uid != set?.Uid)
+            if (await find(cancellationToken) is { } found && found.Uid != set?.Uid)
             {
                 // The time is part of the name, which the Event of a replaced set already has.
                 started = started.AddTicks(set is null ? 0 : 1);
                 set = found;
-                await WriteAsync(found, ("Normal", "CommandStarted", "Started"), started, limit);
+                await WriteAsync(found, ("Normal", "CommandStarted", "Started"), started, cancellationToken);
             }
         }
     }
@@ -70,10 +70,10 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
     // The token is new, because a canceled command writes its last Event too.
     private async Task TryAsync(Func<CancellationToken, Task> write)
     {
-        using var limit = new CancellationTokenSource(Limit, cluster.Clock);
+        using var timeoutSource = new CancellationTokenSource(Limit, cluster.Clock);
         try
         {
-            await write(limit.Token);
+            await write(timeoutSource.Token);
         }
         catch (Exception exception)
             when (exception is ConsulPetsException or OperationCanceledException or HttpRequestException or IOException)
@@ -86,7 +86,7 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
         ObservedWorkload set,
         (string Type, string Reason, string Verb) kind,
         DateTimeOffset time,
-        CancellationToken limit
+        CancellationToken cancellationToken
     )
     {
         string timestamp = time.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
@@ -121,6 +121,6 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
             ["lastTimestamp"] = timestamp,
             ["count"] = 1,
         };
-        return cluster.Api.TryCreateAsync(KubernetesResource.Events, item, limit);
+        return cluster.Api.TryCreateAsync(KubernetesResource.Events, item, cancellationToken);
     }
 }

@@ -188,7 +188,7 @@ internal sealed class OperationLease : IAsyncDisposable
                 left > TimeSpan.Zero ? left : TimeSpan.Zero,
                 cluster.Clock
             );
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(ending.Token, deadline.Token);
+            using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(ending.Token, deadline.Token);
             bool isTaken = false;
             bool isRenewed = false;
             try
@@ -197,10 +197,10 @@ internal sealed class OperationLease : IAsyncDisposable
                     KubernetesResource.Leases,
                     workload.Namespace,
                     Name,
-                    limit.Token
+                    timeoutSource.Token
                 );
                 isTaken = found?.TextOrNull("spec", "holderIdentity") != holder;
-                isRenewed = !isTaken && await TryWriteAsync(found, limit.Token);
+                isRenewed = !isTaken && await TryWriteAsync(found, timeoutSource.Token);
             }
             catch (OperationCanceledException) when (ending.IsCancellationRequested)
             {

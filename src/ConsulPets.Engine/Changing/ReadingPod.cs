@@ -86,8 +86,8 @@ internal static class ReadingPod
                 ? WorkloadReader.Pod(json, container)
                 : throw notStarted("it does not exist");
             return started.Running ? null
-                : started.Waiting.FirstOrDefault(static one =>
-                    one is { IsImageProblem: true, Reason: not "ErrImagePull" }
+                : started.Waiting.FirstOrDefault(static waiting =>
+                    waiting is { IsImageProblem: true, Reason: not "ErrImagePull" }
                 )
                     is { } problem
                     ? throw notStarted(problem.Message)

@@ -80,8 +80,8 @@ internal sealed partial class ConsulClient
         CancellationToken cancellationToken
     )
     {
-        string? space = list.Namespace is { } name ? $"&ns={Uri.EscapeDataString(name)}" : null;
-        string path = Stale(list.Path, stale: true) + (space ?? (inAllNamespaces ? "&ns=*" : null));
+        string? namespaceName = list.Namespace is { } name ? $"&ns={Uri.EscapeDataString(name)}" : null;
+        string path = Stale(list.Path, stale: true) + (namespaceName ?? (inAllNamespaces ? "&ns=*" : null));
         using var request = new HttpRequestMessage(HttpMethod.Get, path);
 
         // Otherwise, the API server asks for compression, which takes Consul much longer than the list itself.

@@ -23,7 +23,7 @@ internal sealed partial class ConsulClient
         );
         string[] blocked =
         [
-            .. OrdinaryReads.Where((_, place) => results[place] is null).Select(static read => read.Endpoint),
+            .. OrdinaryReads.Where((_, index) => results[index] is null).Select(static read => read.Endpoint),
         ];
 
         // The server can block the endpoint that has not responded, so another answer is not enough.

@@ -206,11 +206,11 @@ internal sealed partial class PodRoute : HttpMessageHandler
 
     private async Task<string?> ProblemAsync(bool forward, TimeSpan timeout)
     {
-        using var limit = new CancellationTokenSource(timeout);
+        using var timeoutSource = new CancellationTokenSource(timeout);
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(Client.BaseAddress!, "v1/status/leader"));
         try
         {
-            (await SendAsync(forward, request, limit.Token)).Dispose();
+            (await SendAsync(forward, request, timeoutSource.Token)).Dispose();
             return null;
         }
         catch (Exception exception)

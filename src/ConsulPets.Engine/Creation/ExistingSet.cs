@@ -225,7 +225,9 @@ internal sealed class ExistingSet
         CancellationToken cancellationToken
     )
     {
-        GivenDifference? autopilot = found.Find(static one => one.Parameter == ExistingSetRules.Autopilot);
+        GivenDifference? autopilot = found.Find(static difference =>
+            difference.Parameter == ExistingSetRules.Autopilot
+        );
         if (
             autopilot is not null
             && observation.Consul is { HasLeader: true }

@@ -95,7 +95,7 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
 
         ReadAhead.End();
         PetSetObservation? set = await cluster.ReadOptionalAsync(
-            limit => cluster.Observer.ObserveAgainAsync(workload, new(ToleratesRefusal: true), limit),
+            timeoutToken => cluster.Observer.ObserveAgainAsync(workload, new(ToleratesRefusal: true), timeoutToken),
             cancellationToken
         );
         return set is null

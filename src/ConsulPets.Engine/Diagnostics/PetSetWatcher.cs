@@ -64,13 +64,17 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
     {
         Task<IReadOnlyList<ConsulPetSetEvent>?>? events =
             round % EventRounds == 0
-                ? cluster.ReadOptionalAsync(limit => NewEventsAsync(observation.Workload, limit), cancellationToken)
+                ? cluster.ReadOptionalAsync(
+                    timeoutToken => NewEventsAsync(observation.Workload, timeoutToken),
+                    cancellationToken
+                )
                 : null;
         if (round++ % BackupRounds == 0)
         {
             var reader = new DiagnosisReader(cluster, observation);
             backups = await cluster.ReadOptionalAsync(
-                limit => new BackupReader(cluster.Api).ReadAsync(workload.Namespace, workload.Name, limit),
+                timeoutToken =>
+                    new BackupReader(cluster.Api).ReadAsync(workload.Namespace, workload.Name, timeoutToken),
                 cancellationToken
             );
             IReadOnlyList<ObservedCertificate>? cas = await cluster.ReadOptionalAsync(

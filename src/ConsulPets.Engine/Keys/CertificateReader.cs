@@ -141,8 +141,8 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
         CancellationToken cancellationToken
     )
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(Timeout);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutSource.CancelAfter(Timeout);
         try
         {
             Stream stream = await new PodPort(
@@ -150,7 +150,7 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
                 workload.Namespace,
                 pod.Name,
                 port
-            ).ConnectAsync(limit.Token);
+            ).ConnectAsync(timeoutSource.Token);
 #pragma warning disable CA5359 // See the class.
             await using var secure = new SslStream(stream, leaveInnerStreamOpen: false, static (_, _, _, _) => true);
 #pragma warning restore CA5359
@@ -163,7 +163,7 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
                 (server is null && issuers.Length == 0 ? null : onAsked)?.Invoke();
                 return null!;
             };
-            await secure.AuthenticateAsClientAsync(options, limit.Token);
+            await secure.AuthenticateAsClientAsync(options, timeoutSource.Token);
             return X509Certificate2.CreateFromPem(((X509Certificate2)secure.RemoteCertificate!).ExportCertificatePem());
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)

@@ -51,7 +51,7 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
             );
         }
 
-        if (found.Count(one => !IsListed(one)) is > 0 and var others)
+        if (found.Count(leftover => !IsListed(leftover)) is > 0 and var others)
         {
             cluster.OnWarning?.Invoke(
                 $"Not listed: {Phrases.Count(others, "item")} of '{workload.FullName}' on nodes that this "
@@ -75,7 +75,7 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
             );
         }
 
-        return [.. found.Where(IsListed).Select(static one => one.Item)];
+        return [.. found.Where(IsListed).Select(static leftover => leftover.Item)];
     }
 
     private bool IsListed(Leftover leftover) => leftover.IsOurs || isOnlyCluster;

@@ -20,7 +20,9 @@ internal sealed class LeftoverRemover(ClusterConnection cluster, PetSetObservati
     {
         bool exists = stale.Kind switch
         {
-            StalePetKind.Service => (await InstancesAsync(stale, cancellationToken)).Any(one => Is(one, stale)),
+            StalePetKind.Service => (await InstancesAsync(stale, cancellationToken)).Any(instance =>
+                Is(instance, stale)
+            ),
             StalePetKind.Token => (await TokensAsync(cancellationToken)).Contains(stale.Name),
             StalePetKind.Node => await catalog.NodeAsync(stale.Name, cancellationToken) is not null,
             _ => set.Consul!.Members.Any(member => member.Name == stale.Name),
@@ -139,7 +141,7 @@ internal sealed class LeftoverRemover(ClusterConnection cluster, PetSetObservati
                     member.NodeId != stale.NodeId
                     || (
                         member.Status != ConsulMemberStatus.Left
-                        && !LeftoverRules.Clients(now, inventory).Any(one => one.Item.Name == stale.Name)
+                        && !LeftoverRules.Clients(now, inventory).Any(leftover => leftover.Item.Name == stale.Name)
                     )
                 )
                 {

@@ -51,9 +51,13 @@ internal static class AuthMethods
             return false;
         }
 
-        (string space, string name) = (claims.Text($"{Claim}namespace"), claims.Text($"{Claim}service-account.name"));
-        return (await api.FindInListAsync(KubernetesResource.ServiceAccounts, space, name, cancellationToken))?.Uid()
-            != uid;
+        (string namespaceName, string name) = (
+            claims.Text($"{Claim}namespace"),
+            claims.Text($"{Claim}service-account.name")
+        );
+        return (
+                await api.FindInListAsync(KubernetesResource.ServiceAccounts, namespaceName, name, cancellationToken)
+            )?.Uid() != uid;
     }
 
     private static JsonElement ClaimsOf(string token)

@@ -86,16 +86,19 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
             ? null
             : await PartAsync(
                 "custom resources",
-                async limit => await MeshResourceReader.ListAsync(cluster.Api, ResourceKind.All, limit),
+                async timeoutToken => await MeshResourceReader.ListAsync(cluster.Api, ResourceKind.All, timeoutToken),
                 cancellationToken
             );
-        view = await PartAsync("login tokens", limit => AddLoginsAsync(view, catalog, limit), cancellationToken)
-            ?? view;
+        view = await PartAsync(
+            "login tokens",
+            timeoutToken => AddLoginsAsync(view, catalog, timeoutToken),
+            cancellationToken
+        ) ?? view;
         view = view with
         {
             Registered = await PartAsync(
                 "service instances",
-                limit => RegisteredAsync(catalog, limit),
+                timeoutToken => RegisteredAsync(catalog, timeoutToken),
                 cancellationToken
             ),
             WithOldDomain = view.Injectors.Any()
@@ -115,11 +118,11 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         var view = new MeshView(cluster.Clock.GetUtcNow(), set.Consul?.Datacenter);
         List<MeshPod>? all = await PartAsync(
             "Pods in other namespaces",
-            limit => PodsAsync(null, limit),
+            timeoutToken => PodsAsync(null, timeoutToken),
             cancellationToken
         );
         List<MeshPod> pods = all
-            ?? await PartAsync("Pods", limit => PodsAsync(workload.Namespace, limit), cancellationToken)
+            ?? await PartAsync("Pods", timeoutToken => PodsAsync(workload.Namespace, timeoutToken), cancellationToken)
             ?? [];
         List<MeshPod>? templates =
             pods.Count == 0 ? null : await PartAsync("templates of API gateways", TemplatesAsync, cancellationToken);
@@ -164,11 +167,11 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         return fact.Value;
     }
 
-    private async Task<List<MeshPod>?> PodsAsync(string? space, CancellationToken cancellationToken)
+    private async Task<List<MeshPod>?> PodsAsync(string? namespaceName, CancellationToken cancellationToken)
     {
         List<MeshPod> pods = await ListAsync(
             KubernetesResource.Pods,
-            space,
+            namespaceName,
             "chart=consul-helm",
             podReader.Read,
             cancellationToken
@@ -180,7 +183,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
             pods.AddRange(
                 await ListAsync(
                     KubernetesResource.Pods,
-                    space,
+                    namespaceName,
                     $"{MeshPodReader.InjectedLabel}=injected",
                     podReader.Read,
                     cancellationToken
@@ -189,7 +192,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
             pods.AddRange(
                 await ListAsync(
                     KubernetesResource.Pods,
-                    space,
+                    namespaceName,
                     $"{MeshPodReader.GatewayLabel}=true",
                     podReader.Read,
                     cancellationToken
@@ -213,14 +216,22 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
 
     private async Task<List<MeshPod>> ListAsync(
         KubernetesResource resource,
-        string? space,
+        string? namespaceName,
         string selector,
         Func<JsonElement, MeshPod?> read,
         CancellationToken cancellationToken
     )
     {
         var pods = new List<MeshPod>();
-        await cluster.Api.ForEachAsync(resource, space, selector, null, onlyMetadata: false, Add, cancellationToken);
+        await cluster.Api.ForEachAsync(
+            resource,
+            namespaceName,
+            selector,
+            null,
+            onlyMetadata: false,
+            Add,
+            cancellationToken
+        );
         if (pods.Any(pod => ServiceOf(pod) != workload.ServiceName))
         {
             JsonElement[] services = await ServicesAsync(workload.Namespace, cancellationToken) ?? [];
@@ -267,7 +278,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         );
         return current is null
             ? []
-            : [.. servers.Where((_, place) => (cached[place] ?? current) != current).Select(static pod => pod.Name)];
+            : [.. servers.Where((_, index) => (cached[index] ?? current) != current).Select(static pod => pod.Name)];
     }
 
     private async Task<MeshView?> AddLoginsAsync(
@@ -304,7 +315,7 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
             [
                 .. nodes
                     .SelectMany(static node => node.Instances)
-                    .Select(static one => one.Pod)
+                    .Select(static instance => instance.Pod)
                     .OfType<NamedPod>()
                     .Distinct(),
             ]
@@ -360,9 +371,10 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         };
     }
 
-    private Task<JsonElement[]?> ServicesAsync(string space, CancellationToken cancellationToken) =>
+    private Task<JsonElement[]?> ServicesAsync(string namespaceName, CancellationToken cancellationToken) =>
         cluster.ReadOptionalAsync<JsonElement[]>(
-            async limit => [.. await cluster.Api.ListAsync(KubernetesResource.Services, space, null, null, limit)],
+            async timeoutToken =>
+                [.. await cluster.Api.ListAsync(KubernetesResource.Services, namespaceName, null, null, timeoutToken)],
             cancellationToken
         );
 

@@ -93,28 +93,28 @@ internal sealed record ClusterConnection(KubernetesApi Api)
         ?? throw PetSetObserver.NotFound(workload.Namespace, workload.Name);
 
     /// <summary>Returns a value for a check or a diagnosis, or why it cannot be read.</summary>
-    /// <param name="limit">
+    /// <param name="timeout">
     /// With a limit, the value is optional: no error of the request ends the command, and it cannot delay the command
     /// for long.
     /// </param>
     public static async Task<Fact<T>> ReadAsync<T>(
         Func<CancellationToken, Task<T?>> read,
-        TimeSpan? limit,
+        TimeSpan? timeout,
         CancellationToken cancellationToken
     )
         where T : class
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(limit ?? Timeout.InfiniteTimeSpan);
+        deadline.CancelAfter(timeout ?? Timeout.InfiniteTimeSpan);
         try
         {
-            return new(await read(limit is null ? cancellationToken : deadline.Token), null);
+            return new(await read(timeout is null ? cancellationToken : deadline.Token), null);
         }
-        catch (ConsulPetsException failure) when (limit is not null || !failure.EndsCommand)
+        catch (ConsulPetsException failure) when (timeout is not null || !failure.EndsCommand)
         {
             return new(null, PetSetObserver.FailureOf(failure));
         }
-        catch (OperationCanceledException) when (limit is not null && !cancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (timeout is not null && !cancellationToken.IsCancellationRequested)
         {
             return new(
                 null,
@@ -122,7 +122,7 @@ internal sealed record ClusterConnection(KubernetesApi Api)
             );
         }
         catch (Exception exception)
-            when (limit is not null && exception is HttpRequestException or IOException or TimeoutException)
+            when (timeout is not null && exception is HttpRequestException or IOException or TimeoutException)
         {
             return new(null, new ObservedFailure(ErrorId.ConnectionLost, exception.Message, "Retry."));
         }
@@ -139,7 +139,7 @@ internal sealed record ClusterConnection(KubernetesApi Api)
         where T : class?
     {
         Fact<object> fact = await ReadAsync<object>(
-            async limit => await read(limit),
+            async timeoutToken => await read(timeoutToken),
             TimeSpan.FromSeconds(5),
             cancellationToken
         );

@@ -28,7 +28,11 @@ internal sealed class GitOpsReader(KubernetesApi api)
             : labels.ContainsKey($"{KustomizeGroup}/name") || managers.Contains("kustomize-controller")
                 ? Flux(GitOpsController.Kustomization, KustomizeGroup)
             : application is not null || managers.Any(IsArgo)
-                ? new(GitOpsController.Application, application is [var space, _] ? space : null, application?[^1])
+                ? new(
+                    GitOpsController.Application,
+                    application is [var namespaceName, _] ? namespaceName : null,
+                    application?[^1]
+                )
             : HasMark(item) ? new(GitOpsController.Unnamed, null, null)
             : null;
 
@@ -188,9 +192,9 @@ internal sealed class GitOpsReader(KubernetesApi api)
         bool isRelease = marked.Kind == GitOpsController.HelmRelease;
         (string group, string plural) = isRelease ? (HelmGroup, "helmreleases") : (KustomizeGroup, "kustomizations");
         if (
-            marked is not { Namespace: { } space, Name: { } name }
+            marked is not { Namespace: { } namespaceName, Name: { } name }
             || await api.ServedVersionsAsync(group, cancellationToken) is not [var version, ..]
-            || await api.FindAsync(new(group, version, plural, marked.Kind), space, name, cancellationToken)
+            || await api.FindAsync(new(group, version, plural, marked.Kind), namespaceName, name, cancellationToken)
                 is not { } own
         )
         {

@@ -51,17 +51,17 @@ internal sealed class ServingReader(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Attempt? last = known.GetValueOrDefault(Identity.Of(pod));
 
         // A distant or busy server gets more time in the second attempt.
-        limit.CancelAfter(last is null ? Patience : Timeout.InfiniteTimeSpan);
+        timeoutSource.CancelAfter(last is null ? Patience : Timeout.InfiniteTimeSpan);
         ObservedReads reads;
         try
         {
             reads = await cluster
                 .Agent(set.Workload, pod)
-                .OrdinaryReadsAsync(stale: set.Consul is not { HasLeader: true }, limit.Token);
+                .OrdinaryReadsAsync(stale: set.Consul is not { HasLeader: true }, timeoutSource.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

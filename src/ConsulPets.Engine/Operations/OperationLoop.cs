@@ -6,8 +6,8 @@ namespace ConsulPets.Engine.Operations;
 /// Repeats the steps of an operation: observe, decide, write. The state is in the cluster, so an interrupted operation
 /// continues when it is run again.
 /// </summary>
-/// <param name="patience">The longest time without a step.</param>
-internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout rollout, TimeSpan patience)
+/// <param name="timeout">The longest time without a step.</param>
+internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout rollout, TimeSpan timeout)
 {
     private const int MostLastSteps = 6;
     private static readonly TimeSpan LongestCancellation = TimeSpan.FromSeconds(5);
@@ -74,7 +74,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
             await using ClusterEvents events = new ClusterEvents(cluster, workload.Namespace)
                 .Watch(KubernetesResource.Pods, workload.Selector, null)
                 .Watch(KubernetesResource.Of(workload.Kind), null, $"metadata.name={workload.Name}");
-            await Steps(cluster, rollout).RepeatAsync(TryNextAsync, patience, events, running);
+            await Steps(cluster, rollout).RepeatAsync(TryNextAsync, timeout, events, running);
         }
         catch (ConsulPetsException)
         {
@@ -83,8 +83,8 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         }
         catch (OperationCanceledException) when (operation.InPlace && stopping.IsCancellationRequested)
         {
-            using var limit = new CancellationTokenSource(LongestCancellation);
-            await CancelAsync(limit.Token);
+            using var timeoutSource = new CancellationTokenSource(LongestCancellation);
+            await CancelAsync(timeoutSource.Token);
             throw;
         }
     }
@@ -171,7 +171,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
             }.TryWaitAsync(
                 async () =>
                     await cluster.ReadOptionalAsync(
-                        limit => cluster.Agent(workload, loading).RaftAddressesAsync(limit),
+                        timeoutToken => cluster.Agent(workload, loading).RaftAddressesAsync(timeoutToken),
                         cancellationToken
                     )
                         is null
@@ -334,7 +334,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     {
         budgetRefused ??= cluster.Clock.GetTimestamp();
         TimeSpan waited = cluster.Clock.GetElapsedTime(budgetRefused.Value);
-        return WaitRules.BudgetCanLag(set) && waited < WaitRules.LongestBudgetLag && waited < patience / 2;
+        return WaitRules.BudgetCanLag(set) && waited < WaitRules.LongestBudgetLag && waited < timeout / 2;
     }
 
     // Returns whether a retry can succeed. A disruption budget fails a restart by name, because the budget can be

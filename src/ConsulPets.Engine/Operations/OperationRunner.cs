@@ -18,9 +18,9 @@ internal sealed class OperationRunner(ClusterConnection cluster)
     /// </summary>
     public Action<OperationObservation, OperationDecision>? OnObserved { get; init; }
 
-    /// <param name="patience">The longest time without a step.</param>
+    /// <param name="timeout">The longest time without a step.</param>
     /// <returns>The server after which the operation has paused. Null if it is complete.</returns>
-    public async Task<string?> RunAsync(PreparedRollout rollout, TimeSpan patience, CancellationToken cancellationToken)
+    public async Task<string?> RunAsync(PreparedRollout rollout, TimeSpan timeout, CancellationToken cancellationToken)
     {
         OperationLoop? loop = null;
         var agents = new AgentReconnector(cluster, rollout.Workload, rollout.Observation.Set);
@@ -44,7 +44,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
             PreparedRollout current = await rollout.ConfirmAsync(running);
             OperationRequest operation = current.Operation;
             bool reconnects = !operation.NoWait && AgentRules.CanLoseAgents(operation.Kind, current.Observation.Set);
-            loop = new OperationLoop(cluster, current, patience)
+            loop = new OperationLoop(cluster, current, timeout)
             {
                 OnStep = OnStep,
                 OnObserved = OnObserved,
@@ -59,7 +59,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
                     && failure.ErrorId == (last.Refusal?.ErrorId ?? ErrorId.WaitTimedOut)
                 )
             {
-                throw await TakeBackAsync(current, back, failure, patience, running, cancellationToken);
+                throw await TakeBackAsync(current, back, failure, timeout, running, cancellationToken);
             }
 
             // A run that pauses after its canary, or that repairs a server for another operation, releases nothing.
@@ -75,7 +75,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         PreparedRollout failed,
         TakeBack back,
         ConsulPetsException failure,
-        TimeSpan patience,
+        TimeSpan timeout,
         CancellationToken running,
         CancellationToken stopping
     )
@@ -85,7 +85,7 @@ internal sealed class OperationRunner(ClusterConnection cluster)
         {
             cluster.OnWaiting?.Invoke($"taking the change of {back.Server} back");
             PreparedRollout rollback = await failed.TakeBackAsync(back, running);
-            await new OperationLoop(cluster, rollback, patience) { OnStep = OnStep }.RunAsync(running, stopping);
+            await new OperationLoop(cluster, rollback, timeout) { OnStep = OnStep }.RunAsync(running, stopping);
         }
         catch (ConsulPetsException problem)
         {

@@ -73,15 +73,15 @@ internal sealed class PetSetProtector(
             ).Findings;
 
     /// <param name="createRunner">Returns the runner for a rollout and its purpose.</param>
-    /// <param name="patience">The longest time without a step.</param>
+    /// <param name="timeout">The longest time without a step.</param>
     public Task RunAsync(
         Func<PreparedRollout, string, OperationRunner> createRunner,
-        TimeSpan patience,
+        TimeSpan timeout,
         CancellationToken cancellationToken
     )
     {
         string goal = new ProtectionGoal(request.Features, request.Enforce).Arguments;
-        return steps.RunAsync(NextAsync, patience, cancellationToken);
+        return steps.RunAsync(NextAsync, timeout, cancellationToken);
 
         async Task<StepResult> NextAsync(CancellationToken running)
         {
@@ -138,7 +138,7 @@ internal sealed class PetSetProtector(
                 template,
                 running
             );
-            await createRunner(rollout, ProtectionPlanner.Describe(stages, next)).RunAsync(rollout, patience, running);
+            await createRunner(rollout, ProtectionPlanner.Describe(stages, next)).RunAsync(rollout, timeout, running);
             return StepResult.Written;
         }
     }

@@ -33,7 +33,7 @@ internal sealed class ReferenceChecker(ClusterConnection cluster, string? create
                 JsonElement? found = await cluster.Api.FindAsync(resource, workload.Namespace, name, cancellationToken);
                 string[] entries = found is { } item ? [.. item.Map("data").Keys, .. item.Map("binaryData").Keys] : [];
                 string? missing = reference
-                    .Select(static one => one.Entry)
+                    .Select(static entry => entry.Entry)
                     .OfType<string>()
                     .FirstOrDefault(entry => !entries.Contains(entry));
                 if (found is null || missing is not null)

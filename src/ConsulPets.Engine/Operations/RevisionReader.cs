@@ -19,29 +19,29 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
         Dictionary<StoredRevision, ServerSetup> setups = (
             await ReadAsync(static _ => true, cancellationToken)
         ).ToDictionary(static one => Stored(one.Json), static one => one.Setup);
-        StoredRevision[] revisions = [.. setups.Keys.OrderBy(static one => one.Number)];
+        StoredRevision[] revisions = [.. setups.Keys.OrderBy(static revision => revision.Number)];
         var history = new RevisionHistory(revisions);
         return
         [
-            .. revisions.Select(one => new ConsulRevision
+            .. revisions.Select(revision => new ConsulRevision
             {
                 PetSet = workload.Name,
                 Namespace = workload.Namespace,
                 Context = cluster.Api.Connection.Context,
                 KubeConfig = cluster.Api.Connection.Choice.KubeConfig,
-                Revision = one.Number,
-                Time = history.TimeOf(one).LocalDateTime,
-                Image = setups[one].Image,
-                Changes = Changes(history.At(one.Number - 1), one),
+                Revision = revision.Number,
+                Time = history.TimeOf(revision).LocalDateTime,
+                Image = setups[revision].Image,
+                Changes = Changes(history.At(revision.Number - 1), revision),
                 Servers =
                 [
-                    .. pods.Where(pod => pod.Revision == one.Revision.PodRevision).Select(static pod => pod.Name),
+                    .. pods.Where(pod => pod.Revision == revision.Revision.PodRevision).Select(static pod => pod.Name),
                 ],
-                IsCurrent = one == revisions[^1],
-                NeverCompleted = one != revisions[^1] && history.NeverCompleted(one, workload, pods),
-                FirstRevision = history.FirstNumberOf(one),
-                FirstTime = one.Created.LocalDateTime,
-                FirstChanges = Changes(history.At(history.FirstNumberOf(one) - 1), one),
+                IsCurrent = revision == revisions[^1],
+                NeverCompleted = revision != revisions[^1] && history.NeverCompleted(revision, workload, pods),
+                FirstRevision = history.FirstNumberOf(revision),
+                FirstTime = revision.Created.LocalDateTime,
+                FirstChanges = Changes(history.At(history.FirstNumberOf(revision) - 1), revision),
             }),
         ];
 

@@ -131,9 +131,9 @@ internal sealed class LeaderMover(ClusterConnection cluster)
     {
         var comparer = new DataComparer(cluster);
         Fact<DataComparison> read = await ClusterConnection.ReadAsync<DataComparison>(
-            async limit =>
+            async timeoutToken =>
             {
-                await comparer.CompareAsync(set, limit);
+                await comparer.CompareAsync(set, timeoutToken);
                 return comparer.For(set);
             },
             LongestComparison,

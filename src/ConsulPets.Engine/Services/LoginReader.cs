@@ -28,8 +28,9 @@ internal sealed class LoginReader(ServiceReads reads)
         {
             view = view with
             {
-                Logins = await reads.TryAsync(ServiceLink.Login, limit => AddMethodsAsync(view.Logins, mesh, limit))
-                    ?? view.Logins,
+                Logins = await reads.TryAsync(ServiceLink.Login, cancellationToken =>
+                    AddMethodsAsync(view.Logins, mesh, cancellationToken)
+                ) ?? view.Logins,
             };
         }
 
@@ -46,20 +47,22 @@ internal sealed class LoginReader(ServiceReads reads)
                     is [_, ..] others
             )
             {
-                tokens = await reads.TryAsync(ServiceLink.Login, limit => AllTokensAsync(view.Set, mesh, limit));
+                tokens = await reads.TryAsync(ServiceLink.Login, cancellationToken =>
+                    AllTokensAsync(view.Set, mesh, cancellationToken)
+                );
                 accessors.AddRange(
                     (tokens ?? [])
                         .Where(token => others.Any(pod => pod.CanHold(token)))
                         .Take(MostPods)
-                        .Select(static one => one.AccessorId)
+                        .Select(static token => token.AccessorId)
                 );
             }
 
             view = view with { Logins = view.Logins with { Tokens = tokens } };
         }
 
-        Dictionary<string, TokenGrants>? grants = await reads.TryAsync(null, limit =>
-            GrantsAsync(accessors.OfType<string>().Distinct(), limit)
+        Dictionary<string, TokenGrants>? grants = await reads.TryAsync(null, cancellationToken =>
+            GrantsAsync(accessors.OfType<string>().Distinct(), cancellationToken)
         );
         return view with { Logins = view.Logins with { Grants = grants ?? [] } };
     }
@@ -168,14 +171,14 @@ internal sealed class LoginReader(ServiceReads reads)
             // The servers do not log what a client agent denies. In an application's log, "Permission denied" alone can
             // be about a file.
             IEnumerable<Denial> own = DenialsIn(log)
-                .Where(one => !pod.IsInjected && (one.Permission is not null || one.IsTokenUnknown));
-            denials.AddRange(own.Select(one => one with { Sender = pod.Address }));
+                .Where(denial => !pod.IsInjected && (denial.Permission is not null || denial.IsTokenUnknown));
+            denials.AddRange(own.Select(denial => denial with { Sender = pod.Address }));
         }
 
         return view with
         {
             Pods = pods,
-            Logins = new() { Denials = [.. denials.OrderByDescending(static one => one.Time)] },
+            Logins = new() { Denials = [.. denials.OrderByDescending(static denial => denial.Time)] },
         };
 
         static IEnumerable<Denial> DenialsIn(List<(DateTimeOffset Time, string Text)> log) =>

@@ -27,12 +27,18 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
                 .DefaultIfEmpty(new(view.Name));
             string[] names =
             [
-                .. targets.Where(static one => one.Peer is null).Select(static one => one.Service).Distinct(),
+                .. targets
+                    .Where(static target => target.Peer is null)
+                    .Select(static target => target.Service)
+                    .Distinct(),
             ];
 
             // Newer servers refuse this request if the mesh is off.
             ServiceLink? link = view.Settings is { HasMesh: false } ? null : ServiceLink.Intention;
-            source = source with { Intentions = await reads.TryAsync(link, limit => IntentionsAsync(names, limit)) };
+            source = source with
+            {
+                Intentions = await reads.TryAsync(link, cancellationToken => IntentionsAsync(names, cancellationToken)),
+            };
         }
 
         return view with
@@ -81,14 +87,14 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
         RouteTarget[] upstreams =
         [
             .. (source?.Proxies ?? [])
-                .SelectMany(static one => one.Upstreams)
+                .SelectMany(static instance => instance.Upstreams)
                 .Select(static one => one.Target)
-                .Where(one => one.Service == view.Name)
+                .Where(target => target.Service == view.Name)
                 .Distinct(),
         ];
         List<ServiceRoute> routes =
         [
-            .. upstreams.Where(static one => one.IsRemote).Select(static one => new ServiceRoute(one, [])),
+            .. upstreams.Where(static target => target.IsRemote).Select(static target => new ServiceRoute(target, [])),
         ];
         if (routes.Count == 0 || routes.Count < upstreams.Length)
         {
@@ -139,7 +145,7 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
 
         return target with
         {
-            Healthy = found?.Count(one => target.OmitsWarnings ? one.IsPassing : !one.IsCritical),
+            Healthy = found?.Count(instance => target.OmitsWarnings ? instance.IsPassing : !instance.IsCritical),
             HasInstances = found is [_, ..],
             PeeringState = target.Peer is null ? null : await PeeringAsync(ServiceLink.Discovery, target.Peer),
         };
@@ -186,7 +192,7 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
             [
                 .. (await Task.WhenAll(kinds.Select(OfKindAsync)))
                     .SelectMany(static list => list)
-                    .Where(one => one.Entry == view.Name),
+                    .Where(resource => resource.Entry == view.Name),
             ];
 
         // Only the resource for intentions can have another name than its service.

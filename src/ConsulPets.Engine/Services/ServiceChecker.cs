@@ -25,7 +25,8 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
     {
         PetSetObservation set = await cluster.Observer.RepeatAsync(
             () => cluster.Observer.ObserveAsync(workload, new(ToleratesRefusal: true), cancellationToken),
-            static seen => seen.Consul is not { HasLeader: true } && WaitRules.CanRecoverSoon(seen),
+            static observation =>
+                observation.Consul is not { HasLeader: true } && WaitRules.CanRecoverSoon(observation),
             cancellationToken
         );
         if (set.Consul is not { HasLeader: true })
@@ -105,8 +106,8 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         Task<CatalogInstance[]?> proxies = reads.VisibleAsync(ServiceLink.Health, view.Name, ofMesh: true);
         (CatalogInstance[] instances, bool isComplete) = await reads.InstancesAsync(view.Name);
         JsonElement[]? visible = instances is [var first, ..]
-            ? await reads.TryAsync(ServiceLink.Discovery, limit =>
-                reads.Agent.PublicInstancesAsync(view.Name, first.Node, limit)
+            ? await reads.TryAsync(ServiceLink.Discovery, cancellationToken =>
+                reads.Agent.PublicInstancesAsync(view.Name, first.Node, cancellationToken)
             )
             : null;
         if (
@@ -144,8 +145,8 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
     ) =>
         set.Pods.FirstOrDefault(pod => pod.Ready && ServerMatcher.MemberFor(pod, set.Consul!.Members)?.Name == node)
             is { } server
-            ? await reads.TryAsync(null, limit =>
-                reads.Cluster.Agent(set.Workload, server).CheckOutputAsync(check, limit)
+            ? await reads.TryAsync(null, cancellationToken =>
+                reads.Cluster.Agent(set.Workload, server).CheckOutputAsync(check, cancellationToken)
             )
             : null;
 

@@ -25,12 +25,12 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
         CatalogInstance[] open =
         [
             .. view
-                .Instances.Where(one => !candidates.Any(pod => !pod.HasEnded && pod.Owns(one)))
-                .OrderBy(static one => one.IsCritical),
+                .Instances.Where(instance => !candidates.Any(pod => !pod.HasEnded && pod.Owns(instance)))
+                .OrderBy(static instance => instance.IsCritical),
         ];
         CatalogInstance[] asked =
         [
-            .. open.Where(static one => one.Pod is not null).Take(MostNames),
+            .. open.Where(static instance => instance.Pod is not null).Take(MostNames),
             .. open.Where(HasPodAddress).Take(MostAddresses),
         ];
         var withoutPod = new List<CatalogInstance>();
@@ -94,8 +94,8 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
         (string? Space, string Name)[] named =
         [
             .. view
-                .Instances.Where(static one => one.Pod is not null)
-                .Select(one => (one.Pod?.Namespace, one.KubernetesService ?? view.Name))
+                .Instances.Where(static instance => instance.Pod is not null)
+                .Select(instance => (instance.Pod?.Namespace, instance.KubernetesService ?? view.Name))
                 .Distinct(),
         ];
         if (named.Length == 0)
@@ -111,16 +111,16 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
         return [.. lists.SelectMany(static list => list)];
     }
 
-    private async Task<JsonElement[]> SelectedAsync(string? space, string name)
+    private async Task<JsonElement[]> SelectedAsync(string? namespaceName, string name)
     {
         IReadOnlyList<JsonElement>? services = await reads.ListAsync(
             ServiceLink.Pod,
             KubernetesResource.Services,
-            space,
+            namespaceName,
             null,
             $"metadata.name={name}"
         );
-        if (services is null && space is null)
+        if (services is null && namespaceName is null)
         {
             return await SelectedAsync(view.Set.Workload.Namespace, name);
         }
@@ -138,7 +138,7 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
         // All parts of HashiCorp's chart have the label app=consul.
         return pods.Length > 0 || name == "consul"
             ? pods
-            : await PodsAsync(NameLabels.Select(label => (space, $"{label}={name}")));
+            : await PodsAsync(NameLabels.Select(label => (namespaceName, $"{label}={name}")));
     }
 
     private async Task<JsonElement[]> PodsAsync(IEnumerable<(string? Space, string Labels)> selectors)

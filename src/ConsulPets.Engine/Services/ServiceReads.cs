@@ -28,7 +28,7 @@ internal sealed class ServiceReads(
         where T : class
     {
         Fact<T> fact = await ClusterConnection.ReadAsync<T>(
-            async limit => await read(limit),
+            async timeoutToken => await read(timeoutToken),
             LongestPart,
             cancellationToken
         );
@@ -45,15 +45,16 @@ internal sealed class ServiceReads(
     }
 
     public Task<T?> ConsulAsync<T>(ServiceLink? link, string path, string permission, Func<JsonElement, T> read)
-        where T : class => TryAsync(link, async limit => read(await Agent.LookUpAsync(path, permission, limit)));
+        where T : class =>
+        TryAsync(link, async timeoutToken => read(await Agent.LookUpAsync(path, permission, timeoutToken)));
 
     public Task<IReadOnlyList<JsonElement>?> ListAsync(
         ServiceLink? link,
         KubernetesResource kind,
-        string? space,
+        string? namespaceName,
         string? labels,
         string? fields
-    ) => TryAsync(link, limit => cluster.Api.ListAsync(kind, space, labels, fields, limit));
+    ) => TryAsync(link, timeoutToken => cluster.Api.ListAsync(kind, namespaceName, labels, fields, timeoutToken));
 
     /// <returns>The instances, and whether ACLs are known to hide none.</returns>
     public async Task<(CatalogInstance[] Instances, bool IsComplete)> InstancesAsync(
@@ -89,22 +90,24 @@ internal sealed class ServiceReads(
         await new LargeReader(cluster, set).ReadOptionalAsync(
             "names of the services",
             static sizes => sizes.Catalog / 4,
-            async (agent, limit) =>
-                (await agent.LookUpAsync($"catalog/services{query}", "service:read", limit)).Map().Keys.ToArray(),
+            async (agent, timeoutToken) =>
+                (await agent.LookUpAsync($"catalog/services{query}", "service:read", timeoutToken))
+                    .Map()
+                    .Keys.ToArray(),
             cancellationToken
         ) ?? [];
 
     /// <summary>Returns the end of the last hour of a log.</summary>
     public async Task<List<(DateTimeOffset Time, string Text)>> LogAsync(
         ServiceLink? link,
-        string space,
+        string namespaceName,
         string pod,
         string container
     )
     {
         return await TryAsync(link, LinesAsync) ?? [];
 
-        async Task<List<(DateTimeOffset, string)>> LinesAsync(CancellationToken limit)
+        async Task<List<(DateTimeOffset, string)>> LinesAsync(CancellationToken cancellationToken)
         {
             var lines = new List<(DateTimeOffset, string)>();
             (string, string?)[] options =
@@ -114,7 +117,7 @@ internal sealed class ServiceReads(
                 ("sinceSeconds", "3600"),
                 ("tailLines", "2000"),
             ];
-            await foreach (string line in cluster.Api.LogAsync(space, pod, options, limit))
+            await foreach (string line in cluster.Api.LogAsync(namespaceName, pod, options, cancellationToken))
             {
                 if (line.Split(' ', 2) is [var stamp, var text] && LogParser.TimeOf(stamp) is { } time)
                 {

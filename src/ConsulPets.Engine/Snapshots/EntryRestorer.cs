@@ -251,16 +251,16 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
     {
         ClusterConnection cluster = target.Cluster;
         MeshView? view = await cluster.ReadOptionalAsync(
-            async limit =>
+            async timeoutToken =>
                 await new MeshReader(
                     cluster,
-                    await cluster.Observer.ObserveAsync(target.Workload, default, limit)
-                ).ReadPodsAsync(limit),
+                    await cluster.Observer.ObserveAsync(target.Workload, default, timeoutToken)
+                ).ReadPodsAsync(timeoutToken),
             cancellationToken
         );
         lacksMesh = view is { HasAllPods: true, Pods.Count: 0 };
         resources = await cluster.ReadOptionalAsync(
-            limit => MeshResourceReader.ListAsync(cluster.Api, kinds, limit),
+            timeoutToken => MeshResourceReader.ListAsync(cluster.Api, kinds, timeoutToken),
             cancellationToken
         );
     }

@@ -23,12 +23,12 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
 
     /// <summary>Returns the notes for the plan.</summary>
     public Task<IReadOnlyList<string>> PlanAsync(RestoreRequest request, CancellationToken cancellationToken) =>
-        WithLimitAsync(limit => ReadPlanAsync(request, limit), cancellationToken);
+        WithLimitAsync(timeoutToken => ReadPlanAsync(request, timeoutToken), cancellationToken);
 
     /// <summary>Returns the lines for the result.</summary>
     /// <param name="restored">The set after the restore.</param>
     public Task<IReadOnlyList<string>> ResultAsync(PetSetObservation restored, CancellationToken cancellationToken) =>
-        WithLimitAsync(limit => ReadResultAsync(restored, limit), cancellationToken);
+        WithLimitAsync(timeoutToken => ReadResultAsync(restored, timeoutToken), cancellationToken);
 
     private static async Task<IReadOnlyList<string>> WithLimitAsync(
         Func<CancellationToken, Task<IReadOnlyList<string>>> read,
@@ -36,7 +36,7 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
     ) =>
         (
             await ClusterConnection.ReadAsync<IReadOnlyList<string>>(
-                async limit => await read(limit),
+                async timeoutToken => await read(timeoutToken),
                 LongestDelay,
                 cancellationToken
             )
@@ -53,7 +53,10 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
         // A set of this module gets its token back from its configuration.
         string? token = set.Workload.IsOurs
             ? null
-            : await cluster.ReadOptionalAsync(limit => cluster.Agent(set).OwnSecretAsync(limit), cancellationToken);
+            : await cluster.ReadOptionalAsync(
+                timeoutToken => cluster.Agent(set).OwnSecretAsync(timeoutToken),
+                cancellationToken
+            );
         if (now.Pods.Count == 0 && token is null)
         {
             return WithoutPods(now);

@@ -13,13 +13,23 @@ internal sealed record CommandScope(string? Namespace = null, string? Context = 
     public string Locate(ShellCommand command)
     {
         CommandScope scope = command.Scope ?? this;
-        string? space = command.Has("-AllNamespaces") ? null : scope.Namespace;
+        string? namespaceName = command.Has("-AllNamespaces") ? null : scope.Namespace;
         (string Name, string? Value)[] options = command.Name switch
         {
             "Get-ConsulSession" or "Get-ConsulSnapshot" => [],
-            "kubectl" => [("--namespace", space), ("--context", scope.Context), ("--kubeconfig", scope.KubeConfig)],
-            "helm" => [("--namespace", space), ("--kube-context", scope.Context), ("--kubeconfig", scope.KubeConfig)],
-            _ => [("-Namespace", space), ("-Context", scope.Context), ("-KubeConfig", scope.KubeConfig)],
+            "kubectl" =>
+            [
+                ("--namespace", namespaceName),
+                ("--context", scope.Context),
+                ("--kubeconfig", scope.KubeConfig),
+            ],
+            "helm" =>
+            [
+                ("--namespace", namespaceName),
+                ("--kube-context", scope.Context),
+                ("--kubeconfig", scope.KubeConfig),
+            ],
+            _ => [("-Namespace", namespaceName), ("-Context", scope.Context), ("-KubeConfig", scope.KubeConfig)],
         };
         return command.With(
             options

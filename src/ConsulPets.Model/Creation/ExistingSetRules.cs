@@ -46,10 +46,10 @@ internal static class ExistingSetRules
         var commands = new List<(string Purpose, Suggestion Command)>();
         var unchangeable = new List<string>();
         var features = new SortedSet<SecurityFeature>();
-        differences = [.. differences.DistinctBy(static one => one.Parameter)];
+        differences = [.. differences.DistinctBy(static difference => difference.Parameter)];
         foreach (
-            GivenDifference difference in differences.Where(static one =>
-                !InTemplate.Contains(one.Parameter) && !OfVolumes.Contains(one.Parameter)
+            GivenDifference difference in differences.Where(static difference =>
+                !InTemplate.Contains(difference.Parameter) && !OfVolumes.Contains(difference.Parameter)
             )
         )
         {
@@ -87,7 +87,7 @@ internal static class ExistingSetRules
 
         AddChange("change its volumes", OfVolumes);
         AddChange("update it", InTemplate);
-        string names = string.Join(", ", differences.Select(static one => one.Parameter));
+        string names = string.Join(", ", differences.Select(static difference => difference.Parameter));
         string message =
             $"'{set.FullName}' exists, and has other values for: {names}. This command does not change a running set.";
         PlanRefusal refusal = PlanRefusal.Suggest(set, ErrorId.PetSetExists, message, [.. commands]);
@@ -106,8 +106,8 @@ internal static class ExistingSetRules
             ShellCommand[] arguments =
             [
                 .. differences
-                    .Where(one => parameters.Contains(one.Parameter))
-                    .Select(static one => ShellCommand.Parameter(one.Parameter, one.Value)),
+                    .Where(difference => parameters.Contains(difference.Parameter))
+                    .Select(static difference => ShellCommand.Parameter(difference.Parameter, difference.Value)),
             ];
             if (arguments.Length > 0)
             {

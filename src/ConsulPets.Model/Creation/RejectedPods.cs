@@ -41,7 +41,7 @@ internal static class RejectedPods
         }
 
         var change = new TemplateChange();
-        foreach (GivenDifference difference in differences.Where(static one => !IsSecurityContext(one)))
+        foreach (GivenDifference difference in differences.Where(static difference => !IsSecurityContext(difference)))
         {
             PodSetting? setting = PodSetting.All.FirstOrDefault(one => one.Parameter == difference.Parameter);
             if (setting is null || setting == PodSetting.Image || difference.Value is null)

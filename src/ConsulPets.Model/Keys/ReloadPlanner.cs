@@ -39,7 +39,7 @@ internal static class ReloadPlanner
             { } server
         )
         {
-            return new(reload, server.Pet, [.. outdated.Select(static one => one.Pet)]);
+            return new(reload, server.Pet, [.. outdated.Select(static files => files.Pet)]);
         }
 
         if (outdated is [var first, ..])

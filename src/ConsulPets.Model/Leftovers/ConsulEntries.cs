@@ -13,9 +13,9 @@ internal sealed record NamedPod(string Namespace, string Name, string? Uid)
     /// (hashicorp/consul-k8s#2808).
     /// </summary>
     public static NamedPod? Parse(string? fullName, string? uid) =>
-        fullName?.Split('/') is [{ Length: > 0 } space, { Length: > 0 } name]
+        fullName?.Split('/') is [{ Length: > 0 } namespaceName, { Length: > 0 } name]
         && !fullName.Contains('$', StringComparison.Ordinal)
-            ? new(space, name, string.IsNullOrEmpty(uid) ? null : uid)
+            ? new(namespaceName, name, string.IsNullOrEmpty(uid) ? null : uid)
             : null;
 
     /// <summary>Returns the name that the Pods of a component of the chart share. No Pod can have this name.</summary>

@@ -53,16 +53,16 @@ internal static class LeftoverRules
     )
     {
         string evidence = FormattableString.Invariant($"2 observations, {apart.TotalSeconds:0} s apart");
-        HashSet<StalePet> before = [.. first.Select(static one => one.Item)];
+        HashSet<StalePet> before = [.. first.Select(static leftover => leftover.Item)];
 
         // A node can only be removed after its services, which is the order of the kinds.
         return
         [
             .. second
-                .Where(one => before.Contains(one.Item))
-                .OrderBy(static one => Kinds.TakeWhile(kind => kind != one.Item.Kind).Count())
-                .ThenBy(static one => one.Item.Name, StringComparer.Ordinal)
-                .Select(one => one with { Item = one.Item with { Evidence = evidence } }),
+                .Where(leftover => before.Contains(leftover.Item))
+                .OrderBy(static leftover => Kinds.TakeWhile(kind => kind != leftover.Item.Kind).Count())
+                .ThenBy(static leftover => leftover.Item.Name, StringComparer.Ordinal)
+                .Select(leftover => leftover with { Item = leftover.Item with { Evidence = evidence } }),
         ];
     }
 
@@ -143,10 +143,19 @@ internal static class LeftoverRules
     {
         bool isOurs = cluster.Nodes.Contains(node.KubernetesNode);
         ServiceInstance[] dead = kinds.Contains(StalePetKind.Service)
-            ? [.. node.Instances.Where(one => one.Pod is not null && Reason(one.Pod, cluster) is not null)]
+            ?
+            [
+                .. node.Instances.Where(instance =>
+                    instance.Pod is not null && Reason(instance.Pod, cluster) is not null
+                ),
+            ]
             : [];
-        ILookup<NamedPod?, ServiceInstance> ofPod = dead.ToLookup(static one => one.Pod);
-        foreach (ServiceInstance instance in dead.Where(one => !ofPod[one.Pod].Any(other => IsSidecar(one, other))))
+        ILookup<NamedPod?, ServiceInstance> ofPod = dead.ToLookup(static instance => instance.Pod);
+        foreach (
+            ServiceInstance instance in dead.Where(instance =>
+                !ofPod[instance.Pod].Any(other => IsSidecar(instance, other))
+            )
+        )
         {
             string sidecar =
                 WithSidecars(instance, ofPod[instance.Pod]).Count > 1 ? "; sidecar included" : string.Empty;

@@ -175,7 +175,7 @@ internal sealed record MeshFaults(MeshView View)
         if (Differing.Count > 0)
         {
             yield return "Consul differs from these resources, although they say 'Synced': "
-                + $"{Phrases.List([.. Differing.Select(static one => $"{one}")])}.";
+                + $"{Phrases.List([.. Differing.Select(static resource => $"{resource}")])}.";
         }
     }
 
@@ -189,8 +189,8 @@ internal sealed record MeshFaults(MeshView View)
 
         if (
             View
-                .Resources?.Where(static one => one.IsSynced == false)
-                .Select(static one => $"{one} ({one.Reason})")
+                .Resources?.Where(static resource => resource.IsSynced == false)
+                .Select(static resource => $"{resource} ({resource.Reason})")
                 .ToArray()
             is [_, ..] unsynced
         )
@@ -199,8 +199,8 @@ internal sealed record MeshFaults(MeshView View)
         }
 
         if (
-            View.Resources?.Any(static one =>
-                one is { IsSynced: false, Reason: "ExternallyManagedConfigError" or "MigrationFailedError" }
+            View.Resources?.Any(static resource =>
+                resource is { IsSynced: false, Reason: "ExternallyManagedConfigError" or "MigrationFailedError" }
             ) == true
         )
         {

@@ -12,7 +12,9 @@ internal sealed record ObservedSession(string Id, string Name, string Node, bool
     public static string Describe(IReadOnlyCollection<ObservedSession> sessions) =>
         $"the session{(sessions.Count > 1 ? "s" : null)} "
         + Phrases.List([
-            .. sessions.Select(static one => $"'{(one.Name.Length > 0 ? one.Name : one.Id.Split('-')[0])}'").Distinct(),
+            .. sessions
+                .Select(static session => $"'{(session.Name.Length > 0 ? session.Name : session.Id.Split('-')[0])}'")
+                .Distinct(),
         ]);
 
     /// <summary>
@@ -20,7 +22,8 @@ internal sealed record ObservedSession(string Id, string Name, string Node, bool
     /// </summary>
     public static string? Ended(IEnumerable<ObservedSession> before, IReadOnlyList<ObservedSession>? after) =>
         after is not null
-        && before.ExceptBy(after.Select(static one => one.Id), static one => one.Id).ToArray() is [_, ..] ended
+        && before.ExceptBy(after.Select(static session => session.Id), static session => session.Id).ToArray()
+            is [_, ..] ended
             ? $"This has ended {Describe(ended)}."
             : null;
 }

@@ -127,8 +127,8 @@ internal static class EmptyReturn
     // With -Force, the run that has lost the only copy still fails.
     private static bool IsAccepted(OperationView view)
     {
-        bool hasStopped = view.Observation.Outcomes.Any(static one =>
-            one.Step.Kind
+        bool hasStopped = view.Observation.Outcomes.Any(static outcome =>
+            outcome.Step.Kind
                 is OperationStepKind.DeletePod
                     or OperationStepKind.SetPartition
                     or OperationStepKind.RestartInPlace

@@ -64,7 +64,7 @@ internal static class GuardRules
             yield return ServerStart.NotWithScripts;
         }
 
-        bool changesLimit = change.Differences.Any(static one => one.Key == SetupKey.MemoryLimit);
+        bool changesLimit = change.Differences.Any(static difference => difference.Key == SetupKey.MemoryLimit);
         if (
             changesLimit
             && RunningUpdate.IsEnough(view)

@@ -10,7 +10,7 @@ internal static class DiscoveryLink
     {
         if (
             view.Routes.FirstOrDefault(static route =>
-                route.Failover.Append(route.Target).All(static one => one.Healthy == 0)
+                route.Failover.Append(route.Target).All(static target => target.Healthy == 0)
             ) is
             { } broken
         )
@@ -18,7 +18,7 @@ internal static class DiscoveryLink
             return DeadEnd(view, broken.Target);
         }
 
-        if (Unsynced(view.Resources.Where(static one => one.Kind != ResourceKind.Intentions)) is { } unsynced)
+        if (Unsynced(view.Resources.Where(static resource => resource.Kind != ResourceKind.Intentions)) is { } unsynced)
         {
             return unsynced;
         }
@@ -33,7 +33,7 @@ internal static class DiscoveryLink
 
         if (
             view.Routes.FirstOrDefault(static route =>
-                route.Failover.Append(route.Target).All(static one => one.Healthy is not > 0)
+                route.Failover.Append(route.Target).All(static target => target.Healthy is not > 0)
             ) is
             { } open
         )
@@ -46,10 +46,10 @@ internal static class DiscoveryLink
         if (view.Routes.Count > 0 && (view.IsInMesh || view.IsVirtual))
         {
             IEnumerable<RouteTarget> used = view.Routes.Select(static route =>
-                route.Failover.Prepend(route.Target).First(static one => one.Healthy > 0)
+                route.Failover.Prepend(route.Target).First(static target => target.Healthy > 0)
             );
             return CheckVerdict.Passed(
-                $"The mesh sends requests to {Phrases.List([.. used.Select(static one => $"{one}")])}."
+                $"The mesh sends requests to {Phrases.List([.. used.Select(static target => $"{target}")])}."
             );
         }
 
@@ -138,7 +138,7 @@ internal static class DiscoveryLink
                 );
         }
 
-        return view.Settings is { DnsOmitsWarnings: true } && !view.Instances.Any(static one => one.IsPassing)
+        return view.Settings is { DnsOmitsWarnings: true } && !view.Instances.Any(static instance => instance.IsPassing)
             ? CheckVerdict.Failed(
                 "DNS returns no instance, because 'dns_config.only_passing' also omits those with a warning. "
                     + "Fix their checks.",

@@ -19,7 +19,8 @@ internal static class HealthLink
             Unhealthy(view, [.. view.Concerned(view.Proxies ?? [])], "proxy instance"),
         ];
         bool hasChecks =
-            view.Name == "consul" || instances.All(static one => one.Checks.Any(static check => !check.IsOfNode));
+            view.Name == "consul"
+            || instances.All(static instance => instance.Checks.Any(static check => !check.IsOfNode));
         return faults.OfType<CheckVerdict>().MinBy(static fault => fault.Result != CheckResult.Failed)
             ?? CheckVerdict.Passed(
                 hasChecks

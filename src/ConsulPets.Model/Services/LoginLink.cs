@@ -55,17 +55,17 @@ internal static class LoginLink
                 .Except(view.Set.Pods.Select(static pod => pod.PodIP))
                 .OfType<string>(),
         ];
-        Denial? cause = view.Logins.Denials.FirstOrDefault(one =>
+        Denial? cause = view.Logins.Denials.FirstOrDefault(denial =>
             (
                 view.IsMissing
-                && one.IsRegistration
-                && (one.Resource == view.Name || one.Resource == $"{view.Name}-sidecar-proxy")
-            ) || (one.Sender is { } sender && waiting.Contains(sender))
+                && denial.IsRegistration
+                && (denial.Resource == view.Name || denial.Resource == $"{view.Name}-sidecar-proxy")
+            ) || (denial.Sender is { } sender && waiting.Contains(sender))
         );
-        Denial? other = view.Logins.Denials.FirstOrDefault(one =>
-            one is { IsRegistration: false, IsLogin: false, Sender: { } sender }
+        Denial? other = view.Logins.Denials.FirstOrDefault(denial =>
+            denial is { IsRegistration: false, IsLogin: false, Sender: { } sender }
             && all.Contains(sender)
-            && view.Set.Taken - one.Time < Recent
+            && view.Set.Taken - denial.Time < Recent
         );
         return (cause ?? other, cause is not null);
     }
@@ -76,7 +76,9 @@ internal static class LoginLink
         {
             bool logsIn =
                 pod.HasLoginCommand
-                || view.Logins.Denials.Any(one => one.IsLogin && one.Sender is not null && one.Sender == pod.Address);
+                || view.Logins.Denials.Any(denial =>
+                    denial.IsLogin && denial.Sender is not null && denial.Sender == pod.Address
+                );
             CheckVerdict? fault =
                 view.Logins.Methods.Count > 0 && view.Unregistered.Contains(pod)
                     ? Unbound(view, pod, view.Logins.Methods)

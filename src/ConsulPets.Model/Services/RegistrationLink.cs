@@ -31,17 +31,17 @@ internal static class RegistrationLink
 
         // An instance with a wrong address belongs to no Pod, so it can be that of the Pod in question.
         IEnumerable<CatalogInstance> suspects =
-            instances.Length > 0 ? instances : view.Instances.Where(static one => one.Pod is null);
+            instances.Length > 0 ? instances : view.Instances.Where(static instance => instance.Pod is null);
         CheckVerdict?[] faults =
         [
             Dead(view),
-            .. suspects.Select(one => Misplaced(view, one)),
+            .. suspects.Select(instance => Misplaced(view, instance)),
             Unregistered(view),
             Duplicate(view, instances),
         ];
         string found =
             $"{Phrases.Count(instances.Length, "instance")}: "
-            + $"{Phrases.List([.. instances.Select(static one => $"{one.Address}:{one.Port}")])}.";
+            + $"{Phrases.List([.. instances.Select(static instance => $"{instance.Address}:{instance.Port}")])}.";
         return faults.OfType<CheckVerdict>().MinBy(static fault => fault.Result != CheckResult.Failed)
             ?? CheckVerdict.Passed(view.IsComplete ? found : $"{found} ACLs can hide more. {Permissions}");
     }
@@ -80,14 +80,17 @@ internal static class RegistrationLink
     private static CheckVerdict? Dead(ServiceView view)
     {
         if (
-            view.WithoutPod.OrderBy(static one => one.Pod is null).ThenBy(static one => one.IsCritical).ToArray()
+            view
+                .WithoutPod.OrderBy(static instance => instance.Pod is null)
+                .ThenBy(static instance => instance.IsCritical)
+                .ToArray()
             is not [var first, ..] dead
         )
         {
             return null;
         }
 
-        string[] ids = [.. dead.Select(static one => one.Id)];
+        string[] ids = [.. dead.Select(static instance => instance.Id)];
         string harm = first.IsCritical ? "is still in the catalog" : "still receives traffic";
         string? others = ids.Length > 1 ? $" The same applies to {Phrases.List(ids[1..])}." : null;
         if (first.Pod is null)
@@ -209,8 +212,8 @@ internal static class RegistrationLink
         }
 
         // These are the default IDs of Consul and of Spring Cloud.
-        CatalogInstance? shared = view.Instances.FirstOrDefault(one =>
-            one.Id == view.Name || one.Id == $"{view.Name}-{one.Port}"
+        CatalogInstance? shared = view.Instances.FirstOrDefault(instance =>
+            instance.Id == view.Name || instance.Id == $"{view.Name}-{instance.Port}"
         );
         string cure = shared is null
             ? "Check that each Pod registers its own address, with an ID that no other Pod uses."
@@ -222,13 +225,13 @@ internal static class RegistrationLink
     private static CheckVerdict? Duplicate(ServiceView view, CatalogInstance[] instances) =>
         instances
             .Where(view.IsOnServer)
-            .GroupBy(static one => (one.Id, one.Address, one.Port))
+            .GroupBy(static instance => (instance.Id, instance.Address, instance.Port))
             .FirstOrDefault(static same => same.Count() > 1)
             is { } copies
             ? CheckVerdict.Warning(
                 $"The instance '{copies.Key.Id}' is registered on "
-                    + $"{Phrases.List([.. copies.Select(static one => one.Node)])}. A deregistration or a TTL update "
-                    + "reaches only one of these servers. Let the application always use the same agent.",
+                    + $"{Phrases.List([.. copies.Select(static instance => instance.Node)])}. A deregistration or a "
+                    + "TTL update reaches only one of these servers. Let the application always use the same agent.",
                 view.ShowInstances(),
                 copies.Key.Id
             )

@@ -54,7 +54,9 @@ internal sealed record ServiceView(PetSetObservation Set, string Name)
     public IReadOnlyList<(ServiceLink Link, ObservedFailure Failure)> Unread { get; init; } = [];
 
     public bool IsInMesh =>
-        Proxies is [_, ..] || Pods.Any(static pod => pod.IsInjected) || Instances.Any(static one => one.IsGateway);
+        Proxies is [_, ..]
+        || Pods.Any(static pod => pod.IsInjected)
+        || Instances.Any(static instance => instance.IsGateway);
 
     /// <summary>
     /// Whether the name only leads to other services, datacenters, or peers, or to an address outside the mesh.
@@ -72,18 +74,18 @@ internal sealed record ServiceView(PetSetObservation Set, string Name)
 
     /// <summary>Returns the instances that the user has asked about.</summary>
     public IEnumerable<CatalogInstance> Concerned(IEnumerable<CatalogInstance> instances) =>
-        instances.Where(one => Asked?.Owns(one) != false);
+        instances.Where(instance => Asked?.Owns(instance) != false);
 
     public bool IsOnServer(CatalogInstance instance) =>
         Set.Consul!.Members.Any(member => member.IsServer && member.Name == instance.Node);
 
     public bool HasVersion(int major, int minor) =>
-        Set.Consul!.Members.Where(static one => one.IsServer).Min(static one => ConsulBuild.Parse(one.Build)?.Number)
-        >= new Version(major, minor);
+        Set.Consul!.Members.Where(static member => member.IsServer)
+            .Min(static member => ConsulBuild.Parse(member.Build)?.Number) >= new Version(major, minor);
 
     /// <summary>Returns whether a Pod looks for its servers in another namespace.</summary>
     public bool UsesOtherServers(ServicePod pod) =>
-        pod.Mesh?.Servers.Split('.') is [_, var space, "svc", ..] && space != Set.Workload.Namespace;
+        pod.Mesh?.Servers.Split('.') is [_, var namespaceName, "svc", ..] && namespaceName != Set.Workload.Namespace;
 
     public Suggestion ShowApi(string path) => new Suggestion.Show($"Invoke-ConsulApi {path} {Set.Workload.Name}");
 
@@ -137,7 +139,7 @@ internal sealed record ServiceRoute(RouteTarget Target, IReadOnlyList<RouteTarge
 {
     /// <summary>The target that gets the requests now.</summary>
     public RouteTarget Active =>
-        Target.Healthy == 0 ? Failover.FirstOrDefault(static one => one.Healthy > 0, Target) : Target;
+        Target.Healthy == 0 ? Failover.FirstOrDefault(static target => target.Healthy > 0, Target) : Target;
 }
 
 /// <summary>The service of -From.</summary>

@@ -28,7 +28,7 @@ internal static class SourceLinks
             .MinBy(static one => one.Result == CheckResult.Passed)
             ?? CheckVerdict.Skipped("The intentions of the peer decide. Test the service there.");
         return
-            DiscoveryLink.Unsynced(view.Resources.Where(static one => one.Kind == ResourceKind.Intentions))
+            DiscoveryLink.Unsynced(view.Resources.Where(static resource => resource.Kind == ResourceKind.Intentions))
                 is { } unsynced
             ? unsynced with
             {
@@ -97,8 +97,8 @@ internal static class SourceLinks
         }
 
         if (
-            proxies.FirstOrDefault(one =>
-                one is { Kind: "connect-proxy", IsTransparent: false } && !Matching(one).Any()
+            proxies.FirstOrDefault(instance =>
+                instance is { Kind: "connect-proxy", IsTransparent: false } && !Matching(instance).Any()
             ) is
             { } lacking
         )
@@ -116,7 +116,7 @@ internal static class SourceLinks
             );
         }
 
-        return proxies.All(static one => one.IsCritical)
+        return proxies.All(static instance => instance.IsCritical)
             ? CheckVerdict.Warning($"No proxy of '{source}' is healthy.", view.TestService(source.Name))
             : CheckVerdict.Passed(
                 port > 0
@@ -137,8 +137,8 @@ internal static class SourceLinks
         Intention[] intentions
     )
     {
-        Intention? rule = intentions.FirstOrDefault(one =>
-            one.Peer == source.Peer && (one.Source == source.Name || one.Source == "*")
+        Intention? rule = intentions.FirstOrDefault(intention =>
+            intention.Peer == source.Peer && (intention.Source == source.Name || intention.Source == "*")
         );
         bool? byDefault = view.Settings?.AllowsConnections;
         bool isOutsideMesh =

@@ -34,8 +34,8 @@ internal static class MeshRestoreRules
     public static IEnumerable<string> Unlisted(MeshView now, MeshView after)
     {
         IEnumerable<LoginToken> lost = (now.Tokens ?? []).ExceptBy(
-            (after.Tokens ?? []).Select(static one => one.AccessorId),
-            static one => one.AccessorId
+            (after.Tokens ?? []).Select(static token => token.AccessorId),
+            static token => token.AccessorId
         );
         string[] names =
         [

@@ -61,10 +61,10 @@ internal static class RestorePlanner
         if (ConsulPreconditions.Refusal(set) is { } unknown)
         {
             // A set of this module gets its token back from its configuration when the leader has loaded the data.
-            TimeSpan patience =
+            TimeSpan timeout =
                 progress.IsConfirmed && !set.Workload.IsOurs ? request.SettlingTime / 10 : request.SettlingTime;
             return IsDenied(set)
-                ? WaitFor(patience, "Consul does not accept the token", TokenNotRestored(set.Workload, state, progress))
+                ? WaitFor(timeout, "Consul does not accept the token", TokenNotRestored(set.Workload, state, progress))
                 : new(Waiting: unknown.Message);
         }
 

@@ -172,7 +172,7 @@ public sealed class RevisionCompleter : ObjectCompleter
             cancellationToken
         );
         return revisions
-            .Select(static one => one.Revision)
+            .Select(static revision => revision.Revision)
             .OrderDescending()
             .Select(static number => number.ToString(CultureInfo.InvariantCulture));
     }

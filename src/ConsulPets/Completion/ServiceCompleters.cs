@@ -18,10 +18,10 @@ public sealed class ServiceCompleter : ObjectCompleter
         {
             Route = new SessionRoute(place.Cluster.Api, Guid.Empty, null, null, null),
         };
-        (string space, string? name) = place.PetSet?.Split('/') is [var first, var second]
+        (string namespaceName, string? name) = place.PetSet?.Split('/') is [var first, var second]
             ? (first, second)
             : (place.Namespace, place.PetSet);
-        if (await cluster.Observer.FindWorkloadsAsync(space, name, cancellationToken) is not [var workload])
+        if (await cluster.Observer.FindWorkloadsAsync(namespaceName, name, cancellationToken) is not [var workload])
         {
             return [];
         }
@@ -45,12 +45,12 @@ public sealed class PodCompleter : ObjectCompleter
         return await place.Cluster.TryAsync("Pods", () => InAsync(null), ErrorId.KubernetesForbidden)
             ?? await InAsync(place.Namespace);
 
-        async Task<List<string>> InAsync(string? space)
+        async Task<List<string>> InAsync(string? namespaceName)
         {
             var names = new List<string>();
             await place.Cluster.Api.ForEachAsync(
                 KubernetesResource.Pods,
-                space,
+                namespaceName,
                 null,
                 null,
                 onlyMetadata: true,

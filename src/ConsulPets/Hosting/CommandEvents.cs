@@ -55,8 +55,10 @@ internal static class CommandEvents
         Func<Task> change
     ) =>
         new ChangeRecorder(cluster, Describe(cmdlet, null)).RunAsync(
-            async limit =>
-                await cluster.Observer.FindWorkloadsAsync(namespaceName, set, limit) is [var found, ..] ? found : null,
+            async cancellationToken =>
+                await cluster.Observer.FindWorkloadsAsync(namespaceName, set, cancellationToken) is [var found, ..]
+                    ? found
+                    : null,
             Announced(cmdlet, $"{namespaceName}/{set}", change),
             cmdlet.StopToken
         );

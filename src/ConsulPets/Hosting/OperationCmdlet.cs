@@ -157,7 +157,8 @@ public abstract class OperationCmdlet : ChangeCmdlet
         }
 
         bool isNewImage =
-            operation.Image is not null && effect.Differences.Any(static one => one.Key == SetupKey.Image);
+            operation.Image is not null
+            && effect.Differences.Any(static difference => difference.Key == SetupKey.Image);
         string result = canary is not null
             ? $"{terms.Completed} {canary} of {target}, and paused. "
                 + $"To continue, run the command {(operation.Canary ? "without -Canary" : "again")}."

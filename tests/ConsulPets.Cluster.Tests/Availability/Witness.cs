@@ -94,13 +94,13 @@ public sealed class Witness
         Wait.Until(() => !Home.Names("pods").Contains(Name), $"the Pod {Name} does not end");
     }
 
-    private void AssertWorksWithin(TimeSpan limit, string after)
+    private void AssertWorksWithin(TimeSpan timeout, string after)
     {
         checks++;
         string address = $"127.1.{checks / 256}.{checks % 256}";
         string[] command = ["sh", "-c", Application, "sh", Name, address, $"{options.HttpPort}", $"{options.DnsPort}"];
         string result = string.Empty;
-        if (!Wait.IsTrueWithin(limit, () => (result = Home.Run(Name, command)) == "works"))
+        if (!Wait.IsTrueWithin(timeout, () => (result = Home.Run(Name, command)) == "works"))
         {
             string log = string.Join('\n', Home.Log(Name).Split('\n').TakeLast(25));
             Assert.Fail($"After {after}, {Name} {result}\n{log}");

@@ -157,12 +157,12 @@ internal sealed partial class ChartMesh : IDisposable
         kubectl.Run($"delete namespace {Apps} --ignore-not-found --wait=false");
         kubectl.Run("delete pod -l component=connect-injector");
         string kinds = kubectl.Run("get crd -l release=consul -o jsonpath={.items[*].metadata.name}").Replace(' ', ',');
-        foreach (string space in kinds.Length == 0 ? [] : (string[])[Apps, ns.Name])
+        foreach (string namespaceName in kinds.Length == 0 ? [] : (string[])[Apps, ns.Name])
         {
-            if (kubectl.Run($"--namespace {space} get {kinds} -o name") is [_, ..] names)
+            if (kubectl.Run($"--namespace {namespaceName} get {kinds} -o name") is [_, ..] names)
             {
                 kubectl.Run(
-                    $$$"""--namespace {{{space}}} patch {{{names.Replace('\n', ' ')}}} --type=merge -p {"metadata":{"finalizers":null}}"""
+                    $$$"""--namespace {{{namespaceName}}} patch {{{names.Replace('\n', ' ')}}} --type=merge -p {"metadata":{"finalizers":null}}"""
                 );
             }
         }

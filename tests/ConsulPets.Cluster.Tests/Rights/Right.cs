@@ -16,20 +16,20 @@ public sealed record Right(string Group, string Resource, string Verb)
     {
         // api/v1/…, apis/GROUP/VERSION/…; then namespaces/NAME/ where the resource is in one.
         string[] path = request.RequestUri!.AbsolutePath.Trim('/').Split('/');
-        int at = path[0] == "api" ? 2 : 3;
+        int index = path[0] == "api" ? 2 : 3;
         string group = path[0] == "api" ? string.Empty : path[Math.Min(1, path.Length - 1)];
-        if (path[0] is not ("api" or "apis") || path.Length <= at)
+        if (path[0] is not ("api" or "apis") || path.Length <= index)
         {
             return [];
         }
 
-        if (path[at] == "namespaces" && path.Length > at + 2)
+        if (path[index] == "namespaces" && path.Length > index + 2)
         {
-            at += 2;
+            index += 2;
         }
 
-        string? name = path.Length > at + 1 ? path[at + 1] : null;
-        string resource = path.Length > at + 2 ? $"{path[at]}/{path[at + 2]}" : path[at];
+        string? name = path.Length > index + 1 ? path[index + 1] : null;
+        string resource = path.Length > index + 2 ? $"{path[index]}/{path[index + 2]}" : path[index];
         return Verbs(request, name).Select(verb => new Right(group, resource, verb));
     }
 

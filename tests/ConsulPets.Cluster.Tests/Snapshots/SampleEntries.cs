@@ -43,8 +43,8 @@ internal static class SampleEntries
     private static string[] Modern(int variant) =>
         [
             $$$"""{"Kind":"mesh","AllowEnablingPermissiveMutualTLS":true,"TLS":{"Incoming":{"TLSMinVersion":"TLSv1_{{{variant}}}"} } }""",
-                // The first variant turns the ejection off, and the second has the default.
-                $$$"""
+            // The first variant turns the ejection off, and the second has the default.
+            $$$"""
                 {"Kind":"service-defaults","Name":"api","Protocol":"http","MutualTLSMode":"permissive",
                  "UpstreamConfig":{"Defaults":{"Limits":{"MaxConnections":0},
                  "PassiveHealthCheck":{"Interval":"5s","BaseEjectionTime":"20s","EnforcingConsecutive5xx":{{{(

@@ -52,15 +52,17 @@ public sealed partial class ClusterApi
     /// </summary>
     public JsonElement? TryAskConsul(HttpMethod method, string pod, string path, TimeSpan timeout, string? body = null)
     {
-        using var limit = new CancellationTokenSource(timeout);
+        using var timeoutSource = new CancellationTokenSource(timeout);
         try
         {
-            return AskConsul(method, pod, path, body, cancellationToken: limit.Token) is (200, var text)
+            return AskConsul(method, pod, path, body, cancellationToken: timeoutSource.Token) is (200, var text)
                 ? JsonDocument.Parse(text).RootElement
                 : null;
         }
         catch (Exception exception)
-            when (exception is HttpRequestException or OperationCanceledException || limit.IsCancellationRequested)
+            when (exception is HttpRequestException or OperationCanceledException
+                || timeoutSource.IsCancellationRequested
+            )
         {
             // If the time ends while the answer is read, HttpClient throws an ObjectDisposedException.
             return null;
@@ -70,10 +72,15 @@ public sealed partial class ClusterApi
     /// <summary>Returns whether a server answers in time, and is a voter in its own Raft configuration.</summary>
     public bool IsVoter(string pod, TimeSpan timeout)
     {
-        using var limit = new CancellationTokenSource(timeout);
+        using var timeoutSource = new CancellationTokenSource(timeout);
         try
         {
-            return AskConsul(HttpMethod.Get, pod, "operator/raft/configuration?stale", cancellationToken: limit.Token)
+            return AskConsul(
+                    HttpMethod.Get,
+                    pod,
+                    "operator/raft/configuration?stale",
+                    cancellationToken: timeoutSource.Token
+                )
                     is (200, var text)
                 && JsonDocument
                     .Parse(text)
@@ -82,7 +89,9 @@ public sealed partial class ClusterApi
                     .Any(peer => peer.At("Node").GetString() == pod && peer.At("Voter").GetBoolean());
         }
         catch (Exception exception)
-            when (exception is HttpRequestException or OperationCanceledException || limit.IsCancellationRequested)
+            when (exception is HttpRequestException or OperationCanceledException
+                || timeoutSource.IsCancellationRequested
+            )
         {
             return false;
         }

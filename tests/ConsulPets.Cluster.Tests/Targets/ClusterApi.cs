@@ -151,7 +151,7 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
     /// <summary>Runs a command in the consul container of a Pod, and returns what it prints.</summary>
     public string Run(string pod, params string[] command)
     {
-        using var limit = new CancellationTokenSource(LongestCommand);
+        using var timeoutSource = new CancellationTokenSource(LongestCommand);
         string output = string.Empty;
         string errors = string.Empty;
         int code = client
@@ -163,11 +163,11 @@ public sealed partial class ClusterApi(k8s.Kubernetes client, string namespaceNa
                 tty: false,
                 async (input, standardOutput, standardError) =>
                 {
-                    Task<string> text = new StreamReader(standardOutput).ReadToEndAsync(limit.Token);
-                    errors = await new StreamReader(standardError).ReadToEndAsync(limit.Token);
+                    Task<string> text = new StreamReader(standardOutput).ReadToEndAsync(timeoutSource.Token);
+                    errors = await new StreamReader(standardError).ReadToEndAsync(timeoutSource.Token);
                     output = await text;
                 },
-                limit.Token
+                timeoutSource.Token
             )
             .GetAwaiter()
             .GetResult();

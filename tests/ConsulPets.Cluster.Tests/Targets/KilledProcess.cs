@@ -61,8 +61,8 @@ public static class KilledProcess
 
         string text = $"\n{output.GetAwaiter().GetResult()}";
         const string Killed = "\nkilled after: ";
-        int at = text.IndexOf(Killed, StringComparison.Ordinal);
-        if (at < 0)
+        int index = text.IndexOf(Killed, StringComparison.Ordinal);
+        if (index < 0)
         {
             Assert.True(
                 process.ExitCode == 0 && !text.Contains("\nerror: ", StringComparison.Ordinal),
@@ -79,6 +79,6 @@ public static class KilledProcess
             ns.Api.Patch("leases", lease, """{"spec":{"leaseDurationSeconds":1}}""");
         }
 
-        return text[(at + Killed.Length)..].Trim();
+        return text[(index + Killed.Length)..].Trim();
     }
 }

@@ -19,13 +19,13 @@ public static class Wait
         }
     }
 
-    public static bool IsTrueWithin(TimeSpan limit, Func<bool> condition)
+    public static bool IsTrueWithin(TimeSpan timeout, Func<bool> condition)
     {
         long started = Stopwatch.GetTimestamp();
         while (!condition())
         {
             TimeSpan waited = Stopwatch.GetElapsedTime(started);
-            if (waited > limit)
+            if (waited > timeout)
             {
                 return false;
             }

@@ -91,14 +91,14 @@ public class AutopilotClientTests
             """
         ).Client.AutopilotVerdictAsync(Token);
         Assert.Equal((false, 0), (verdict.Healthy, verdict.FailureTolerance));
-        ConsulAutopilotServer one = verdict.Servers[0];
+        ConsulAutopilotServer server = verdict.Servers[0];
         Assert.Equal(
             ("one", "a", "10.0.0.1:8300", "Alive", "1.8.7"),
-            (one.Name, one.NodeId, one.Address, one.MemberStatus, one.Version)
+            (server.Name, server.NodeId, server.Address, server.MemberStatus, server.Version)
         );
         Assert.Equal(
             (true, true, true, TimeSpan.Zero, 91L),
-            (one.IsLeader, one.IsVoter, one.Healthy, one.LastContact!.Value, one.LastIndex!.Value)
+            (server.IsLeader, server.IsVoter, server.Healthy, server.LastContact!.Value, server.LastIndex!.Value)
         );
         ConsulAutopilotServer two = verdict.Servers[1];
         Assert.Equal(("Failed", false), (two.MemberStatus, two.Healthy));

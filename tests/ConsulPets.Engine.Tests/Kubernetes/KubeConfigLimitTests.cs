@@ -49,7 +49,7 @@ public sealed class KubeConfigLimitTests : IDisposable
         {
             "nesting" => $"{Valid}x:\n{Repeat("- ", 100_000)}a",
             "aliases" => $"{Valid}x: &x0 a\n"
-                + $"{string.Concat(Enumerable.Range(0, 9).Select(static at => $"x{at}: &x{at + 1} [{Repeat($"*x{at},", 10)}]\n"))}",
+                + $"{string.Concat(Enumerable.Range(0, 9).Select(static index => $"x{index}: &x{index + 1} [{Repeat($"*x{index},", 10)}]\n"))}",
             "later anchor" => $"{Valid}x: *y\ny: &y a",
             _ => Valid + new string(' ', 16 * 1024 * 1024),
         };

@@ -111,11 +111,11 @@ public sealed class KubernetesErrorsTests : IAsyncLifetime
     [Theory]
     [InlineData("infra", "in namespace 'infra'")]
     [InlineData(null, "in the cluster")]
-    public void Forbidden_request_reports_verb_resource_and_namespace(string? space, string where)
+    public void Forbidden_request_reports_verb_resource_and_namespace(string? namespaceName, string where)
     {
         ConsulPetsException exception = KubernetesErrors.FromStatus(
             connection,
-            new KubernetesCall("list", "statefulsets.apps", space, null),
+            new KubernetesCall("list", "statefulsets.apps", namespaceName, null),
             HttpStatusCode.Forbidden,
             "no"
         );

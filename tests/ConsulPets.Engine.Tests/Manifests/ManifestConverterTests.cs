@@ -444,9 +444,12 @@ public class ManifestConverterTests
                 string line in text.Split('\n').Where(static line => line.Contains("# kept", StringComparison.Ordinal))
             )
             {
-                int at = converted.Text.IndexOf(line, from, StringComparison.Ordinal);
-                Assert.True(at >= 0, $"seed {seed}: '{line}' is missing or has moved\n{text}\n-----\n{converted.Text}");
-                from = at + line.Length;
+                int index = converted.Text.IndexOf(line, from, StringComparison.Ordinal);
+                Assert.True(
+                    index >= 0,
+                    $"seed {seed}: '{line}' is missing or has moved\n{text}\n-----\n{converted.Text}"
+                );
+                from = index + line.Length;
             }
         }
     }

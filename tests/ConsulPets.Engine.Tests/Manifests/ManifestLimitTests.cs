@@ -28,7 +28,7 @@ public sealed class ManifestLimitTests
             ),
             "nested aliases" => $"{Map}a: &a {Nested(60, "x")}\nb: &bbb {Nested(60, "*a")}",
             "chain of merges" => $"{Map}a: &a0 {{}}\n"
-                + $"{string.Concat(Enumerable.Range(0, 150).Select(static at => $"a{at}: &a{at + 1} {{<<: *a{at}}}\n"))}",
+                + $"{string.Concat(Enumerable.Range(0, 150).Select(static index => $"a{index}: &a{index + 1} {{<<: *a{index}}}\n"))}",
             "long version of a list" =>
                 $"apiVersion: {Repeat("v", 100_000)}\nkind: AList\nitems: [{Repeat("{a: b},", 200)}]",
             _ => $"{Map}a: \"{Repeat("\\", 100)}\n",

@@ -89,7 +89,7 @@ public class SetRoundTripTests
         string[] changed = specification.Kind == PetSetKind.DaemonSet ? [] : ["Replicas"];
         Assert.Equal(
             [.. changed, "Datacenter", "Image", "NodeSelector"],
-            new GivenDifferences(workload, live).Of(other).Select(static one => one.Parameter)
+            new GivenDifferences(workload, live).Of(other).Select(static difference => difference.Parameter)
         );
 
         JsonObject manifest = JsonObject.Create(live.Workload.Json)!.DeepClone().AsObject();

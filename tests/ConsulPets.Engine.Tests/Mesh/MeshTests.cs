@@ -30,12 +30,15 @@ public class MeshTests : RecordedMeshTest
     [InlineData("consul-mesh-gateway", "chart")]
     [InlineData("web", "chart-app")]
     [InlineData("edge", "chart-app")]
-    public async Task Workload_without_a_token_needs_a_restart(string name, string space)
+    public async Task Workload_without_a_token_needs_a_restart(string name, string namespaceName)
     {
-        Tokens.RemoveAll(token => Has(token, $"{space}/{name}"));
+        Tokens.RemoveAll(token => Has(token, $"{namespaceName}/{name}"));
         CheckVerdict verdict = await AssertAsync("Failed", "token");
-        Assert.Equal([$"{space}/{name}"], verdict.Target);
-        Assert.Equal($"kubectl rollout restart deployment {name} --namespace {space}", $"{verdict.Fix!.For("consul")}");
+        Assert.Equal([$"{namespaceName}/{name}"], verdict.Target);
+        Assert.Equal(
+            $"kubectl rollout restart deployment {name} --namespace {namespaceName}",
+            $"{verdict.Fix!.For("consul")}"
+        );
     }
 
     [Fact]

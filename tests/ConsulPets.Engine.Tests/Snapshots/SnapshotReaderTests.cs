@@ -117,7 +117,7 @@ public sealed class SnapshotReaderTests
     public async Task Key_of_Consul_Enterprise_is_selected_only_in_its_scope(
         string field,
         string partition,
-        string space
+        string namespaceName
     )
     {
         // The new field is as long as the one that it replaces.
@@ -138,7 +138,7 @@ public sealed class SnapshotReaderTests
             )
         );
         Assert.Empty(
-            (await new SnapshotKeys(file, "file", ["*"], new(partition, space)).VerifyAsync(default)).Unmatched
+            (await new SnapshotKeys(file, "file", ["*"], new(partition, namespaceName)).VerifyAsync(default)).Unmatched
         );
         Assert.Single(
             (await new SnapshotKeys(file, "file", ["*"], new("default", "default")).VerifyAsync(default)).Unmatched

@@ -102,7 +102,7 @@ public class BackupDestinationTests
             ],
             Current
                 .Backups(string.Join('\n', lines))
-                .Select(static one => (one.PetSet, one.Series!, one.Name, one.Size, one.Destination!))
+                .Select(static backup => (backup.PetSet, backup.Series!, backup.Name, backup.Size, backup.Destination!))
         );
     }
 }

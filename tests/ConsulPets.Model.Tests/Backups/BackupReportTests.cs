@@ -55,7 +55,7 @@ public class BackupReportTests
                 ' ',
                 BackupReport
                     .Parse($"{Stored}done", "consul")!
-                    .Backups.Select(one => BackupReport.IsUploaded(one, reports))
+                    .Backups.Select(backup => BackupReport.IsUploaded(backup, reports))
             )
         );
     }

@@ -179,10 +179,10 @@ public sealed class ComparisonTests
         {
             Servers =
             [
-                .. set.Servers.Select(static one =>
-                    one with
+                .. set.Servers.Select(static server =>
+                    server with
                     {
-                        Log = new(2, one.Pod == "consul-1" ? 114 : 700),
+                        Log = new(2, server.Pod == "consul-1" ? 114 : 700),
                         SnapshotIndex = 690,
                     }
                 ),

@@ -112,7 +112,12 @@ public sealed class LastingTroubleTests
                 {
                     Health =
                     [
-                        .. consul.Health!.Select(one => one with { StableSince = Given.Now.AddSeconds(-seconds) }),
+                        .. consul.Health!.Select(health =>
+                            health with
+                            {
+                                StableSince = Given.Now.AddSeconds(-seconds),
+                            }
+                        ),
                     ],
                 }
             );

@@ -32,8 +32,8 @@ public class LeftoverRulesTests
         Leftover[] found = Find(
             new ConsulEntries([Node("node-1", Instance("web", named))], [new("accessor", TimeSpan.FromHours(1), named)])
         );
-        Assert.Equal(reason is null ? [] : [reason, reason], found.Select(static one => one.Item.Reason));
-        Assert.All(found, one => Assert.Equal((true, pod), (one.IsOurs, one.Item.Pod)));
+        Assert.Equal(reason is null ? [] : [reason, reason], found.Select(static leftover => leftover.Item.Reason));
+        Assert.All(found, leftover => Assert.Equal((true, pod), (leftover.IsOurs, leftover.Item.Pod)));
     }
 
     [Theory]
@@ -60,7 +60,7 @@ public class LeftoverRulesTests
         Assert.Equal(
             [("Service", "web", false), ("Node", "east-1-virtual", false)],
             Find(Node("east-1", Instance("web", Dead())))
-                .Select(static one => (one.Item.Kind, one.Item.Name, one.IsOurs))
+                .Select(static leftover => (leftover.Item.Kind, leftover.Item.Name, leftover.IsOurs))
         );
 
     [Fact]
@@ -193,7 +193,7 @@ public class LeftoverRulesTests
         Leftover[] found = Find(Node("node-1", Instance("web", Dead()), Instance("api", Dead())));
         Assert.Equal(
             ["api", "web"],
-            LeftoverRules.Confirm(found, found, TimeSpan.FromSeconds(5)).Select(static one => one.Item.Name)
+            LeftoverRules.Confirm(found, found, TimeSpan.FromSeconds(5)).Select(static leftover => leftover.Item.Name)
         );
     }
 
@@ -217,7 +217,7 @@ public class LeftoverRulesTests
     ) => Given.Member(name, status, address: address).Tagged("role", "node");
 
     private static IEnumerable<string> Names(params VirtualNode[] nodes) =>
-        Find(nodes).Select(static one => one.Item.Name);
+        Find(nodes).Select(static leftover => leftover.Item.Name);
 
     private static Leftover[] Find(params VirtualNode[] nodes) => Find(new ConsulEntries(nodes, []));
 

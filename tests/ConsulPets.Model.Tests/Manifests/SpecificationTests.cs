@@ -73,10 +73,10 @@ public class SpecificationTests
     [InlineData("consul", null, "consul")]
     [InlineData("infra/consul", "infra", "consul")]
     [InlineData("con*", null, "con*")]
-    public void A_reference_is_a_name_with_an_optional_namespace(string text, string? space, string name)
+    public void A_reference_is_a_name_with_an_optional_namespace(string text, string? namespaceName, string name)
     {
         var reference = new PetSetReference(text);
-        Assert.Equal((space, name, text), (reference.Namespace, reference.Name, reference.ToString()));
+        Assert.Equal((namespaceName, name, text), (reference.Namespace, reference.Name, reference.ToString()));
     }
 
     [Theory]

@@ -70,7 +70,7 @@ public class DataGapTests
 
     private static IReadOnlyList<DataGap> Gaps(params DataVersion?[] versions) =>
         DataGap.In(
-            [.. versions.Select(static (version, place) => new ServerData($"consul-{place}", Items(version)))],
+            [.. versions.Select(static (version, index) => new ServerData($"consul-{index}", Items(version)))],
             leader: "consul-0"
         );
 

@@ -110,7 +110,7 @@ public class CheapestWayTests
             .Healthy()
             .Outdated("consul-0", "consul-1")
             .Unhealthy("consul-2")
-            .Workload(static one => one with { Partition = 2 });
+            .Workload(static workload => workload with { Partition = 2 });
         set = set with
         {
             Pods = [.. set.Pods.Select(pod => pod.Name == "consul-2" ? pod with { Changed = change } : pod)],
@@ -127,7 +127,7 @@ public class CheapestWayTests
         PetSetObservation set = Given
             .Healthy()
             .Outdated("consul-0", "consul-1")
-            .Workload(static one => one with { Partition = 2 });
+            .Workload(static workload => workload with { Partition = 2 });
 
         OperationStep? step = OperationPlanner.Decide(Update, Started(hasLeader ? set : set.NoLeader())).Step;
 
@@ -146,7 +146,7 @@ public class CheapestWayTests
             .Healthy()
             .Outdated("consul-0", "consul-1")
             .Unhealthy("consul-2")
-            .Workload(static one => one with { Partition = 2 });
+            .Workload(static workload => workload with { Partition = 2 });
         var change = new InPlaceChange("earlier", "earlier", [ChangeWay.Reload])
         {
             IsComplete = true,
@@ -174,15 +174,15 @@ public class CheapestWayTests
         PetSetObservation set = Given
             .Healthy()
             .Outdated("consul-0", "consul-1")
-            .Workload(static one => one with { Partition = 2 });
-        OperationObservation seen = Started(set);
-        seen = seen with
+            .Workload(static workload => workload with { Partition = 2 });
+        OperationObservation observation = Started(set);
+        observation = observation with
         {
-            State = OperationPlanner.Decide(Update, seen).Step!.State,
+            State = OperationPlanner.Decide(Update, observation).Step!.State,
             Set = set.Pod("consul-1", static pod => pod with { Running = false }),
         };
 
-        Assert.Equal("consul-0", OperationPlanner.Decide(Update, seen).Step?.Target);
+        Assert.Equal("consul-0", OperationPlanner.Decide(Update, observation).Step?.Target);
     }
 
     [Fact]
@@ -197,7 +197,7 @@ public class CheapestWayTests
             .Healthy()
             .Outdated("consul-0", "consul-1")
             .NoLeader()
-            .Workload(static one => one with { Partition = 2 });
+            .Workload(static workload => workload with { Partition = 2 });
         set = set with
         {
             Pods = [.. set.Pods.Select(pod => pod.Name == "consul-2" ? pod with { Changed = change } : pod)],
@@ -217,7 +217,7 @@ public class CheapestWayTests
         PetSetObservation set = Given
             .Healthy()
             .Outdated("consul-0", "consul-1")
-            .Workload(one => one with { Partition = 1, WaitsOnlyForVote = waitsOnlyForVote });
+            .Workload(workload => workload with { Partition = 1, WaitsOnlyForVote = waitsOnlyForVote });
 
         Assert.Equal(step, OperationPlanner.Decide(Update with { InPlace = false }, Started(set)).Step?.Kind);
     }
@@ -229,16 +229,16 @@ public class CheapestWayTests
     {
         OperationRequest request = Update with { Kind = kind, TemplateHash = template };
         PetSetObservation set = Hanging(request.Run);
-        OperationObservation seen = Seen(set, ServerUpdate.Of(ChangeWay.Restart, "it must")) with
+        OperationObservation observation = Seen(set, ServerUpdate.Of(ChangeWay.Restart, "it must")) with
         {
             TemplateHash = "template-2",
         };
-        OperationState state = OperationStart.NewState(new OperationView(request, seen), seen.Shape) with
+        OperationState state = OperationStart.NewState(new OperationView(request, observation), observation.Shape) with
         {
             InitialPods = [set.Pods[1].Uid],
         };
 
-        OperationStep? step = OperationPlanner.Decide(request, seen with { State = state }).Step;
+        OperationStep? step = OperationPlanner.Decide(request, observation with { State = state }).Step;
 
         Assert.Equal((OperationStepKind.DeletePod, "consul-1"), (step?.Kind, step?.Target));
     }
@@ -260,11 +260,11 @@ public class CheapestWayTests
         {
             Pods = [.. set.Pods.Select(pod => pod with { Ready = false, ReadyChanged = set.Taken.AddMinutes(-2) })],
         };
-        OperationObservation seen = Started(set);
+        OperationObservation observation = Started(set);
 
         Assert.True(
             OperationPlanner
-                .Decide(Update, seen with { State = seen.State! with { Borrowed = new(Partition: 99) } })
+                .Decide(Update, observation with { State = observation.State! with { Borrowed = new(Partition: 99) } })
                 .LeavesWork
         );
     }
@@ -272,7 +272,7 @@ public class CheapestWayTests
     [Fact]
     public void One_of_two_voters_gets_a_lower_memory_limit_in_a_new_Pod()
     {
-        OperationObservation seen = Seen(
+        OperationObservation observation = Seen(
             Given.Healthy(2),
             ServerUpdate.Of(ChangeWay.Resources, "it can") with
             {
@@ -280,7 +280,7 @@ public class CheapestWayTests
             }
         );
 
-        ConsulPetPlan plan = OperationPreview.Of(Update, seen with { LeavesOnTerminate = true });
+        ConsulPetPlan plan = OperationPreview.Of(Update, observation with { LeavesOnTerminate = true });
 
         Assert.NotEmpty(plan.Ways);
         Assert.All(plan.Ways, static way => Assert.Contains("with a new Pod", way, StringComparison.Ordinal));
@@ -309,10 +309,13 @@ public class CheapestWayTests
 
     private static OperationObservation Started(PetSetObservation set)
     {
-        OperationObservation seen = Seen(set, ServerUpdate.Of(ChangeWay.Reload, "it can")) with
+        OperationObservation observation = Seen(set, ServerUpdate.Of(ChangeWay.Reload, "it can")) with
         {
             TemplateHash = "template-2",
         };
-        return seen with { State = OperationStart.NewState(new OperationView(Update, seen), seen.Shape) };
+        return observation with
+        {
+            State = OperationStart.NewState(new OperationView(Update, observation), observation.Shape),
+        };
     }
 }

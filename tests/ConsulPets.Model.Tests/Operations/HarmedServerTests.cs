@@ -26,7 +26,7 @@ public class HarmedServerTests
         int changed
     )
     {
-        (OperationObservation seen, string server) = HalfTakenBack(isDaemonSet, "second");
+        (OperationObservation observation, string server) = HalfTakenBack(isDaemonSet, "second");
 
         string[] servers = Run(
             Update with
@@ -35,7 +35,7 @@ public class HarmedServerTests
                 TemplateHash = template,
                 UnhealthyFirst = unhealthyFirst,
             },
-            ref seen,
+            ref observation,
             3
         );
 
@@ -45,16 +45,16 @@ public class HarmedServerTests
     [Fact]
     public void Change_does_not_pass_the_server_from_which_version_0_6_was_taking_it_back()
     {
-        (OperationObservation seen, string server) = HalfTakenBack(isDaemonSet: false, $"{Update.Run}-back");
-        seen = seen with { State = seen.State! with { Harmed = [], Turns = [] } };
+        (OperationObservation observation, string server) = HalfTakenBack(isDaemonSet: false, $"{Update.Run}-back");
+        observation = observation with { State = observation.State! with { Harmed = [], Turns = [] } };
 
-        Assert.Equal([server], Run(Update with { Run = "third" }, ref seen, 3));
+        Assert.Equal([server], Run(Update with { Run = "third" }, ref observation, 3));
     }
 
     [Fact]
     public void Rollback_of_a_DaemonSet_replaces_a_stuck_Pod_although_no_leader_can_remove_its_predecessor()
     {
-        OperationObservation seen = Given.Observation(Given.HealthyDaemonSet("a", "b", "c"));
+        OperationObservation observation = Given.Observation(Given.HealthyDaemonSet("a", "b", "c"));
         ObservedPod stuck = Given.Pod("d") with
         {
             Running = false,
@@ -62,10 +62,10 @@ public class HarmedServerTests
             PhaseDetail = "it crashes",
             PodIP = null,
         };
-        PetSetObservation set = seen.Set.WithoutPod("c").NoLeader();
-        seen = seen with
+        PetSetObservation set = observation.Set.WithoutPod("c").NoLeader();
+        observation = observation with
         {
-            State = OperationPlanner.Decide(Update, seen).Step!.State,
+            State = OperationPlanner.Decide(Update, observation).Step!.State,
             Set = set with { Pods = [.. set.Pods, stuck] },
         };
 
@@ -75,7 +75,7 @@ public class HarmedServerTests
                 Kind = OperationKind.Undo,
                 TemplateHash = "previous",
             },
-            seen
+            observation
         );
 
         Assert.Equal("d", plan.NewPods[0]);
@@ -84,38 +84,38 @@ public class HarmedServerTests
     private static (OperationObservation Seen, string Server) HalfTakenBack(bool isDaemonSet, string run)
     {
         PetSetObservation set = isDaemonSet ? Given.HealthyDaemonSet("c", "b", "a") : Given.Healthy();
-        OperationObservation seen = Given.Observation(set) with
+        OperationObservation observation = Given.Observation(set) with
         {
             Updates = set.Pods.ToDictionary(
                 static pod => pod.Uid,
                 static _ => ServerUpdate.Of(ChangeWay.Reload, "it can")
             ),
         };
-        string server = Run(Update, ref seen, 1).Single();
-        seen = seen with { Set = seen.Set.Unhealthy(server) };
+        string server = Run(Update, ref observation, 1).Single();
+        observation = observation with { Set = observation.Set.Unhealthy(server) };
         Run(
             new TakeBack(server, "old", string.Empty).Request() with
             {
                 Run = run,
                 TemplateHash = "previous",
             },
-            ref seen,
+            ref observation,
             1
         );
-        set = seen.Set.Pod(server, static pod =>
+        set = observation.Set.Pod(server, static pod =>
             pod with
             {
                 Revision = InPlaceChange.Revision,
                 Changed = pod.Changed! with { IsComplete = false },
             }
         );
-        return (seen with { Set = set }, server);
+        return (observation with { Set = set }, server);
     }
 
     // Returns the servers that reload until the planner waits.
-    private static string[] Run(OperationRequest request, ref OperationObservation seen, int most)
+    private static string[] Run(OperationRequest request, ref OperationObservation observation, int most)
     {
-        var set = new PredictedSet(request, seen, request.TemplateHash);
+        var set = new PredictedSet(request, observation, request.TemplateHash);
         List<string> servers = [];
         for (
             int count = 0;
@@ -127,7 +127,7 @@ public class HarmedServerTests
             servers.AddRange(step.Kind == OperationStepKind.UpdateRunning ? [step.Target] : []);
         }
 
-        seen = set.Now;
+        observation = set.Now;
         return [.. servers];
     }
 }

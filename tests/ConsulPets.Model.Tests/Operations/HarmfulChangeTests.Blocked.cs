@@ -15,8 +15,8 @@ public partial class HarmfulChangeTests
             State = OperationStart.NewState(new OperationView(Update, seen), seen.Shape),
         };
 
-        Assert.All([seen, replaced], static one =>
-            Assert.Equal(ErrorId.ServerNotServing, OperationPlanner.Decide(Update, one).Refusal?.ErrorId)
+        Assert.All([seen, replaced], static observation =>
+            Assert.Equal(ErrorId.ServerNotServing, OperationPlanner.Decide(Update, observation).Refusal?.ErrorId)
         );
         Assert.NotNull(OperationPlanner.Decide(Update with { Waivers = new() { Harm = true } }, seen).Step);
     }
@@ -26,32 +26,32 @@ public partial class HarmfulChangeTests
     [InlineData("/v1/health", "Refused")]
     public void Server_can_block_only_what_it_blocked_before(string before, string expected)
     {
-        OperationObservation seen = Reloaded(BlocksKeys);
-        seen = seen with
+        OperationObservation observation = Reloaded(BlocksKeys);
+        observation = observation with
         {
-            State = seen.State! with
+            State = observation.State! with
             {
                 Blocked = new Dictionary<string, IReadOnlyList<string>> { ["consul-2"] = [before] },
             },
         };
 
-        Assert.Equal(expected, $"{OperationPlanner.Decide(Update, seen).Kind}");
+        Assert.Equal(expected, $"{OperationPlanner.Decide(Update, observation).Kind}");
     }
 
     [Fact]
     public void Operation_of_an_earlier_version_compares_with_the_outdated_servers()
     {
-        OperationObservation seen = Reloaded(BlocksKeys);
-        seen = seen with { State = seen.State! with { Blocked = null } };
+        OperationObservation observation = Reloaded(BlocksKeys);
+        observation = observation with { State = observation.State! with { Blocked = null } };
 
-        Assert.NotNull(OperationPlanner.Decide(Update, seen).Refusal);
+        Assert.NotNull(OperationPlanner.Decide(Update, observation).Refusal);
         Assert.NotNull(
             OperationPlanner
                 .Decide(
                     Update,
-                    seen with
+                    observation with
                     {
-                        Reads = seen.Set.Pods.ToDictionary(static pod => pod.Uid, static _ => BlocksKeys),
+                        Reads = observation.Set.Pods.ToDictionary(static pod => pod.Uid, static _ => BlocksKeys),
                     }
                 )
                 .Step

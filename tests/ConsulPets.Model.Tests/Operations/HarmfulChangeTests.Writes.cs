@@ -21,29 +21,36 @@ public partial class HarmfulChangeTests
     public void Only_a_write_that_worked_before_is_judged(string before, string after, int seconds, string expected)
     {
         WriteTrial now = Trial(Enum.Parse<WriteResult>(after)) with { Lasting = TimeSpan.FromSeconds(seconds) };
-        OperationObservation seen = WithTrials(Recorded(Trial(Enum.Parse<WriteResult>(before))), now, Working);
+        OperationObservation observation = WithTrials(Recorded(Trial(Enum.Parse<WriteResult>(before))), now, Working);
 
-        Assert.Equal(expected, $"{OperationPlanner.Decide(Update, seen).Kind}");
-        Assert.NotNull(OperationPlanner.Decide(Update with { Waivers = new() { Harm = true } }, seen).Step);
+        Assert.Equal(expected, $"{OperationPlanner.Decide(Update, observation).Kind}");
+        Assert.NotNull(OperationPlanner.Decide(Update with { Waivers = new() { Harm = true } }, observation).Step);
     }
 
     [Fact]
     public void Follower_is_not_blamed_for_the_limit_of_an_outdated_leader()
     {
         WriteTrial limited = Trial(WriteResult.Refused) with { HasZeroRate = true };
-        OperationObservation seen = WithTrials(Recorded(Working), Trial(WriteResult.Failed), limited);
+        OperationObservation observation = WithTrials(Recorded(Working), Trial(WriteResult.Failed), limited);
 
-        Assert.Equal(OperationStepKind.UpdateRunning, OperationPlanner.Decide(Update, seen).Step?.Kind);
+        Assert.Equal(OperationStepKind.UpdateRunning, OperationPlanner.Decide(Update, observation).Step?.Kind);
     }
 
     [Fact]
     public void Operation_without_recorded_writes_compares_with_the_outdated_servers()
     {
-        OperationObservation seen = WithTrials(Reloaded(new(ReadResult.Answered)), Trial(WriteResult.Refused), Working);
+        OperationObservation observation = WithTrials(
+            Reloaded(new(ReadResult.Answered)),
+            Trial(WriteResult.Refused),
+            Working
+        );
 
-        OperationState recorded = OperationPlanner.Decide(Update, seen).Step!.State!;
+        OperationState recorded = OperationPlanner.Decide(Update, observation).Step!.State!;
 
-        Assert.Equal("consul-2", OperationPlanner.Decide(Update, seen with { State = recorded }).TakeBack?.Server);
+        Assert.Equal(
+            "consul-2",
+            OperationPlanner.Decide(Update, observation with { State = recorded }).TakeBack?.Server
+        );
     }
 
     [Theory]
@@ -51,29 +58,33 @@ public partial class HarmfulChangeTests
     [InlineData(true, "ResumeCleanup")]
     public void Borrowed_cleanup_returns_when_a_server_accepts_the_write(bool isCured, string expected)
     {
-        OperationObservation seen = WithTrials(Recorded(LockedOut), isCured ? Working : LockedOut, LockedOut);
-        seen = seen with
+        OperationObservation observation = WithTrials(Recorded(LockedOut), isCured ? Working : LockedOut, LockedOut);
+        observation = observation with
         {
-            State = seen.State! with { Borrowed = new(CleanupDeadServers: true) },
-            Autopilot = seen.Autopilot! with { CleanupDeadServers = false },
+            State = observation.State! with { Borrowed = new(CleanupDeadServers: true) },
+            Autopilot = observation.Autopilot! with { CleanupDeadServers = false },
         };
 
-        Assert.Equal(expected, $"{OperationPlanner.Decide(Update, seen).Step?.Kind}");
+        Assert.Equal(expected, $"{OperationPlanner.Decide(Update, observation).Step?.Kind}");
     }
 
     private static WriteTrial Trial(WriteResult result) => new([new("/v1/kv", result, "an error")]);
 
     private static OperationObservation Recorded(WriteTrial before)
     {
-        OperationObservation seen = WithTrials(Reloaded(new(ReadResult.Answered)), before, before);
-        var view = new OperationView(Update, seen);
-        return seen with { State = seen.State! with { Writable = WriteGate.Record(view, view.Pets) } };
+        OperationObservation observation = WithTrials(Reloaded(new(ReadResult.Answered)), before, before);
+        var view = new OperationView(Update, observation);
+        return observation with { State = observation.State! with { Writable = WriteGate.Record(view, view.Pets) } };
     }
 
-    private static OperationObservation WithTrials(OperationObservation seen, WriteTrial changed, WriteTrial others) =>
-        seen with
+    private static OperationObservation WithTrials(
+        OperationObservation observation,
+        WriteTrial changed,
+        WriteTrial others
+    ) =>
+        observation with
         {
-            WriteTrials = seen.Set.Pods.ToDictionary(
+            WriteTrials = observation.Set.Pods.ToDictionary(
                 static pod => pod.Uid,
                 pod => pod.Name == "consul-2" ? changed : others
             ),

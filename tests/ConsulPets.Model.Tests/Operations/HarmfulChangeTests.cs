@@ -34,14 +34,20 @@ public partial class HarmfulChangeTests
     )
     {
         OperationRequest request = Update with { HasAmpleMemory = hasAmpleMemory };
-        OperationObservation seen = Started(Given.Healthy().Outdated("consul-0", "consul-1", "consul-2"));
-        seen = seen with { Outcomes = [new(OperationPlanner.Decide(request, seen).Step!, error, "It says no.")] };
+        OperationObservation observation = Started(Given.Healthy().Outdated("consul-0", "consul-1", "consul-2"));
+        observation = observation with
+        {
+            Outcomes = [new(OperationPlanner.Decide(request, observation).Step!, error, "It says no.")],
+        };
 
-        OperationDecision decision = OperationPlanner.Decide(request, seen);
+        OperationDecision decision = OperationPlanner.Decide(request, observation);
 
         Assert.Equal(way is null ? "consul-2" : null, decision.TakeBack?.Server);
         Assert.Equal(way is null, decision.Refusal?.Message.Contains("It says no.", StringComparison.Ordinal) == true);
-        Assert.Equal(way ?? "Reload", $"{new OperationView(request, seen).UpdateOf(seen.Set.Pods[2])!.Way}");
+        Assert.Equal(
+            way ?? "Reload",
+            $"{new OperationView(request, observation).UpdateOf(observation.Set.Pods[2])!.Way}"
+        );
     }
 
     [Theory]
@@ -65,12 +71,18 @@ public partial class HarmfulChangeTests
     [Fact]
     public void Rollout_continues_with_Force_or_if_the_server_did_not_serve_before()
     {
-        OperationObservation seen = Reloaded(Throttled);
+        OperationObservation observation = Reloaded(Throttled);
 
-        Assert.NotNull(OperationPlanner.Decide(Update with { Waivers = new() { Harm = true } }, seen).Step);
+        Assert.NotNull(OperationPlanner.Decide(Update with { Waivers = new() { Harm = true } }, observation).Step);
         Assert.NotNull(
             OperationPlanner
-                .Decide(Update, seen with { State = seen.State! with { MustServe = ["consul-0", "consul-1"] } })
+                .Decide(
+                    Update,
+                    observation with
+                    {
+                        State = observation.State! with { MustServe = ["consul-0", "consul-1"] },
+                    }
+                )
                 .Step
         );
     }
@@ -78,15 +90,15 @@ public partial class HarmfulChangeTests
     [Fact]
     public void Server_is_not_blamed_for_a_leader_that_still_throttles()
     {
-        OperationObservation seen = Reloaded(Throttled);
+        OperationObservation observation = Reloaded(Throttled);
 
         Assert.NotNull(
             OperationPlanner
                 .Decide(
                     Update,
-                    seen with
+                    observation with
                     {
-                        Reads = seen.Set.Pods.ToDictionary(static pod => pod.Uid, static _ => Throttled),
+                        Reads = observation.Set.Pods.ToDictionary(static pod => pod.Uid, static _ => Throttled),
                     }
                 )
                 .Step
@@ -98,10 +110,12 @@ public partial class HarmfulChangeTests
     [InlineData(true, "upgrade the Helm release with its previous values")]
     public void Change_that_the_command_cannot_take_back_names_its_cure(bool isByHelm, string cure)
     {
-        OperationObservation seen = Reloaded(Throttled, isByHelm ? ChangeWay.Reload : ChangeWay.Restart);
-        seen = seen with
+        OperationObservation observation = Reloaded(Throttled, isByHelm ? ChangeWay.Reload : ChangeWay.Restart);
+        observation = observation with
         {
-            Set = seen.Set.Workload(one => isByHelm ? one with { Tool = "Helm", Release = "consul" } : one),
+            Set = observation.Set.Workload(workload =>
+                isByHelm ? workload with { Tool = "Helm", Release = "consul" } : workload
+            ),
         };
 
         OperationDecision decision = OperationPlanner.Decide(
@@ -109,7 +123,7 @@ public partial class HarmfulChangeTests
             {
                 ReplacedTemplate = Update.TemplateHash,
             },
-            seen
+            observation
         );
 
         Assert.Null(decision.TakeBack);
@@ -123,10 +137,15 @@ public partial class HarmfulChangeTests
         bool isSameOperation
     )
     {
-        OperationObservation seen = Reloaded(new(ReadResult.Answered), ChangeWay.Resources);
-        DateTimeOffset now = seen.Set.Taken;
-        ObservedPod pod = seen.Set.Pods[2];
-        seen = isSameOperation ? seen : seen with { State = OperationStart.NewState(new(Update, seen), seen.Shape) };
+        OperationObservation observation = Reloaded(new(ReadResult.Answered), ChangeWay.Resources);
+        DateTimeOffset now = observation.Set.Taken;
+        ObservedPod pod = observation.Set.Pods[2];
+        observation = isSameOperation
+            ? observation
+            : observation with
+            {
+                State = OperationStart.NewState(new(Update, observation), observation.Shape),
+            };
         pod = pod with
         {
             Changed = pod.Changed! with { LimitsMemory = true, Run = isSameOperation ? Update.Run : "earlier" },
@@ -146,9 +165,9 @@ public partial class HarmfulChangeTests
 
         OperationDecision decision = OperationPlanner.Decide(
             Update,
-            seen with
+            observation with
             {
-                Set = seen.Set with { Pods = [.. seen.Set.Pods.Take(2), pod] },
+                Set = observation.Set with { Pods = [.. observation.Set.Pods.Take(2), pod] },
             }
         );
 
@@ -163,16 +182,16 @@ public partial class HarmfulChangeTests
     [InlineData(5, OperationDecisionKind.Step)]
     internal void Slow_server_is_asked_a_second_time_before_its_change(int seconds, OperationDecisionKind expected)
     {
-        OperationObservation seen = Started(Given.Healthy(1).Outdated("consul-0"));
+        OperationObservation observation = Started(Given.Healthy(1).Outdated("consul-0"));
         var slow = new ObservedReads(ReadResult.Silent) { Lasting = TimeSpan.FromSeconds(seconds) };
 
-        seen = seen with
+        observation = observation with
         {
-            State = seen.State! with { MustServe = [] },
-            Reads = seen.Set.Pods.ToDictionary(static pod => pod.Uid, _ => slow),
+            State = observation.State! with { MustServe = [] },
+            Reads = observation.Set.Pods.ToDictionary(static pod => pod.Uid, _ => slow),
         };
 
-        Assert.Equal(expected, OperationPlanner.Decide(Update, seen).Kind);
+        Assert.Equal(expected, OperationPlanner.Decide(Update, observation).Kind);
     }
 
     [Fact]
@@ -203,23 +222,28 @@ public partial class HarmfulChangeTests
     [Fact]
     public void Server_that_an_earlier_attempt_has_harmed_gets_the_next_attempt_first()
     {
-        OperationObservation seen = Started(Given.Healthy().Outdated("consul-0", "consul-1", "consul-2"));
-        seen = seen with
+        OperationObservation observation = Started(Given.Healthy().Outdated("consul-0", "consul-1", "consul-2"));
+        observation = observation with
         {
-            Reads = new Dictionary<string, ObservedReads>(seen.Reads!) { [seen.Set.Pods[1].Uid] = Throttled },
+            Reads = new Dictionary<string, ObservedReads>(observation.Reads!)
+            {
+                [observation.Set.Pods[1].Uid] = Throttled,
+            },
         };
 
-        Assert.Equal("consul-1", OperationPlanner.Decide(Update, seen).Step?.Target);
+        Assert.Equal("consul-1", OperationPlanner.Decide(Update, observation).Step?.Target);
     }
 
     [Fact]
     public void Rollback_reaches_a_leader_whose_followers_cannot_forward_their_reads()
     {
         OperationRequest undo = Update with { Kind = OperationKind.Undo };
-        OperationObservation seen = Reloaded(new(ReadResult.Failed) { Lasting = TimeSpan.FromMinutes(1) });
+        OperationObservation observation = Reloaded(new(ReadResult.Failed) { Lasting = TimeSpan.FromMinutes(1) });
 
         Assert.NotNull(
-            OperationPlanner.Decide(undo, seen with { State = seen.State! with { Kind = OperationKind.Undo } }).Step
+            OperationPlanner
+                .Decide(undo, observation with { State = observation.State! with { Kind = OperationKind.Undo } })
+                .Step
         );
     }
 
@@ -227,14 +251,17 @@ public partial class HarmfulChangeTests
     public void Restart_by_name_does_not_succeed_if_its_last_server_no_longer_serves()
     {
         OperationRequest restart = new() { Kind = OperationKind.Restart, Pets = ["consul-2"] };
-        OperationObservation seen = Started(Given.Healthy(), request: restart);
-        seen = seen with
+        OperationObservation observation = Started(Given.Healthy(), request: restart);
+        observation = observation with
         {
-            State = seen.State! with { Pets = restart.Pets },
-            Reads = new Dictionary<string, ObservedReads>(seen.Reads!) { [seen.Set.Pods[2].Uid] = Throttled },
+            State = observation.State! with { Pets = restart.Pets },
+            Reads = new Dictionary<string, ObservedReads>(observation.Reads!)
+            {
+                [observation.Set.Pods[2].Uid] = Throttled,
+            },
         };
 
-        Assert.Equal(ErrorId.ServerNotServing, OperationPlanner.Decide(restart, seen).Refusal?.ErrorId);
+        Assert.Equal(ErrorId.ServerNotServing, OperationPlanner.Decide(restart, observation).Refusal?.ErrorId);
     }
 
     [Fact]
@@ -244,21 +271,21 @@ public partial class HarmfulChangeTests
         {
             TemplateHash = "template-2",
         };
-        OperationObservation seen = Started(
+        OperationObservation observation = Started(
             Given.Healthy(2).Outdated("consul-0", "consul-1"),
             ChangeWay.Resources,
             undo
         );
 
-        seen = seen with
+        observation = observation with
         {
-            Updates = seen.Updates!.ToDictionary(
+            Updates = observation.Updates!.ToDictionary(
                 static one => one.Key,
                 static one => one.Value with { LimitsMemory = true }
             ),
         };
 
-        Assert.Equal(OperationStepKind.UpdateRunning, OperationPlanner.Decide(undo, seen).Step?.Kind);
+        Assert.Equal(OperationStepKind.UpdateRunning, OperationPlanner.Decide(undo, observation).Step?.Kind);
     }
 
     [Fact]
@@ -283,7 +310,7 @@ public partial class HarmfulChangeTests
         PetSetObservation set = Given
             .Healthy()
             .Unhealthy("consul-2")
-            .Workload(static one => one with { Partition = 2 });
+            .Workload(static workload => workload with { Partition = 2 });
         var signal = new InPlaceRestart(Update.Run, set.Taken.AddMinutes(-2), "first", null, 0);
         set = set with
         {
@@ -397,21 +424,24 @@ public partial class HarmfulChangeTests
         PetSetObservation set = Given
             .Healthy()
             .Outdated("consul-0", "consul-1")
-            .Workload(static one => one with { Partition = 2 });
+            .Workload(static workload => workload with { Partition = 2 });
         var change = new InPlaceChange(Update.Run, Update.Run, [way])
         {
             IsComplete = true,
             WasHealthy = true,
             From = set.Pods[0].Revision,
         };
-        OperationObservation seen = Started(
+        OperationObservation observation = Started(
             set with
             {
                 Pods = [.. set.Pods.Take(2), set.Pods[2] with { Changed = change }],
             },
             way
         );
-        return seen with { Reads = new Dictionary<string, ObservedReads>(seen.Reads!) { [set.Pods[2].Uid] = reads } };
+        return observation with
+        {
+            Reads = new Dictionary<string, ObservedReads>(observation.Reads!) { [set.Pods[2].Uid] = reads },
+        };
     }
 
     private static OperationObservation Started(
@@ -421,8 +451,8 @@ public partial class HarmfulChangeTests
     )
     {
         bool isNew = set.Pods.All(pod => pod.Revision != set.Workload.UpdateRevision);
-        OperationObservation seen = Given.Observation(
-            isNew ? set.Workload(static one => one with { Partition = one.Replicas }) : set
+        OperationObservation observation = Given.Observation(
+            isNew ? set.Workload(static workload => workload with { Partition = workload.Replicas }) : set
         ) with
         {
             TemplateHash = "template-2",
@@ -432,6 +462,9 @@ public partial class HarmfulChangeTests
                 static pod => new ObservedReads(pod.Running ? ReadResult.Answered : ReadResult.Silent)
             ),
         };
-        return seen with { State = OperationStart.NewState(new OperationView(request ?? Update, seen), seen.Shape) };
+        return observation with
+        {
+            State = OperationStart.NewState(new OperationView(request ?? Update, observation), observation.Shape),
+        };
     }
 }

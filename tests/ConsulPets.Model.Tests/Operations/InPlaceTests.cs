@@ -127,35 +127,37 @@ public class InPlaceTests
     [Fact]
     public void Run_that_ends_early_restores_Autopilot_and_lowers_the_partition()
     {
-        OperationObservation seen = AfterFirstServer();
+        OperationObservation observation = AfterFirstServer();
         Assert.Equal(
             OperationStepKind.ResumeCleanup,
-            OperationPlanner.Cancellation(Update, seen with { Autopilot = new(2, TimeSpan.Zero) })?.Kind
+            OperationPlanner.Cancellation(Update, observation with { Autopilot = new(2, TimeSpan.Zero) })?.Kind
         );
-        Assert.Equal(2, OperationPlanner.Cancellation(Update, seen)?.State?.Written.Partition);
+        Assert.Equal(2, OperationPlanner.Cancellation(Update, observation)?.State?.Written.Partition);
 
-        seen = seen with { CountedAsUpdated = 0 };
-        OperationState returned = OperationPlanner.Cancellation(Update, seen)!.State!;
+        observation = observation with { CountedAsUpdated = 0 };
+        OperationState returned = OperationPlanner.Cancellation(Update, observation)!.State!;
         Assert.False(returned.Borrowed.CleanupDeadServers);
-        Assert.Null(OperationPlanner.Cancellation(Update, seen with { State = returned }));
+        Assert.Null(OperationPlanner.Cancellation(Update, observation with { State = returned }));
     }
 
     [Fact]
     public void Image_whose_probe_fails_reaches_one_server_and_is_rolled_back()
     {
-        OperationObservation seen = AfterFirstServer();
+        OperationObservation observation = AfterFirstServer();
         Assert.Equal(
             OperationGate.Pods,
-            OperationGates.Check(new OperationView(Update, seen), ServerChange.Replace, seen.Set.Pods[1])?.Gate
+            OperationGates
+                .Check(new OperationView(Update, observation), ServerChange.Replace, observation.Set.Pods[1])
+                ?.Gate
         );
-        seen = seen with
+        observation = observation with
         {
-            Set = seen.Set.Workload(static set => set with { UpdateRevision = "new" }),
-            State = seen.State! with { Kind = OperationKind.Undo },
+            Set = observation.Set.Workload(static set => set with { UpdateRevision = "new" }),
+            State = observation.State! with { Kind = OperationKind.Undo },
         };
         Assert.Equal(
             OperationStepKind.PauseCleanup,
-            OperationPlanner.Decide(Update with { Kind = OperationKind.Undo }, seen).Step?.Kind
+            OperationPlanner.Decide(Update with { Kind = OperationKind.Undo }, observation).Step?.Kind
         );
     }
 
@@ -185,10 +187,10 @@ public class InPlaceTests
                     Restarted = new("run", Given.Now, "first", null, 0),
                 }
             );
-        OperationObservation seen = Observation(set) with { TemplateHash = "template-2", Following = Names };
-        return seen with
+        OperationObservation observation = Observation(set) with { TemplateHash = "template-2", Following = Names };
+        return observation with
         {
-            State = OperationStart.NewState(new OperationView(Update, seen), seen.Shape) with
+            State = OperationStart.NewState(new OperationView(Update, observation), observation.Shape) with
             {
                 Borrowed = new(CleanupDeadServers: true),
             },

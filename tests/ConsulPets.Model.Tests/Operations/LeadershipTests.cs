@@ -19,25 +19,25 @@ public class LeadershipTests
         [
             .. set.Pods.Take(pending).Select(pod => pod with { Revision = "old", Image = $"hashicorp/consul:{tag}" }),
         ];
-        OperationObservation seen = Given.Observation(
+        OperationObservation observation = Given.Observation(
             set with
             {
                 Pods = [.. old, .. set.Pods.Skip(pending)],
                 Workload = set.Workload with { Partition = pending },
             }
         );
-        OperationState state = Given.State(kind, seen.Shape) with
+        OperationState state = Given.State(kind, observation.Shape) with
         {
-            TemplateHash = seen.TemplateHash,
+            TemplateHash = observation.TemplateHash,
             InitialPods = [.. old.Select(static pod => pod.Uid)],
         };
         return OperationPlanner.Decide(
             Given.Request(kind) with
             {
-                TemplateHash = seen.TemplateHash,
+                TemplateHash = observation.TemplateHash,
                 StopAfter = canary,
             },
-            seen with
+            observation with
             {
                 State = state,
                 CanTransferLeadership = canTransfer,

@@ -32,7 +32,7 @@ public sealed class RevisionHistoryTests
     {
         StoredRevision[] stored =
         [
-            .. Stored("abc").Skip(1).Select(static one => one with { Written = Given.Now.AddDays(1) }),
+            .. Stored("abc").Skip(1).Select(static revision => revision with { Written = Given.Now.AddDays(1) }),
         ];
 
         Assert.Equal(stored[1].Created, new RevisionHistory(stored).TimeOf(stored[1]));
@@ -136,6 +136,6 @@ public sealed class RevisionHistoryTests
                     Given.Now.AddMinutes(templates.IndexOf(name, StringComparison.Ordinal)),
                     Given.Now.AddMinutes(templates.LastIndexOf(name))
                 ))
-                .OrderBy(static one => one.Number),
+                .OrderBy(static revision => revision.Number),
         ];
 }

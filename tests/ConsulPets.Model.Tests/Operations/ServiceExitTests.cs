@@ -22,51 +22,54 @@ public class ServiceExitTests
     [InlineData(2, OperationStepKind.RestartInPlace)]
     public void Server_stops_only_after_the_nodes_have_had_time_to_notice(int seconds, OperationStepKind? next)
     {
-        OperationObservation seen = Started();
-        var left = new StepOutcome(OperationPlanner.Decide(Restart, seen).Step!)
+        OperationObservation observation = Started();
+        var left = new StepOutcome(OperationPlanner.Decide(Restart, observation).Step!)
         {
-            Time = seen.Set.Taken.AddSeconds(-seconds),
+            Time = observation.Set.Taken.AddSeconds(-seconds),
         };
 
-        Assert.Equal(next, OperationPlanner.Decide(Restart, Outside(seen) with { Outcomes = [left] }).Step?.Kind);
+        Assert.Equal(
+            next,
+            OperationPlanner.Decide(Restart, Outside(observation) with { Outcomes = [left] }).Step?.Kind
+        );
     }
 
     [Fact]
     public void Server_restarts_anyway_if_the_account_cannot_change_the_Service()
     {
-        OperationObservation seen = Started();
-        var denied = new StepOutcome(OperationPlanner.Decide(Restart, seen).Step!, ErrorId.KubernetesForbidden);
+        OperationObservation observation = Started();
+        var denied = new StepOutcome(OperationPlanner.Decide(Restart, observation).Step!, ErrorId.KubernetesForbidden);
 
-        Assert.True(FailedSteps.HasAnswer(new(Restart, seen), denied));
+        Assert.True(FailedSteps.HasAnswer(new(Restart, observation), denied));
         Assert.Equal(
             OperationStepKind.RestartInPlace,
-            OperationPlanner.Decide(Restart, seen with { Outcomes = [denied] }).Step?.Kind
+            OperationPlanner.Decide(Restart, observation with { Outcomes = [denied] }).Step?.Kind
         );
     }
 
     [Fact]
     public void Server_returns_if_another_one_fails_or_the_run_ends()
     {
-        OperationObservation seen = Outside(Started());
-        PetSetObservation failing = seen.Set with
+        OperationObservation observation = Outside(Started());
+        PetSetObservation failing = observation.Set with
         {
-            Pods = [seen.Set.Pods[0] with { Ready = false }, .. seen.Set.Pods.Skip(1)],
+            Pods = [observation.Set.Pods[0] with { Ready = false }, .. observation.Set.Pods.Skip(1)],
         };
 
         Assert.Equal(
             OperationStepKind.ReturnToService,
-            OperationPlanner.Decide(Restart, seen with { Set = failing }).Step?.Kind
+            OperationPlanner.Decide(Restart, observation with { Set = failing }).Step?.Kind
         );
-        Assert.Equal(OperationStepKind.ReturnToService, OperationPlanner.Cancellation(Restart, seen)?.Kind);
+        Assert.Equal(OperationStepKind.ReturnToService, OperationPlanner.Cancellation(Restart, observation)?.Kind);
     }
 
     [Fact]
     public void Leader_with_a_part_of_a_reload_stays_outside_while_it_hands_over()
     {
-        OperationObservation seen = Started();
-        seen = seen with
+        OperationObservation observation = Started();
+        observation = observation with
         {
-            Set = seen.Set.Pod("consul-0", static pod =>
+            Set = observation.Set.Pod("consul-0", static pod =>
                 pod with
                 {
                     Changed = new("earlier", "earlier", [ChangeWay.Reload]),
@@ -74,29 +77,29 @@ public class ServiceExitTests
             ),
         };
 
-        Assert.Equal(3, OperationPreview.Of(Restart, seen).RestartsInPlace.Count);
+        Assert.Equal(3, OperationPreview.Of(Restart, observation).RestartsInPlace.Count);
     }
 
     [Fact]
     public void Server_that_version_0_6_has_restarted_stays_outside_until_it_is_verified()
     {
-        OperationObservation seen = Started();
+        OperationObservation observation = Started();
         var signal = new InPlaceRestart(Restart.Run, Given.Now, "first", null, 0);
-        seen = seen with
+        observation = observation with
         {
-            Set = seen.Set.Pod("consul-2", pod => pod with { IsOutsideService = true, Restarted = signal }),
+            Set = observation.Set.Pod("consul-2", pod => pod with { IsOutsideService = true, Restarted = signal }),
         };
 
-        Assert.Equal(OperationGate.InPlace, OperationPlanner.Decide(Restart, seen).Gate);
+        Assert.Equal(OperationGate.InPlace, OperationPlanner.Decide(Restart, observation).Gate);
     }
 
     [Fact]
     public void Command_with_nothing_else_to_do_returns_a_server_that_was_left_outside()
     {
-        OperationObservation seen = Outside(Started()) with { State = null };
-        OperationRequest update = new() { Kind = OperationKind.Update, TemplateHash = seen.TemplateHash };
+        OperationObservation observation = Outside(Started()) with { State = null };
+        OperationRequest update = new() { Kind = OperationKind.Update, TemplateHash = observation.TemplateHash };
 
-        Assert.Equal("allow new connections to", Assert.Single(OperationPreview.Of(update, seen).Steps).Action);
+        Assert.Equal("allow new connections to", Assert.Single(OperationPreview.Of(update, observation).Steps).Action);
     }
 
     [Fact]
@@ -112,17 +115,25 @@ public class ServiceExitTests
     [InlineData("hashicorp/consul:1.21.5", 2)]
     public void Leadership_moves_once_if_the_version_stays_the_same(string image, int transfers)
     {
-        OperationObservation seen = Started() with { State = null };
-        ObservedConsul consul = seen.Set.Consul! with
+        OperationObservation observation = Started() with { State = null };
+        ObservedConsul consul = observation.Set.Consul! with
         {
-            Peers = [.. seen.Set.Consul.Peers!.Select(static peer => peer with { IsLeader = peer.Name == "consul-2" })],
+            Peers =
+            [
+                .. observation.Set.Consul.Peers!.Select(static peer =>
+                    peer with
+                    {
+                        IsLeader = peer.Name == "consul-2",
+                    }
+                ),
+            ],
         };
-        seen = seen with
+        observation = observation with
         {
-            Set = seen.Set with
+            Set = observation.Set with
             {
                 Consul = consul,
-                Pods = [.. seen.Set.Pods.Select(static pod => pod with { Image = "hashicorp/consul:1.21.4" })],
+                Pods = [.. observation.Set.Pods.Select(static pod => pod with { Image = "hashicorp/consul:1.21.4" })],
             },
         };
 
@@ -137,7 +148,9 @@ public class ServiceExitTests
             };
             Assert.Equal(
                 transfers,
-                OperationPreview.Of(update, seen).Steps.Count(static step => step.Action == "transfer leadership to")
+                OperationPreview
+                    .Of(update, observation)
+                    .Steps.Count(static step => step.Action == "transfer leadership to")
             );
         });
     }
@@ -167,13 +180,13 @@ public class ServiceExitTests
         Assert.Empty(affected.Result(after: null));
     }
 
-    private static OperationObservation Outside(OperationObservation seen) =>
-        seen with
+    private static OperationObservation Outside(OperationObservation observation) =>
+        observation with
         {
-            State = OperationPlanner.Decide(Restart, seen).Step!.State,
-            Set = seen.Set with
+            State = OperationPlanner.Decide(Restart, observation).Step!.State,
+            Set = observation.Set with
             {
-                Pods = [.. seen.Set.Pods.Take(2), seen.Set.Pods[2] with { IsOutsideService = true }],
+                Pods = [.. observation.Set.Pods.Take(2), observation.Set.Pods[2] with { IsOutsideService = true }],
             },
         };
 
@@ -181,27 +194,27 @@ public class ServiceExitTests
     {
         PetSetObservation set = Given
             .Healthy()
-            .Workload(static one =>
-                one with
+            .Workload(static workload =>
+                workload with
                 {
                     TemplateLabels = new Dictionary<string, string> { [ServiceLabel.Name] = "true" },
                 }
             );
         set = set with { Pods = [.. set.Pods.Select(pod => pod with { IsLabeledInside = hasLabel ? true : null })] };
-        OperationObservation seen = Given.Observation(set);
-        seen = seen with
+        OperationObservation observation = Given.Observation(set);
+        observation = observation with
         {
             Updates = set.Pods.ToDictionary(
                 static pod => pod.Uid,
                 static _ => ServerUpdate.Of(ChangeWay.Restart, "it must")
             ),
             Services = new(["consul-client"], []),
-            Autopilot = seen.Autopilot! with { CleanupDeadServers = false },
+            Autopilot = observation.Autopilot! with { CleanupDeadServers = false },
             CanTransferLeadership = true,
         };
-        return seen with
+        return observation with
         {
-            State = OperationStart.NewState(new(Restart, seen), seen.Shape) with
+            State = OperationStart.NewState(new(Restart, observation), observation.Shape) with
             {
                 InitialPods = [.. set.Pods.Select(static pod => pod.Uid)],
             },

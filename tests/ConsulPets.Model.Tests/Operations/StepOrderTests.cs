@@ -107,8 +107,8 @@ public class StepOrderTests
         Assert.Equal(
             trail,
             Trail(
-                Asking(Calm(OperationKind.Reset, leader: leader, canTransfer: canTransfer), static one =>
-                    one with
+                Asking(Calm(OperationKind.Reset, leader: leader, canTransfer: canTransfer), static request =>
+                    request with
                     {
                         Pets = ["consul-1"],
                     }
@@ -121,8 +121,8 @@ public class StepOrderTests
         Assert.Equal(
             "freeze-3 template partition-2 note note partition-1 partition-0 release",
             Trail(
-                Asking(Calm(OperationKind.Update, canTransfer: false), static one =>
-                    one with
+                Asking(Calm(OperationKind.Update, canTransfer: false), static request =>
+                    request with
                     {
                         StopAfter = "consul-2",
                     }
@@ -143,7 +143,7 @@ public class StepOrderTests
                         StuckPets = 1,
                         WaitsForStuckPods = controllerWaits,
                     },
-                    static one => one with { TemplateHash = "rev-1" }
+                    static request => request with { TemplateHash = "rev-1" }
                 )
             )
         );
@@ -159,7 +159,7 @@ public class StepOrderTests
         Assert.Equal(
             trail,
             Trail(
-                Asking(Calm(OperationKind.Resize, 5), one => one with { Replicas = 3, Volumes = volumes }) with
+                Asking(Calm(OperationKind.Resize, 5), request => request with { Replicas = 3, Volumes = volumes }) with
                 {
                     MinQuorum = 3,
                 }
@@ -171,7 +171,7 @@ public class StepOrderTests
         Assert.StartsWith(
             "note min-2 lead-consul-0 size-2",
             Trail(
-                Asking(Calm(OperationKind.Resize, leader: 2), static one => one with { Replicas = 1 }) with
+                Asking(Calm(OperationKind.Resize, leader: 2), static request => request with { Replicas = 1 }) with
                 {
                     MinQuorum = 3,
                 }
@@ -183,7 +183,7 @@ public class StepOrderTests
     public void MinQuorum_is_raised_after_the_set_has_grown() =>
         Assert.Equal(
             "note expect-5 size-4 size-5 min-3 release",
-            Trail(Asking(Calm(OperationKind.Resize), static one => one with { Replicas = 5 }))
+            Trail(Asking(Calm(OperationKind.Resize), static request => request with { Replicas = 5 }))
         );
 
     [Fact]
@@ -216,12 +216,12 @@ public class StepOrderTests
             .Split(' ');
         Assert.Equal(3, trail.Count(static step => step.StartsWith("delete-", StringComparison.Ordinal)));
         foreach (
-            int at in Enumerable
+            int index in Enumerable
                 .Range(0, trail.Length)
-                .Where(at => trail[at].StartsWith("delete-", StringComparison.Ordinal))
+                .Where(index => trail[index].StartsWith("delete-", StringComparison.Ordinal))
         )
         {
-            Assert.Equal(trail[at].Replace("delete-", "forget-", StringComparison.Ordinal), trail[at + 1]);
+            Assert.Equal(trail[index].Replace("delete-", "forget-", StringComparison.Ordinal), trail[index + 1]);
         }
     }
 

@@ -190,9 +190,12 @@ public class StoppedVolumesTests
     [Fact]
     public void First_server_that_refuses_its_data_casts_doubt_on_the_recorded_time()
     {
-        OperationObservation seen = Observe(OperationKind.Resume, 2, 3, 1);
-        seen = seen with { Set = seen.Set.Pod("consul-1", static _ => Refusing("hashicorp/consul:1.22.0", 1, 60)) };
-        OperationStep step = OperationPlanner.Decide(Given.Request(OperationKind.Resume), seen).Step!;
+        OperationObservation observation = Observe(OperationKind.Resume, 2, 3, 1);
+        observation = observation with
+        {
+            Set = observation.Set.Pod("consul-1", static _ => Refusing("hashicorp/consul:1.22.0", 1, 60)),
+        };
+        OperationStep step = OperationPlanner.Decide(Given.Request(OperationKind.Resume), observation).Step!;
         Assert.Equal(
             (OperationStepKind.AcceptVolumes, "data-consul-1", null),
             (step.Kind, step.Target, step.State!.StoppedAt)

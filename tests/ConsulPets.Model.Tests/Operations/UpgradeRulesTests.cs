@@ -198,7 +198,7 @@ public class UpgradeRulesTests
             TemplateHash = "template-2",
             Image = "consul:1.22.7",
         };
-        OperationObservation seen = Given.Observation(Running(build)) with
+        OperationObservation observation = Given.Observation(Running(build)) with
         {
             Autopilot = new(2, TimeSpan.Zero) { DisableUpgradeMigration = isDisabled },
         };
@@ -207,7 +207,7 @@ public class UpgradeRulesTests
             changes,
             string.Join(
                 ' ',
-                from step in OperationPreview.Of(update, seen).Steps
+                from step in OperationPreview.Of(update, observation).Steps
                 where step.Action.Contains("migration", StringComparison.Ordinal)
                 select step.Action.Split(' ')[^2]
             )

@@ -31,15 +31,15 @@ public class VolumeReplacementTests
     private static VolumeReplacement Plan(string volumes, string state = "healthy", string? canary = null)
     {
         OperationRequest reset = Given.Request(OperationKind.Reset);
-        OperationObservation seen = Given.Observation(
+        OperationObservation observation = Given.Observation(
             state == "no leader" ? Given.Healthy().NoLeader() : Given.Healthy(state == "two servers" ? 2 : 3)
         );
         OperationState? stored =
             state == "Reset"
-                ? OperationPlanner.Decide(reset with { Pets = ["consul-2"], Run = "earlier" }, seen).Step!.State
-            : Enum.TryParse(state, out OperationKind kind) ? Given.State(kind, seen.Shape)
+                ? OperationPlanner.Decide(reset with { Pets = ["consul-2"], Run = "earlier" }, observation).Step!.State
+            : Enum.TryParse(state, out OperationKind kind) ? Given.State(kind, observation.Shape)
             : null;
-        return VolumeReplacement.Plan(reset, canary, Wanted, Volumes(volumes), seen with { State = stored });
+        return VolumeReplacement.Plan(reset, canary, Wanted, Volumes(volumes), observation with { State = stored });
     }
 
     [Theory]

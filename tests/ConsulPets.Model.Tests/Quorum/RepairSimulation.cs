@@ -147,7 +147,7 @@ internal sealed class RepairSimulation(ulong seed, IReadOnlyCollection<string> l
     private void Elect()
     {
         Server[] able = [.. servers.Where(CanLead)];
-        if (able.Any(one => able.Any(other => !Voting(one).Intersect(Voting(other)).Any())))
+        if (able.Any(server => able.Any(other => !Voting(server).Intersect(Voting(other)).Any())))
         {
             throw new SimBreach("two servers lead different clusters");
         }

@@ -172,7 +172,7 @@ public class AutopilotPlannerTests
         );
         Assert.Equal(
             ["consul-1 (leader)", "consul-2 (voter, unhealthy)", "consul-10 (non-voter)"],
-            autopilot.Servers.Select(static one => one.ToString())
+            autopilot.Servers.Select(static server => server.ToString())
         );
         Assert.Equal(
             ("zone", true, null),

@@ -148,8 +148,8 @@ public sealed class DescriptionTests
             {
                 foreach (SetupKey key in Keys)
                 {
-                    SetupDifference? said = change.Differences.FirstOrDefault(one =>
-                        one.Key == key && one.Servers.Contains(server)
+                    SetupDifference? said = change.Differences.FirstOrDefault(difference =>
+                        difference.Key == key && difference.Servers.Contains(server)
                     );
                     bool isSame = before.TryGetValue(server, out ServerSetup? earlier)
                         ? earlier[key] == now[key]

@@ -11,8 +11,8 @@ public class InterruptedTurnTests
         .. Enumerable
             .Range(1, 100_000)
             .Select(static seed => SimScenario.From((ulong)seed))
-            .Where(static one =>
-                one
+            .Where(static scenario =>
+                scenario
                     is {
                         InPlace: true,
                         Size: > 2,

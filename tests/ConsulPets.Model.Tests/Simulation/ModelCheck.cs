@@ -54,7 +54,7 @@ internal static class ModelCheck
         SimScenario smallest = broken;
         for (int n = smallest.Adversary.Count - 1; n >= 0; n--)
         {
-            SimScenario fewer = smallest with { Adversary = [.. smallest.Adversary.Where((_, at) => at != n)] };
+            SimScenario fewer = smallest with { Adversary = [.. smallest.Adversary.Where((_, index) => index != n)] };
             smallest = SimHistory.Run(fewer, open).Breach is null ? smallest : fewer;
         }
 

@@ -57,13 +57,13 @@ internal sealed partial class SimCluster
         }
 
         bool isWhole = true;
-        for (int place = 0; place < Replicas; place++)
+        for (int index = 0; index < Replicas; index++)
         {
-            if (PodAt(place) is null)
+            if (PodAt(index) is null)
             {
                 // newVersionedStatefulSetPod: Pods below the partition get the current revision. OnDelete has no
                 // partition.
-                AddPod(place, !OnDelete && place < Partition ? CurrentRevision : UpdateRevision);
+                AddPod(index, !OnDelete && index < Partition ? CurrentRevision : UpdateRevision);
                 isWhole = false;
             }
         }
@@ -81,9 +81,9 @@ internal sealed partial class SimCluster
             return;
         }
 
-        for (int place = Replicas - 1; place >= Partition && isWhole; place--)
+        for (int index = Replicas - 1; index >= Partition && isWhole; index--)
         {
-            SimPod pod = PodAt(place)!;
+            SimPod pod = PodAt(index)!;
             if (pod.Revision != UpdateRevision && !pod.IsDeleting)
             {
                 if (!(pod.IsStuck && scenario.WaitsForStuckPods))

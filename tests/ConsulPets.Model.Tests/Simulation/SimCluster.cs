@@ -27,10 +27,10 @@ internal sealed partial class SimCluster
         CleansUp = scenario.CleansUpDeadServers;
         Template = scenario.StuckPets > 0 ? "bad-2" : "rev-1";
         UpdateRevision = Template;
-        for (int place = 0; place < scenario.Size; place++)
+        for (int index = 0; index < scenario.Size; index++)
         {
-            bool isStuck = !scenario.IsDaemonSet && place >= scenario.Size - scenario.StuckPets;
-            SimPod pod = AddPod(place, isStuck ? "bad-2" : "rev-1");
+            bool isStuck = !scenario.IsDaemonSet && index >= scenario.Size - scenario.StuckPets;
+            SimPod pod = AddPod(index, isStuck ? "bad-2" : "rev-1");
             pod.StartsAt = 0;
             pod.RanAt = -100;
             pod.IsRunning = pod.IsReady = !isStuck;
@@ -154,11 +154,11 @@ internal sealed partial class SimCluster
         return null;
     }
 
-    public SimPod? PodAt(int place)
+    public SimPod? PodAt(int index)
     {
         foreach (SimPod pod in Pods)
         {
-            if (pod.Place == place)
+            if (pod.Place == index)
             {
                 return pod;
             }
@@ -169,7 +169,7 @@ internal sealed partial class SimCluster
 
     public SimPod? PodNamed(string name) => Pods.Find(pod => pod.Name == name);
 
-    private SimPod AddPod(int place, string revision)
+    private SimPod AddPod(int index, string revision)
     {
         int uid = ++lastUid;
         SimServer? server;
@@ -182,7 +182,7 @@ internal sealed partial class SimCluster
         }
         else
         {
-            int ordinal = scenario.FirstOrdinal + place;
+            int ordinal = scenario.FirstOrdinal + index;
             name = string.Create(CultureInfo.InvariantCulture, $"consul-{ordinal}");
             server = Claims.GetValueOrDefault(ordinal) ? Servers.FindLast(one => one.Name == name) : null;
             if (server is null)
@@ -195,7 +195,7 @@ internal sealed partial class SimCluster
         }
 
         bool isStuck = revision.StartsWith("bad", StringComparison.Ordinal);
-        var pod = new SimPod(name, place, string.Create(CultureInfo.InvariantCulture, $"uid-{uid}"), revision, server)
+        var pod = new SimPod(name, index, string.Create(CultureInfo.InvariantCulture, $"uid-{uid}"), revision, server)
         {
             IsStuck = isStuck,
             Address = string.Create(CultureInfo.InvariantCulture, $"10.0.0.{uid}"),

@@ -61,25 +61,25 @@ internal sealed partial class SimHistory
         random = new SimRandom((scenario.Seed * 1299709) + 2);
         operation = scenario.Operations[0];
         foreach (
-            OperationRequest named in scenario.Operations.Where(static one =>
-                one is { Kind: OperationKind.Resize, Volumes: VolumePolicy.Delete }
+            OperationRequest named in scenario.Operations.Where(static request =>
+                request is { Kind: OperationKind.Resize, Volumes: VolumePolicy.Delete }
             )
         )
         {
             for (
-                int place = named.Replicas!.Value;
-                place < Math.Max(scenario.Size, scenario.Operations.Max(static one => one.Replicas ?? 0));
-                place++
+                int index = named.Replicas!.Value;
+                index < Math.Max(scenario.Size, scenario.Operations.Max(static request => request.Replicas ?? 0));
+                index++
             )
             {
-                rules.NamedClaims.Add(scenario.FirstOrdinal + place);
+                rules.NamedClaims.Add(scenario.FirstOrdinal + index);
             }
         }
 
         foreach (
             string server in scenario
-                .Operations.Where(static one => one.Kind == OperationKind.Reset)
-                .SelectMany(static one => one.Pets!)
+                .Operations.Where(static request => request.Kind == OperationKind.Reset)
+                .SelectMany(static request => request.Pets!)
         )
         {
             rules.NamedClaims.Add(PetName.Ordinal(server, "consul")!.Value);

@@ -318,7 +318,7 @@ internal sealed class SimRules(SimCluster cluster)
 
         Check(size == cluster.Replicas - 1, "the set shrinks by more than one");
         string name = Say($"consul-{scenario.FirstOrdinal + size}");
-        SimServer? doomed = cluster.PodAt(size)?.Server ?? cluster.Servers.FindLast(one => one.Name == name);
+        SimServer? doomed = cluster.PodAt(size)?.Server ?? cluster.Servers.FindLast(server => server.Name == name);
 
         // A server that is unhealthy or never joined can be removed. Only the others must be healthy.
         bool isWell = doomed is not null && IsGood(doomed);
@@ -346,14 +346,14 @@ internal sealed class SimRules(SimCluster cluster)
             cluster.Now >= cluster.FilteredUntil || cluster.Now - cluster.FilteredSince <= Notice,
             $"{act} on a view that ACLs have filtered"
         );
-        for (int place = 0; place < cluster.Replicas && !scenario.IsDaemonSet; place++)
+        for (int index = 0; index < cluster.Replicas && !scenario.IsDaemonSet; index++)
         {
-            SimPod? pod = cluster.PodAt(place);
+            SimPod? pod = cluster.PodAt(index);
             SimServer? server = pod?.Server
-                ?? cluster.Servers.FindLast(one => one.Name == Say($"consul-{scenario.FirstOrdinal + place}"));
+                ?? cluster.Servers.FindLast(one => one.Name == Say($"consul-{scenario.FirstOrdinal + index}"));
             Check(
-                place == exceptPlace || (server is not null && IsGood(server)),
-                Say($"{act} while the pet of place {place} is not a healthy voter")
+                index == exceptPlace || (server is not null && IsGood(server)),
+                Say($"{act} while the pet of place {index} is not a healthy voter")
             );
         }
 

@@ -182,17 +182,17 @@ internal sealed record SimScenario
         }
 
         if (
-            operations is [{ Pets: null } one, ..]
-            && (operations.Length == 1 || one.Kind == OperationKind.Resize)
+            operations is [{ Pets: null } request, ..]
+            && (operations.Length == 1 || request.Kind == OperationKind.Resize)
             && random.Percent(25)
         )
         {
             // A server becomes unhealthy, the user restarts it, and the operation continues.
-            int place = random.Next(size),
+            int index = random.Next(size),
                 at = random.Next(60);
             OperationRequest cure = Named(
                 ref random,
-                one with
+                request with
                 {
                     Kind = OperationKind.Restart,
                     TemplateHash = null,
@@ -202,12 +202,12 @@ internal sealed record SimScenario
                 size,
                 firstOrdinal
             );
-            operations = [one, cure with { Pets = [cure.Pets![0]] }, one];
+            operations = [request, cure with { Pets = [cure.Pets![0]] }, request];
             SimEventKind sickness = random.Percent(50) ? SimEventKind.HangServer : SimEventKind.KillProcess;
             adversary =
             [
                 .. adversary,
-                new SimEvent(at, sickness, place, 30),
+                new SimEvent(at, sickness, index, 30),
                 new SimEvent(at + random.Between(1, 20), SimEventKind.NextOperation, 0, 0),
             ];
         }
@@ -288,10 +288,10 @@ internal sealed record SimScenario
             $"""
             seed {Seed}: {(IsDaemonSet ? "DaemonSet" : "StatefulSet")} of {Size} from ordinal {FirstOrdinal}, {string.Join(
                 " then ",
-                Operations.Select(static one =>
-                    $"{one.Kind} {one.TemplateHash}{one.Replicas} "
-                        + $"{one.StopAfter}{string.Join(",", one.Pets ?? [])}{(one.NoWait ? " at once" : string.Empty)} "
-                            + $"{(one.UnhealthyFirst ? "UnhealthyFirst" : string.Empty)}"
+                Operations.Select(static request =>
+                    $"{request.Kind} {request.TemplateHash}{request.Replicas} "
+                        + $"{request.StopAfter}{string.Join(",", request.Pets ?? [])}{(request.NoWait ? " at once" : string.Empty)} "
+                            + $"{(request.UnhealthyFirst ? "UnhealthyFirst" : string.Empty)}"
                 )
             )}
             way {Way}, harm {Harm}, way fails {WayFails}, transfer {CanTransfer}, graceful {LeavesOnTerminate}, stays leaving {StaysLeaving}
@@ -366,8 +366,8 @@ internal sealed record SimScenario
 
         if (pick < 88)
         {
-            OperationRequest one = ToSize(ref random, Make(OperationKind.Resize));
-            return (random.Percent(40) ? [one, ToSize(ref random, Make(OperationKind.Resize))] : [one], 0);
+            OperationRequest request = ToSize(ref random, Make(OperationKind.Resize));
+            return (random.Percent(40) ? [request, ToSize(ref random, Make(OperationKind.Resize))] : [request], 0);
         }
 
         OperationRequest suspend = Make(OperationKind.Suspend),
@@ -400,10 +400,10 @@ internal sealed record SimScenario
         {
             Pets =
             [
-                .. places.Select(place =>
+                .. places.Select(index =>
                     isDaemonSet
-                        ? SimCluster.CattleName(place + 1)
-                        : string.Create(CultureInfo.InvariantCulture, $"consul-{firstOrdinal + place}")
+                        ? SimCluster.CattleName(index + 1)
+                        : string.Create(CultureInfo.InvariantCulture, $"consul-{firstOrdinal + index}")
                 ),
             ],
             StopAfter = null,

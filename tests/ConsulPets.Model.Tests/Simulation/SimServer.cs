@@ -67,11 +67,11 @@ internal sealed class SimServer(string name, string id)
     public bool Answers => IsAlive && !IsHung;
 }
 
-internal sealed class SimPod(string name, int place, string uid, string revision, SimServer server)
+internal sealed class SimPod(string name, int index, string uid, string revision, SimServer server)
 {
     public string Name { get; } = name;
 
-    public int Place { get; } = place;
+    public int Place { get; } = index;
 
     public string Uid { get; } = uid;
 

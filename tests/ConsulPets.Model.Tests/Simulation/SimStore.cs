@@ -100,22 +100,22 @@ internal sealed class SimStore(SimCluster cluster)
 
     public void Cancel(string run) => canceled.Add(run);
 
-    private void Replace(Request one)
+    private void Replace(Request request)
     {
-        cluster.Say($"the data is replaced by {one.Run}");
-        SimBreach.Unless(one.Previous?.Data.Clients == Data.Clients, "data is replaced that no file contains");
+        cluster.Say($"the data is replaced by {request.Run}");
+        SimBreach.Unless(request.Previous?.Data.Clients == Data.Clients, "data is replaced that no file contains");
         SimBreach.Unless(
-            !canceled.Contains(one.Run),
+            !canceled.Contains(request.Run),
             "data is replaced after the command has reported that it was not"
         );
-        Data = one.File.Data with
+        Data = request.File.Data with
         {
-            RestoredBy = one.Run,
-            Outdated = one
+            RestoredBy = request.Run,
+            Outdated = request
                 .File.Nodes.Where(node => cluster.PodNamed(node.Key)?.Server.Id != node.Value)
                 .ToImmutableDictionary(),
         };
-        cluster.MinQuorum = one.File.MinQuorum;
+        cluster.MinQuorum = request.File.MinQuorum;
     }
 
     private sealed record Request(

@@ -11,7 +11,10 @@ internal sealed partial class SuggestionHistory
     private const int MostRepetitions = 8;
 
     private readonly Dictionary<Suggestion, int> repetitions = new(
-        EqualityComparer<Suggestion>.Create(static (one, other) => TextOf(one!) == TextOf(other!), static _ => 0)
+        EqualityComparer<Suggestion>.Create(
+            static (suggestion, other) => TextOf(suggestion!) == TextOf(other!),
+            static _ => 0
+        )
     );
 
     /// <summary>Replaces a suggestion, to prove that the rules notice a wrong one.</summary>

@@ -94,7 +94,9 @@ internal sealed partial class SuggestionHistory(
             if (
                 cluster.Now > Quiet
                 && store.State is null
-                && suggestions.All(static one => one is Suggestion.Show or Suggestion.Wait or Suggestion.Configure)
+                && suggestions.All(static suggestion =>
+                    suggestion is Suggestion.Show or Suggestion.Wait or Suggestion.Configure
+                )
                 && IsHealthy()
             )
             {
@@ -133,9 +135,9 @@ internal sealed partial class SuggestionHistory(
     private Suggestion[] Shuffled(Suggestion[] suggestions) =>
         [
             .. suggestions
-                .Select(one => (one, Place: random.Next(1000)))
+                .Select(suggestion => (suggestion, Place: random.Next(1000)))
                 .OrderBy(static one => one.Place)
-                .Select(static one => one.one),
+                .Select(static one => one.suggestion),
         ];
 
     // A command that somebody has started before, and that is killed.
@@ -401,7 +403,7 @@ internal sealed partial class SuggestionHistory(
     private bool IsHealthy() =>
         cluster.Leader is not null
         && cluster.Replicas > 0
-        && Enumerable.Range(0, cluster.Replicas).All(place => cluster.PodAt(place) is { } pod && IsGood(pod.Server))
+        && Enumerable.Range(0, cluster.Replicas).All(index => cluster.PodAt(index) is { } pod && IsGood(pod.Server))
         && cluster.Voters == cluster.Replicas;
 
     // Every write reaches the voters that respond. A leader without the last one has lost it.
@@ -509,7 +511,7 @@ internal sealed partial class SuggestionHistory(
             }
             : member;
 
-    private static string NameAt(int place) => string.Create(CultureInfo.InvariantCulture, $"consul-{place}");
+    private static string NameAt(int index) => string.Create(CultureInfo.InvariantCulture, $"consul-{index}");
 
     private static void Rule(bool holds, string breach) => SimBreach.Unless(holds, breach);
 }

@@ -13,7 +13,10 @@ public class SnapshotGrouperTests
     public void Prefix_is_split_while_one_child_holds_most_of_it(string keys, string expected) =>
         Assert.Equal(
             expected,
-            string.Join(' ', Groups(string.Empty, keys, byGrowth: false).Select(static one => $"{one.Name}={one.Size}"))
+            string.Join(
+                ' ',
+                Groups(string.Empty, keys, byGrowth: false).Select(static group => $"{group.Name}={group.Size}")
+            )
         );
 
     [Fact]
@@ -27,7 +30,7 @@ public class SnapshotGrouperTests
         );
         Assert.Equal(
             [("v/leases/", 8L, 2L), ("v/data/", 0, 0), ("old", -9, -1)],
-            groups.Select(static one => (one.Name, one.Growth!.Value, one.CountGrowth!.Value))
+            groups.Select(static group => (group.Name, group.Growth!.Value, group.CountGrowth!.Value))
         );
     }
 
@@ -41,10 +44,10 @@ public class SnapshotGrouperTests
         IReadOnlyList<ConsulSnapshotGroup> groups = Groups(string.Empty, keys, byGrowth: false);
         Assert.Equal(
             (51, 5000, Enumerable.Range(1000, 5000).Sum()),
-            (groups.Count, groups.Sum(static one => one.Count), groups.Sum(static one => one.Size))
+            (groups.Count, groups.Sum(static group => group.Count), groups.Sum(static group => group.Size))
         );
-        Assert.Equal(["(other)", "5999/a/0"], groups.Take(2).Select(static one => one.Name));
-        Assert.Equal(1, groups.Sum(static one => one.Share), 6);
+        Assert.Equal(["(other)", "5999/a/0"], groups.Take(2).Select(static group => group.Name));
+        Assert.Equal(1, groups.Sum(static group => group.Share), 6);
     }
 
     [Fact]

@@ -150,12 +150,12 @@ internal sealed class SandboxCluster : IAsyncDisposable
     public async Task Until(Func<bool> condition, string description)
     {
         using StoreWatch watch = Registry.Store.Watch(static _ => true);
-        using var patience = new CancellationTokenSource(ProgressTimeout);
+        using var timeoutSource = new CancellationTokenSource(ProgressTimeout);
         while (!condition())
         {
             try
             {
-                await watch.Changes.ReadAsync(patience.Token);
+                await watch.Changes.ReadAsync(timeoutSource.Token);
             }
             catch (OperationCanceledException)
             {

@@ -132,9 +132,13 @@ public sealed class MessageTests : FakeShellTest
     [InlineData("Get-ConsulMember", "other", "1 pet set in other namespaces")]
     [InlineData("Test-ConsulPetSet", "other", "1 pet set in other namespaces")]
     [InlineData("Get-ConsulPetSet", "default", "")]
-    public void Empty_namespace_is_reported_with_the_number_of_other_sets(string command, string space, string expected)
+    public void Empty_namespace_is_reported_with_the_number_of_other_sets(
+        string command,
+        string namespaceName,
+        string expected
+    )
     {
-        Shell.Ok($"{command} -Namespace {space} @kube");
+        Shell.Ok($"{command} -Namespace {namespaceName} @kube");
         Assert.Contains(expected, Shell.Host.Screen, StringComparison.Ordinal);
         Assert.Equal(expected.Length > 0, Shell.Host.Screen.Length > 0);
     }

@@ -30,10 +30,10 @@ internal static partial class FarRows
             kubeConfig,
             Server().Replace(text, $"$1server: https://127.0.0.1:{distant.Port}\n$1tls-server-name: {server.Host}")
         );
-        string space = $"{BenchSet.Namespace}-far";
-        string where = $"-KubeConfig '{kubeConfig}' -Namespace {space}";
+        string namespaceName = $"{BenchSet.Namespace}-far";
+        string where = $"-KubeConfig '{kubeConfig}' -Namespace {namespaceName}";
         using var session = new WarmSession();
-        await BenchSet.KubectlAsync(null, "create", "namespace", space);
+        await BenchSet.KubectlAsync(null, "create", "namespace", namespaceName);
         try
         {
             session.Run(
@@ -43,7 +43,7 @@ internal static partial class FarRows
             string token = await BenchSet.KubectlAsync(
                 null,
                 "-n",
-                space,
+                namespaceName,
                 "get",
                 "secret",
                 "consul-token",
@@ -55,7 +55,7 @@ internal static partial class FarRows
                 "--kubeconfig",
                 kubeConfig,
                 "-n",
-                space,
+                namespaceName,
                 "exec",
                 "consul-0",
                 "--",
@@ -96,7 +96,7 @@ internal static partial class FarRows
         }
         finally
         {
-            await BenchSet.KubectlAsync(null, "delete", "namespace", space, "--wait=false");
+            await BenchSet.KubectlAsync(null, "delete", "namespace", namespaceName, "--wait=false");
         }
     }
 

@@ -55,12 +55,12 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
             ? await ClusterConnection.ReadAsync(ListAsync, LongestRead, cancellationToken)
             : new(null, null);
 
-        async Task<IReadOnlyList<ObservedPeering>?> ListAsync(CancellationToken limit) =>
+        async Task<IReadOnlyList<ObservedPeering>?> ListAsync(CancellationToken cancellationToken) =>
             [
                 .. from one in (
                     await cluster
                         .Agent(set.Workload, ReadOrder.Leader(set))
-                        .LookUpAsync("peerings", "peering:read", limit)
+                        .LookUpAsync("peerings", "peering:read", cancellationToken)
                 ).Items()
                 select new ObservedPeering(
                     one.Text("ID"),
@@ -83,10 +83,10 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
             cancellationToken
         );
 
-        static async Task<string[]> FindAsync(ConsulClient agent, CancellationToken limit)
+        static async Task<string[]> FindAsync(ConsulClient agent, CancellationToken cancellationToken)
         {
             if (
-                !(await agent.LookUpAsync("config/mesh/mesh", "mesh:read", limit)).Is(
+                !(await agent.LookUpAsync("config/mesh/mesh", "mesh:read", cancellationToken)).Is(
                     "Peering",
                     "PeerThroughMeshGateways"
                 )
@@ -98,9 +98,13 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
             string filter = Uri.EscapeDataString("ServiceKind == `mesh-gateway`");
             string[] names =
             [
-                .. (await agent.LookUpAsync($"catalog/services?filter={filter}", "service:read", limit)).Map().Keys,
+                .. (await agent.LookUpAsync($"catalog/services?filter={filter}", "service:read", cancellationToken))
+                    .Map()
+                    .Keys,
             ];
-            bool[] works = await Task.WhenAll(names.Select(name => agent.HasHealthyInstanceAsync(name, limit)));
+            bool[] works = await Task.WhenAll(
+                names.Select(name => agent.HasHealthyInstanceAsync(name, cancellationToken))
+            );
             return works.Contains(true) ? [] : [.. names.Select(PlainText.Of)];
         }
     }
@@ -114,11 +118,13 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
 
         IEnumerable<ObservedPod> pods = set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name));
         LogEnd?[] logs = await Task.WhenAll(
-            pods.Select(pod => cluster.ReadOptionalAsync(limit => LogAsync(pod, limit), cancellationToken))
+            pods.Select(pod =>
+                cluster.ReadOptionalAsync(timeoutToken => LogAsync(pod, timeoutToken), cancellationToken)
+            )
         );
         return logs.OfType<LogEnd>().ToArray() is [_, ..] found ? found : null;
 
-        Task<LogEnd> LogAsync(ObservedPod pod, CancellationToken limit) =>
+        Task<LogEnd> LogAsync(ObservedPod pod, CancellationToken cancellationToken) =>
             LogStreams.RecentAsync(
                 cluster.Api,
                 set.Workload.Namespace,
@@ -126,7 +132,7 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
                 ElectionsCheck.Window,
                 MostLines,
                 ElectionsCheck.Matters,
-                limit
+                cancellationToken
             );
     }
 }

@@ -83,7 +83,8 @@ internal sealed class ApplicationTrial(ClusterConnection cluster, PetSetObservat
     private async Task<string[]> PoliciesAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<JsonElement>? policies = await cluster.ReadOptionalAsync(
-            limit => cluster.Api.ListAsync(KubernetesResource.NetworkPolicies, workload.Namespace, null, null, limit),
+            timeoutToken =>
+                cluster.Api.ListAsync(KubernetesResource.NetworkPolicies, workload.Namespace, null, null, timeoutToken),
             cancellationToken
         );
         return

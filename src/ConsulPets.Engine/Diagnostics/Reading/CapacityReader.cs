@@ -74,7 +74,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     {
         Fact<IReadOnlyList<ContainerUsage>> all = await UsageAsync(cancellationToken);
         return new(
-            [.. all.Value!.SelectMany(static one => Disks(one.Pod.Name, one.Pod.DataFolder, one.Output))],
+            [.. all.Value!.SelectMany(static usage => Disks(usage.Pod.Name, usage.Pod.DataFolder, usage.Output))],
             all.Failure
         );
     }
@@ -97,7 +97,7 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
             LimitRules.CanBeThrottled(
                 new(set, new()),
                 pod,
-                all.FirstOrDefault(one => one.Pod == pod)?.Counters.DefaultIfEmpty(new(pod.Name, 0, 0)).First()
+                all.FirstOrDefault(usage => usage.Pod == pod)?.Counters.DefaultIfEmpty(new(pod.Name, 0, 0)).First()
             )
         );
         return (await (throttling ??= EachAsync(pods, MeasureAsync, cancellationToken, 2 * LongestCommand))).Value!;
@@ -200,21 +200,21 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
         IEnumerable<ObservedPod> pods,
         Func<ObservedPod, CancellationToken, Task<IEnumerable<T>>> read,
         CancellationToken cancellationToken,
-        TimeSpan? limit = null
+        TimeSpan? timeout = null
     )
     {
         Fact<IEnumerable<T>>[] all = await Task.WhenAll(
             pods.Select(pod =>
                 ClusterConnection.ReadAsync<IEnumerable<T>>(
                     async deadline => await read(pod, deadline),
-                    limit ?? Timeout,
+                    timeout ?? Timeout,
                     cancellationToken
                 )
             )
         );
         return new(
-            [.. all.SelectMany(static one => one.Value ?? [])],
-            Array.Find(all, static one => one.Failure is not null)?.Failure
+            [.. all.SelectMany(static fact => fact.Value ?? [])],
+            Array.Find(all, static fact => fact.Failure is not null)?.Failure
         );
     }
 

@@ -18,7 +18,8 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
     public async Task<IReadOnlyList<ObservedChange>> ReadAsync(CancellationToken cancellationToken)
     {
         Task<IReadOnlyList<JsonElement>?> policies = cluster.ReadOptionalAsync(
-            limit => cluster.Api.ListAsync(KubernetesResource.NetworkPolicies, workload.Namespace, null, null, limit),
+            timeoutToken =>
+                cluster.Api.ListAsync(KubernetesResource.NetworkPolicies, workload.Namespace, null, null, timeoutToken),
             cancellationToken
         );
         ObservedChange? template = await cluster.ReadOptionalAsync(TemplateAsync, cancellationToken);
@@ -109,7 +110,7 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
     )
     {
         IReadOnlyList<HelmRevision>? history = await cluster.ReadOptionalAsync(
-            limit => HelmRevision.ListAsync(cluster, workload, onlyDeployed: false, limit),
+            timeoutToken => HelmRevision.ListAsync(cluster, workload, onlyDeployed: false, timeoutToken),
             cancellationToken
         );
         return [.. changes.Select(change => change.IsByHelm ? WithValues(change) : change)];

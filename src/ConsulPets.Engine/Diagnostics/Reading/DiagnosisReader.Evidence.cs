@@ -15,7 +15,10 @@ internal sealed partial class DiagnosisReader
     {
         var evidence = new Evidence
         {
-            Catalogs = await ListAsync(limit => new MergeReader(cluster).ReadAsync(set, limit), cancellationToken),
+            Catalogs = await ListAsync(
+                timeoutToken => new MergeReader(cluster).ReadAsync(set, timeoutToken),
+                cancellationToken
+            ),
         };
         if (!Causes.NeedsEvidence(set))
         {
@@ -28,7 +31,7 @@ internal sealed partial class DiagnosisReader
         if (servers.Count == 0)
         {
             servers = await ListAsync(
-                limit => cluster.Observer.ServersAsync(workload, set.Pods, limit),
+                timeoutToken => cluster.Observer.ServersAsync(workload, set.Pods, timeoutToken),
                 cancellationToken
             );
         }
@@ -70,7 +73,7 @@ internal sealed partial class DiagnosisReader
             : [null];
         Task<ObservedNode[]> used = EachAsync(
             names,
-            (name, limit) => nodes ?? NodesAsync(name, limit),
+            (name, timeoutToken) => nodes ?? NodesAsync(name, timeoutToken),
             cancellationToken
         );
         Task<LogEnd[]> logs = EachAsync(
@@ -81,7 +84,7 @@ internal sealed partial class DiagnosisReader
                 && (container.Running || container.End is not null)
                 && (container.Name == pod.Container || !container.Ready)
             select (pod, container),
-            (one, limit) => LogAsync(one.pod, one.container, limit),
+            (one, timeoutToken) => LogAsync(one.pod, one.container, timeoutToken),
             cancellationToken
         );
         Task<IReadOnlyList<ObservedCertificate>> inUse = ListAsync(CertificatesAsync, cancellationToken);
@@ -98,11 +101,11 @@ internal sealed partial class DiagnosisReader
     private async Task<Evidence> AddCapacityAsync(Evidence evidence, CancellationToken cancellationToken)
     {
         Task<ObservedLimits?> limits = cluster.ReadOptionalAsync(
-            async limit => capacity.Limits(await LiveAsync(limit)),
+            async timeoutToken => capacity.Limits(await LiveAsync(timeoutToken)),
             cancellationToken
         );
         IReadOnlyList<JsonElement> classes = await ListAsync(
-            limit => cluster.Api.ListAsync(KubernetesResource.StorageClasses, null, null, null, limit),
+            timeoutToken => cluster.Api.ListAsync(KubernetesResource.StorageClasses, null, null, null, timeoutToken),
             cancellationToken
         );
         return evidence with
@@ -176,8 +179,8 @@ internal sealed partial class DiagnosisReader
         // A request for keys that do not exist makes each server log errors, which the next diagnosis would quote.
         (string Pod, string[] Keys)[] servers = await EachAsync<ObservedServer, (string, string[])>(
             asked.Servers,
-            async (server, limit) =>
-                [(server.Pod, server.EncryptsGossip == false ? [] : await KeysAsync(server, limit))],
+            async (server, timeoutToken) =>
+                [(server.Pod, server.EncryptsGossip == false ? [] : await KeysAsync(server, timeoutToken))],
             cancellationToken
         );
         return servers.ToDictionary(
@@ -188,10 +191,15 @@ internal sealed partial class DiagnosisReader
                     : $"that of {servers.First(other => other.Keys.Intersect(server.Keys).Any()).Pod}"
         );
 
-        async Task<string[]> KeysAsync(ObservedServer server, CancellationToken limit)
+        async Task<string[]> KeysAsync(ObservedServer server, CancellationToken cancellationToken)
         {
             ConsulClient agent = cluster.Agent(workload, set.Pods.First(pod => pod.Name == server.Pod));
-            return [.. (await GossipKeyReader.PoolsAsync(agent, limit)).SelectMany(static pool => pool.Keys.Keys)];
+            return
+            [
+                .. (await GossipKeyReader.PoolsAsync(agent, cancellationToken)).SelectMany(static pool =>
+                    pool.Keys.Keys
+                ),
+            ];
         }
     }
 
@@ -274,7 +282,9 @@ internal sealed partial class DiagnosisReader
     ) =>
         [
             .. (
-                await Task.WhenAll(items.Select(item => ListAsync(limit => read(item, limit), cancellationToken)))
+                await Task.WhenAll(
+                    items.Select(item => ListAsync(timeoutToken => read(item, timeoutToken), cancellationToken))
+                )
             ).SelectMany(static found => found),
         ];
 

@@ -118,7 +118,10 @@ internal sealed partial class DiagnosisReader
     // The request needs no token, because a secondary datacenter that has never reached its primary cannot verify any.
     private async Task<ObservedReplication?> ReplicationAsync(CancellationToken cancellationToken) =>
         WanChecks.CanReplicate(set)
-            ? await cluster.ReadOptionalAsync(limit => cluster.Agent(set).ReplicationAsync(limit), cancellationToken)
+            ? await cluster.ReadOptionalAsync(
+                timeoutToken => cluster.Agent(set).ReplicationAsync(timeoutToken),
+                cancellationToken
+            )
             : null;
 
     private async Task<(string Version, IReadOnlyList<ObservedBudget> Budgets)> BudgetsAsync(

@@ -33,7 +33,7 @@ internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservati
             Waits = false,
         };
         Fact<IReadOnlyList<StalePet>> dead = await ClusterConnection.ReadAsync<IReadOnlyList<StalePet>>(
-            async limit => await finder.FindAsync(set.Workload, BetweenSearches, limit),
+            async timeoutToken => await finder.FindAsync(set.Workload, BetweenSearches, timeoutToken),
             LongestSearch,
             cancellationToken
         );

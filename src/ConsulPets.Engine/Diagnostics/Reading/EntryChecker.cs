@@ -90,7 +90,9 @@ internal static partial class EntryChecker
     ) =>
         certificates.Any()
         && others.Any()
-        && certificates.All(one => one is not null && others.All(other => other is not null && !fits(one, other)));
+        && certificates.All(entry =>
+            entry is not null && others.All(other => other is not null && !fits(entry, other))
+        );
 
     private static X509Certificate2Collection Parse(SourceEntry entry)
     {

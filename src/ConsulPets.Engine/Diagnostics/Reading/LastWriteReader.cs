@@ -25,11 +25,11 @@ internal sealed class LastWriteReader(ClusterConnection cluster, PetSetObservati
 
         long since = leader.Log!.LastIndex;
         Fact<string> found = await ClusterConnection.ReadAsync(
-            limit =>
+            timeoutToken =>
                 leader.Writes.TopKind switch
                 {
-                    WritesCheck.Keys => KeyAsync(since, limit),
-                    WritesCheck.Registrations => ServiceAsync(since, limit),
+                    WritesCheck.Keys => KeyAsync(since, timeoutToken),
+                    WritesCheck.Registrations => ServiceAsync(since, timeoutToken),
                     _ => Task.FromResult<string?>(null),
                 },
             LongestSearch,

@@ -21,11 +21,13 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
         Task<Dictionary<string, ObservedReads>> reads = ReadsAsync(cancellationToken);
         Task<LogEnd?[]> logs = Task.WhenAll(
             set.Pods.Where(static pod => pod is { Running: true, Deleting: false })
-                .Select(pod => cluster.ReadOptionalAsync(limit => LogAsync(pod, limit), cancellationToken))
+                .Select(pod =>
+                    cluster.ReadOptionalAsync(timeoutToken => LogAsync(pod, timeoutToken), cancellationToken)
+                )
         );
         Task<ObservedClient[]> clients = LimitedClientsAsync(cancellationToken);
         IReadOnlyList<ListedService>? services = await cluster.ReadOptionalAsync(
-            limit => ServiceLister.ReadAsync(cluster, workload, limit),
+            timeoutToken => ServiceLister.ReadAsync(cluster, workload, timeoutToken),
             cancellationToken
         );
         IReadOnlyList<ObservedThrottling> throttling = await capacity.ThrottlingAsync(
@@ -136,16 +138,16 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
     // Most accounts can list Pods only in the set's namespace. The Pods on the host's network share an address.
     private async Task<string?> PodWithAsync(string address, CancellationToken cancellationToken)
     {
-        foreach (string? space in (string?[])[workload.Namespace, null])
+        foreach (string? namespaceName in (string?[])[workload.Namespace, null])
         {
             IReadOnlyList<JsonElement>? pods = await cluster.ReadOptionalAsync(
-                limit =>
+                timeoutToken =>
                     cluster.Api.ListAsync(
                         KubernetesResource.Pods,
-                        space,
+                        namespaceName,
                         null,
                         $"status.podIP={address},status.phase=Running",
-                        limit
+                        timeoutToken
                     ),
                 cancellationToken
             );

@@ -31,7 +31,8 @@ internal sealed record TemplateSources(
     {
         var references = new TemplateReferences(workload);
         Task<IReadOnlyList<JsonElement>?> services = cluster.ReadOptionalAsync(
-            limit => cluster.Api.ListAsync(KubernetesResource.Services, workload.Namespace(), null, null, limit),
+            timeoutToken =>
+                cluster.Api.ListAsync(KubernetesResource.Services, workload.Namespace(), null, null, timeoutToken),
             cancellationToken
         );
         (string, JsonElement)[]?[] files = await Task.WhenAll(
@@ -43,8 +44,8 @@ internal sealed record TemplateSources(
 
         Task<(string, JsonElement)[]?> FindAsync(KubernetesResource resource, string name) =>
             cluster.ReadOptionalAsync<(string, JsonElement)[]>(
-                async limit =>
-                    await cluster.Api.FindAsync(resource, workload.Namespace(), name, limit) is { } item
+                async timeoutToken =>
+                    await cluster.Api.FindAsync(resource, workload.Namespace(), name, timeoutToken) is { } item
                         ? [(resource.Kind, item)]
                         : [],
                 cancellationToken

@@ -43,8 +43,8 @@ internal sealed class ClientCertificate
 
     public bool IsExpired => Leaf.NotAfter < DateTime.Now;
 
-    public static bool AreSame(ClientCertificate? one, ClientCertificate? other) =>
-        one == other || one?.Leaf.Thumbprint == other?.Leaf.Thumbprint;
+    public static bool AreSame(ClientCertificate? certificate, ClientCertificate? other) =>
+        certificate == other || certificate?.Leaf.Thumbprint == other?.Leaf.Thumbprint;
 
     public void AddTo(SslClientAuthenticationOptions tls)
     {

@@ -46,7 +46,7 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         }
 
         using Process process = Start(isInteractive);
-        var limit = TimeSpan.FromSeconds(isUnattended ? 10 : 300);
+        var timeout = TimeSpan.FromSeconds(isUnattended ? 10 : 300);
         Task<string> output = process.StandardOutput.ReadToEndAsync();
         Task exit = process.WaitForExitAsync();
         string said = string.Empty;
@@ -54,7 +54,7 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         string problem;
         try
         {
-            await Task.WhenAll(exit, output).WaitAsync(limit);
+            await Task.WhenAll(exit, output).WaitAsync(timeout);
             if (process.ExitCode == 0)
             {
                 return await output;
@@ -65,7 +65,7 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         catch (TimeoutException)
         {
             process.Kill(entireProcessTree: true);
-            problem = FormattableString.Invariant($"did not finish within {limit.TotalSeconds:0} seconds");
+            problem = FormattableString.Invariant($"did not finish within {timeout.TotalSeconds:0} seconds");
         }
 
         // A browser that the plugin started can keep the pipe open.

@@ -36,7 +36,7 @@ internal static class TemplateSetup
 
         foreach (
             (PodSetting setting, JsonObject owner) in PodSetting
-                .All.Select(one => (one, PodTemplateEditor.OwnerOf(template, one)))
+                .All.Select(setting => (setting, PodTemplateEditor.OwnerOf(template, setting)))
                 .ToArray()
         )
         {

@@ -10,7 +10,8 @@ namespace ConsulPets.Engine.Manifests;
 /// </summary>
 internal sealed partial class ManifestEditor(string text, ManifestErrors errors)
 {
-    private readonly string newLine = text.IndexOf('\n') is > 0 and int at && text[at - 1] == '\r' ? "\r\n" : "\n";
+    private readonly string newLine =
+        text.IndexOf('\n') is > 0 and int index && text[index - 1] == '\r' ? "\r\n" : "\n";
 
     // In JSON, all strings need quotation marks.
     private readonly bool isJson = text.AsSpan().TrimStart() is ['{' or '[', ..];

@@ -156,7 +156,7 @@ internal sealed class DataComparer(ClusterConnection cluster)
             pods.Select(pod => cluster.Agent(set.Workload, pod).StartAsync(cancellationToken))
         );
         guarded.UnionWith(
-            pods.Where((_, place) => starts[place].IsGuarded).Select(static pod => (pod.Uid, pod.ContainerId))
+            pods.Where((_, index) => starts[index].IsGuarded).Select(static pod => (pod.Uid, pod.ContainerId))
         );
     }
 

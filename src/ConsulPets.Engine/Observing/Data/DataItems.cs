@@ -141,7 +141,7 @@ internal static class DataItems
     {
         var reader = new Utf8JsonReader(json);
         var content = default(HashCode);
-        (string name, string space, long index) = (string.Empty, string.Empty, 0);
+        (string name, string namespaceName, long index) = (string.Empty, string.Empty, 0);
         reader.Read();
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
@@ -153,7 +153,7 @@ internal static class DataItems
             }
             else if (field.ValueTextEquals("Namespace"u8))
             {
-                space = reader.GetString()!;
+                namespaceName = reader.GetString()!;
             }
             else if (field.ValueTextEquals("ModifyIndex"u8))
             {
@@ -172,7 +172,10 @@ internal static class DataItems
         }
 
         int fingerprint = content.ToHashCode();
-        return (new(DataItem.Key, space.Length == 0 ? name : $"{space}/{name}"), new(index, fingerprint, fingerprint));
+        return (
+            new(DataItem.Key, namespaceName.Length == 0 ? name : $"{namespaceName}/{name}"),
+            new(index, fingerprint, fingerprint)
+        );
     }
 
     private static DataVersion VersionOf(JsonElement item, string? except = null) =>

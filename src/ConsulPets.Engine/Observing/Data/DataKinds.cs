@@ -167,15 +167,15 @@ internal static class DataKinds
     /// Returns the list of the names of all keys, from which <see cref="KeyPieces"/> derives the lists that have their
     /// values.
     /// </summary>
-    public static DataList KeyNames(string? space) =>
+    public static DataList KeyNames(string? namespaceName) =>
         new("v1/kv/?keys", "keys", "key:read", static json => [DataItems.KeyName(json.Span)])
         {
-            Namespace = space,
+            Namespace = namespaceName,
             Bytes = static sizes => sizes.KeyNames,
         };
 
-    public static DataList Keys(KeyRange range, string? space) =>
-        KeyNames(space) with
+    public static DataList Keys(KeyRange range, string? namespaceName) =>
+        KeyNames(namespaceName) with
         {
             Path = $"v1/kv/{range.Path}{(range.IsPrefix ? "?recurse" : null)}",
             NamesKey = true,

@@ -219,7 +219,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
                 );
                 newest ??= applied.Max(static one => one.Index);
                 firstIndex ??= newest;
-                lagging = [.. lagging.Where((_, place) => applied[place].Index < newest || applied[place].IsBusy)];
+                lagging = [.. lagging.Where((_, index) => applied[index].Index < newest || applied[index].IsBusy)];
                 return lagging.FirstOrDefault()?.Name;
             },
             static server =>
@@ -240,9 +240,9 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
         foreach (DataList[] group in lists.Chunk(LargeReader.ParallelRequests))
         {
             (long? Index, bool IsRejected)[] answers = await Task.WhenAll(group.Select(ListAsync));
-            rejected.UnionWith(group.Where((_, place) => answers[place].IsRejected));
+            rejected.UnionWith(group.Where((_, index) => answers[index].IsRejected));
             configIndex ??= answers
-                .Where((_, place) => group[place].Path == DataKinds.Intentions)
+                .Where((_, index) => group[index].Path == DataKinds.Intentions)
                 .FirstOrDefault()
                 .Index;
         }

@@ -71,9 +71,9 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
         string?[] namespaces = reading.HasNamespaces
             ? [.. await reading.NamesAsync(DataKinds.NamespaceNames, cancellationToken)]
             : [null];
-        foreach (string? space in namespaces)
+        foreach (string? namespaceName in namespaces)
         {
-            await CompareKeysAsync(space, cancellationToken);
+            await CompareKeysAsync(namespaceName, cancellationToken);
         }
 
         double seconds = cluster.Clock.GetElapsedTime(started).TotalSeconds;
@@ -98,9 +98,9 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
         }
     }
 
-    private async Task CompareKeysAsync(string? space, CancellationToken cancellationToken)
+    private async Task CompareKeysAsync(string? namespaceName, CancellationToken cancellationToken)
     {
-        DataList names = DataKinds.KeyNames(space);
+        DataList names = DataKinds.KeyNames(namespaceName);
         var pieces = new KeyPieces(
             await reading.NamesAsync(names, cancellationToken),
             stores.Max(static store => store.LargestValue)
@@ -120,10 +120,10 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
             );
             IReadOnlyList<KeyRange> ranges = pieces.Next(reading.Pods.Min(reading.Reader.SpareOf));
             int keys = Math.Max(1, ranges.Sum(static range => range.Count));
-            DataList[] lists = [.. ranges.Select(range => DataKinds.Keys(range, space))];
+            DataList[] lists = [.. ranges.Select(range => DataKinds.Keys(range, namespaceName))];
             IReadOnlyCollection<DataList> rejected =
                 ranges.Count == 0 ? [] : await reading.CompareAsync(lists, SizeOf(keys), cancellationToken);
-            KeyRange[] accepted = [.. ranges.Where((_, place) => !rejected.Contains(lists[place]))];
+            KeyRange[] accepted = [.. ranges.Where((_, index) => !rejected.Contains(lists[index]))];
             unread.UnionWith(
                 pieces.Names.Skip(pieces.Done).Take(keys).Where(name => !accepted.Any(range => range.Contains(name)))
             );

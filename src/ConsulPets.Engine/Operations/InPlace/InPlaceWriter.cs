@@ -245,15 +245,15 @@ internal sealed class InPlaceWriter(
             : workload.UpdateRevision
                 ?? (await new ServerConfigMaps(cluster.Api).RevisionsAsync(workload, cancellationToken))
                     .Select(TemplatePreparer.Revision)
-                    .MaxBy(static one => one.Number)!
+                    .MaxBy(static revision => revision.Number)!
                     .PodRevision;
 
     /// <param name="arguments">The script, and its arguments from <c>$0</c> on.</param>
     /// <returns>The output.</returns>
     private async Task<string> RunAsync(string[] arguments, Action? onOutput, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(LongestCommand);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutSource.CancelAfter(LongestCommand);
         try
         {
             var command = new PodCommand(cluster.Api.Connection, workload.Namespace, pod.Name, pod.Container)
@@ -262,7 +262,7 @@ internal sealed class InPlaceWriter(
             };
             string output = await command.ReadAsync(
                 ["sh", "-c", .. arguments.Select(static argument => argument.ReplaceLineEndings("\n"))],
-                limit.Token
+                timeoutSource.Token
             );
             return output.Trim();
         }

@@ -41,7 +41,7 @@ internal sealed class LicenseReader(ClusterConnection cluster, RolloutSubject su
             ?? secret.Created();
         bool isRenewed =
             set.Pods.Any(pod => pod.RunningSince < changed)
-            || subject.Change.Differences.Any(one => one.After == secret.Name());
+            || subject.Change.Differences.Any(difference => difference.After == secret.Name());
         return isRenewed ? null : license with { Secret = secret.Name() };
     }
 

@@ -154,7 +154,7 @@ internal sealed record PreparedRollout
         );
         long? number = revisions
             .Select(TemplatePreparer.Revision)
-            .FirstOrDefault(one => one.PodRevision == back.Revision)
+            .FirstOrDefault(revision => revision.PodRevision == back.Revision)
             ?.Number;
         PreparedTemplate template = await new TemplatePreparer(cluster).ForUndoAsync(
             Workload,

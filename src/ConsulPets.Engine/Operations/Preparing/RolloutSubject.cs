@@ -101,7 +101,7 @@ internal sealed record RolloutSubject(
         else if (
             template is not null
             && workload.Release is not null
-            && change.Differences.Any(static one => one.Key == SetupKey.Checksum)
+            && change.Differences.Any(static difference => difference.Key == SetupKey.Checksum)
         )
         {
             change = await WithHelmSettingsAsync(cluster, workload, template, change, cancellationToken);
@@ -141,8 +141,8 @@ internal sealed record RolloutSubject(
         string[] servers =
         [
             .. change
-                .Differences.Where(static one => one.Key == SetupKey.Checksum)
-                .SelectMany(static one => one.Servers),
+                .Differences.Where(static difference => difference.Key == SetupKey.Checksum)
+                .SelectMany(static difference => difference.Servers),
         ];
         IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(
             KubernetesResource.Pods,

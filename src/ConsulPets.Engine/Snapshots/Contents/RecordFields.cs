@@ -23,8 +23,8 @@ internal sealed class RecordFields
     public List<RecordFields> Sources { get; } = [];
 
     public string Scope =>
-        (Or("Partition"), Or("Namespace")) is var (partition, space) and not ("default", "default")
-            ? $"{partition}/{space}"
+        (Or("Partition"), Or("Namespace")) is var (partition, namespaceName) and not ("default", "default")
+            ? $"{partition}/{namespaceName}"
             : string.Empty;
 
     public string this[string field] => texts.GetValueOrDefault(field, string.Empty);

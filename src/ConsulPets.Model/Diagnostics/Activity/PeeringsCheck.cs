@@ -28,9 +28,9 @@ internal static class PeeringsCheck
             );
         }
 
-        if (peerings.Where(one => one.IsDown(subject.Observation)).ToArray() is [var first, ..] down)
+        if (peerings.Where(peering => peering.IsDown(subject.Observation)).ToArray() is [var first, ..] down)
         {
-            string[] names = [.. down.Select(static one => one.Name)];
+            string[] names = [.. down.Select(static peering => peering.Name)];
             string? others = names.Length > 1 ? $" Also without a connection: {Phrases.List(names[1..])}." : null;
             return CheckVerdict.Warning(
                 $"The peering '{first.Name}' is {first.State}, so it copies no services. "
@@ -41,11 +41,11 @@ internal static class PeeringsCheck
         }
 
         IEnumerable<string> states = peerings
-            .OrderBy(static one => one.State == "ACTIVE")
-            .Select(static one => $"'{one.Name}' is {one.State}");
+            .OrderBy(static peering => peering.State == "ACTIVE")
+            .Select(static peering => $"'{peering.Name}' is {peering.State}");
         return CheckVerdict.Passed($"{Phrases.List([.. states])}.") with
         {
-            IsNotable = peerings.Any(static one => one.State != "ACTIVE"),
+            IsNotable = peerings.Any(static peering => peering.State != "ACTIVE"),
         };
     }
 

@@ -126,13 +126,15 @@ internal static partial class BlockedPods
     {
         bool waitsForVolumes =
             clues.IsOld(pod.Created)
-            && pod.Waiting.All(static one => one.Reason is "ContainerCreating" or "PodInitializing");
+            && pod.Waiting.All(static waiting => waiting.Reason is "ContainerCreating" or "PodInitializing");
         waitsForVolumes &=
             !pod.Running && pod.Containers.All(static container => container is { Running: false, End: null });
-        IEnumerable<ObservedWarning> events = clues.Evidence.Warnings.Where(one =>
-            waitsForVolumes && one.Subject == pod.Name && one.Reason == "FailedMount"
+        IEnumerable<ObservedWarning> events = clues.Evidence.Warnings.Where(warning =>
+            waitsForVolumes && warning.Subject == pod.Name && warning.Reason == "FailedMount"
         );
-        return pod.Waiting.Select(static waiting => waiting.Message).Concat(events.Select(static one => one.Message));
+        return pod
+            .Waiting.Select(static waiting => waiting.Message)
+            .Concat(events.Select(static warning => warning.Message));
     }
 
     // kubernetes, pkg/kubelet/kubelet_pods.go and pkg/volume

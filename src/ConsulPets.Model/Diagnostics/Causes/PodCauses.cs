@@ -23,7 +23,7 @@ internal static partial class PodCauses
                 ? !node.Ready
                 : !pod.Ready
                     && pod.Containers.All(static container => container.Ready)
-                    && clues.WarningOf(pod.Name, static one => one.Reason == "NodeNotReady") is not null
+                    && clues.WarningOf(pod.Name, static warning => warning.Reason == "NodeNotReady") is not null
         )
             is { } lost
             ? new(
@@ -43,7 +43,7 @@ internal static partial class PodCauses
 
     public static Cause? Rejected(Clues clues) =>
         clues.Set.Pods.Count < clues.Workload.Replicas
-        && clues.WarningOf(clues.Workload.Name, static one => one.Reason == "FailedCreate") is { } rejection
+        && clues.WarningOf(clues.Workload.Name, static warning => warning.Reason == "FailedCreate") is { } rejection
             ? new(
                 CauseKind.PodRejected,
                 "Pods",
@@ -127,9 +127,9 @@ internal static partial class PodCauses
             CanFollowChange = true,
         };
 
-        bool WaitsForVolume(ObservedPod one) =>
-            clues.IsOld(one.Created)
-            && clues.Set.Claims.Any(claim => one.Claims.Contains(claim.Name) && claim.Phase == "Pending");
+        bool WaitsForVolume(ObservedPod pod) =>
+            clues.IsOld(pod.Created)
+            && clues.Set.Claims.Any(claim => pod.Claims.Contains(claim.Name) && claim.Phase == "Pending");
     }
 
     public static Cause? Image(Clues clues) =>
@@ -221,8 +221,8 @@ internal static partial class PodCauses
                 .Select(static one => one.Pod.Name),
         ];
         IReadOnlyList<LogLine> lines = clues.LogOf(pod, container.Name).Lines;
-        ObservedWarning? probe = clues.WarningOf(pod.Name, static one =>
-            one.Reason == "Unhealthy" && !one.Message.StartsWith("Readiness", StringComparison.Ordinal)
+        ObservedWarning? probe = clues.WarningOf(pod.Name, static warning =>
+            warning.Reason == "Unhealthy" && !warning.Message.StartsWith("Readiness", StringComparison.Ordinal)
         );
         bool isProbed =
             probe is not null
@@ -281,7 +281,9 @@ internal static partial class PodCauses
                 : pod.Phase == "Failed" ? pod.Problem?.Message
                 : pod.PhaseDetail
                     ?? clues
-                        .WarningOf(pod.Name, one => one.Reason != "FailedScheduling" && clues.IsOld(pod.Created))
+                        .WarningOf(pod.Name, warning =>
+                            warning.Reason != "FailedScheduling" && clues.IsOld(pod.Created)
+                        )
                         ?.Message;
             if (reason is not null)
             {
@@ -311,7 +313,7 @@ internal static partial class PodCauses
                 CauseKind.ProbeFails,
                 "Pods",
                 $"Consul is healthy, but a readiness probe of {Clues.List(pods)} fails."
-                    + Reason(clues.WarningOf(pod.Name, static one => one.Reason == "Unhealthy")),
+                    + Reason(clues.WarningOf(pod.Name, static warning => warning.Reason == "Unhealthy")),
                 Clues.Names(pods)
             )
             {
@@ -339,8 +341,8 @@ internal static partial class PodCauses
     // succeed.
     private static string? PullSecret(Clues clues, string pod) =>
         clues
-            .Evidence.Warnings.FirstOrDefault(one =>
-                one.Subject == pod && one.Reason == "FailedToRetrieveImagePullSecret"
+            .Evidence.Warnings.FirstOrDefault(warning =>
+                warning.Subject == pod && warning.Reason == "FailedToRetrieveImagePullSecret"
             )
             ?.Message.Split('(', ')')
             is [_, var names, ..]

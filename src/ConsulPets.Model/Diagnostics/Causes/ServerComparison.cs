@@ -166,8 +166,8 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
     private string? Event() =>
         (
             from warning in clues.Evidence.Warnings
-            let pod = affected.FirstOrDefault(one =>
-                one.Name == warning.Subject || one.Claims.Contains(warning.Subject)
+            let pod = affected.FirstOrDefault(pod =>
+                pod.Name == warning.Subject || pod.Claims.Contains(warning.Subject)
             )
             where
                 warning.IsNormal

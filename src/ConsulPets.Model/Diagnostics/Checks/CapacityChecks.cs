@@ -270,8 +270,8 @@ internal static class CapacityChecks
         // After a rotation, the list also has the new root, signed by the previous one. That copy lasts a week, and is
         // never renewed.
         MeshCertificate? intermediate = ca
-            .Intermediates.Where(one => one.PublicKey != ca.Root.PublicKey)
-            .MaxBy(static one => one.NotBefore);
+            .Intermediates.Where(certificate => certificate.PublicKey != ca.Root.PublicKey)
+            .MaxBy(static certificate => certificate.NotBefore);
         CheckVerdict?[] verdicts =
         [
             Expiry(

@@ -24,15 +24,15 @@ internal static class SecretChecks
         if (lost.Length > 0)
         {
             var settings = new JsonObject();
-            foreach (LostProtection one in lost)
+            foreach (LostProtection protection in lost)
             {
-                string[] path = one.Setting.Split('.');
+                string[] path = protection.Setting.Split('.');
                 path[..^1].Aggregate((JsonNode)settings, static (parent, name) => parent[name] ??= new JsonObject())[
                     path[^1]
-                ] = one.SafeValue;
+                ] = protection.SafeValue;
             }
 
-            string effects = string.Join(", and ", lost.Select(static one => one.Effect).Distinct());
+            string effects = string.Join(", and ", lost.Select(static protection => protection.Effect).Distinct());
             return CheckVerdict.Warning(
                 $"The set has lost a protection: {effects}.",
                 isBusy

@@ -51,7 +51,9 @@ internal static class ApplicationsCheck
         if (
             exists
             && seen.Published is { } name
-            && !seen.Results.Any(one => one.Entrance.Service.Name == name && one.Entrance.Kind != EntranceKind.Dns)
+            && !seen.Results.Any(result =>
+                result.Entrance.Service.Name == name && result.Entrance.Kind != EntranceKind.Dns
+            )
         )
         {
             return Failed(

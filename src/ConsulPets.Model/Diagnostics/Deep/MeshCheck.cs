@@ -58,7 +58,7 @@ internal static class MeshCheck
         return CheckVerdict.Failed(
             string.Join(' ', sentences.OfType<string>()),
             fix,
-            [.. workloads, .. faults.Differing.Select(static one => $"{one}")]
+            [.. workloads, .. faults.Differing.Select(static resource => $"{resource}")]
         );
     }
 

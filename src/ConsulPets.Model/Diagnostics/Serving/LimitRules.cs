@@ -44,7 +44,7 @@ internal static class LimitRules
         Array.ForEach(parts, part => resources[part]!["cpu"] = Invariant($"{Math.Ceiling(2 * limit)}"));
 
         string[] servers = [.. throttled.Select(static server => server.Pod)];
-        string share = Invariant($"{throttled.Min(static one => one.Share) * 100:0}%");
+        string share = Invariant($"{throttled.Min(static throttling => throttling.Share) * 100:0}%");
         string detail =
             $"{Phrases.List(servers)} {(servers.Length == 1 ? "reaches" : "reach")} the CPU limit of {before} "
             + $"in {share} of the time, ";

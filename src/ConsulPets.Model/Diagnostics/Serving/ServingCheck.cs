@@ -121,7 +121,7 @@ internal static class ServingCheck
     {
         DateTimeOffset? recovered = set
             .Pods.Select(static pod => pod.ReadyChanged)
-            .Concat((set.Consul?.Health ?? []).Select(static one => one.StableSince))
+            .Concat((set.Consul?.Health ?? []).Select(static health => health.StableSince))
             .Max();
         return
             !Causes.NeedsEvidence(set)

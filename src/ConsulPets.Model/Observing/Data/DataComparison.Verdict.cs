@@ -94,8 +94,8 @@ internal sealed partial record DataComparison
             && others.All(gap => own.TryGetValue(gap.Item, out DataVersion? version) && AreSame(version, gap.Own));
     }
 
-    private static bool AreSame(DataVersion? one, DataVersion? other) =>
-        one is { } first && other is { } second ? first.IsSameAs(second) : one == other;
+    private static bool AreSame(DataVersion? version, DataVersion? other) =>
+        version is { } first && other is { } second ? first.IsSameAs(second) : version == other;
 
     private IEnumerable<DataItem> Extras(string server) =>
         from gap in Losses

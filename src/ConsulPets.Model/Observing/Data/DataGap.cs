@@ -26,11 +26,11 @@ internal sealed record DataGap(string Server, DataItem Item, DataVersion? Own, D
             ];
             DataVersion[] present = [.. versions.OfType<DataVersion>()];
             DataVersion expected = present.MaxBy(version => (version.Index, present.Count(version.IsSameAs)));
-            for (int place = 0; place < ordered.Length; place++)
+            for (int index = 0; index < ordered.Length; index++)
             {
-                if (versions[place]?.IsSameAs(expected) != true)
+                if (versions[index]?.IsSameAs(expected) != true)
                 {
-                    gaps.Add(new(ordered[place].Server, item, versions[place], expected));
+                    gaps.Add(new(ordered[index].Server, item, versions[index], expected));
                 }
             }
         }

@@ -61,7 +61,7 @@ internal static class MergedClusters
     }
 
     // With one history, a server that is a little behind still has the oldest entry of the other one.
-    private static bool Differ(CatalogCopy one, CatalogCopy other) => Lacks(one, other) && Lacks(other, one);
+    private static bool Differ(CatalogCopy copy, CatalogCopy other) => Lacks(copy, other) && Lacks(other, copy);
 
     private static bool Lacks(CatalogCopy copy, CatalogCopy other) =>
         other.Servers.MinBy(static server => server.Index) is { } oldest && !copy.Servers.Contains(oldest);

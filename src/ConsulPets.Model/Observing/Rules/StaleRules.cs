@@ -59,8 +59,8 @@ internal static class StaleRules
         ];
     }
 
-    public static bool IsSame(StalePet one, StalePet other) =>
-        (one.Kind, one.Name, one.NodeId) == (other.Kind, other.Name, other.NodeId);
+    public static bool IsSame(StalePet pet, StalePet other) =>
+        (pet.Kind, pet.Name, pet.NodeId) == (other.Kind, other.Name, other.NodeId);
 
     private static bool IsStale(ObservedMember member, PetSetObservation observation, ServerMatcher matcher) =>
         member.IsServer

@@ -116,17 +116,17 @@ internal sealed class Survivors
                     && set.Pods.All(pod => !pod.Claims.Contains(claim.Name))
                 )
                 .Select(claim => claim.Ordinal!.Value - workload.FirstOrdinal)
-                .Where(place => place >= workload.Replicas),
+                .Where(index => index >= workload.Replicas),
         ];
-        int[] voters = [.. places.Where(place => names.Contains(NameAt(place)) || (unnamed > silent && place < size))];
+        int[] voters = [.. places.Where(index => names.Contains(NameAt(index)) || (unnamed > silent && index < size))];
 
         // Servers that have left Raft on the way belong to the set too. Gossip still knows them.
         return voters.Length == 0
             ? null
-            : places.Where(place => Newest.Members.Any(member => member.Name == NameAt(place))).Concat(voters).Max()
+            : places.Where(index => Newest.Members.Any(member => member.Name == NameAt(index))).Concat(voters).Max()
                 + 1;
 
-        string NameAt(int place) => FormattableString.Invariant($"{workload.Name}-{workload.FirstOrdinal + place}");
+        string NameAt(int index) => FormattableString.Invariant($"{workload.Name}-{workload.FirstOrdinal + index}");
     }
 
     // Every missing voter needs an explanation: it has lost its data, or an empty server has replaced it. Otherwise, it

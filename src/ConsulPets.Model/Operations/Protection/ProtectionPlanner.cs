@@ -92,7 +92,9 @@ internal static class ProtectionPlanner
             revisions[0] is { } earlier
             && (
                 now is null
-                || ProtectionStages.Features.All(one => earlier[one] >= Accepted || earlier[one] == now[one])
+                || ProtectionStages.Features.All(feature =>
+                    earlier[feature] >= Accepted || earlier[feature] == now[feature]
+                )
             );
         return revisions.All(stages => stages == now) || (isInUse && keepsFeatures)
             ? null

@@ -129,7 +129,9 @@ internal static class CheapestWay
     /// <summary>Returns a note for each kind of setting that changes, but does not take effect.</summary>
     public static IEnumerable<string> Limits(ObservedWorkload workload, IReadOnlyList<SetupDifference> differences) =>
         from row in Ineffective
-        let key = differences.Select(static one => one.Key).FirstOrDefault(key => Contains(row.Paths, key))
+        let key = differences
+            .Select(static difference => difference.Key)
+            .FirstOrDefault(key => Contains(row.Paths, key))
         where key is not null
         select Advice
             .Run(

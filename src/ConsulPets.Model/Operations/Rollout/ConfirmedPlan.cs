@@ -40,10 +40,10 @@ internal static class ConfirmedPlan
         [
             .. now
                 .Effect.Differences.ExceptBy(
-                    confirmed.Effect.Differences.Select(static one => (one.Key, one.After)),
-                    static one => (one.Key, one.After)
+                    confirmed.Effect.Differences.Select(static difference => (difference.Key, difference.After)),
+                    static difference => (difference.Key, difference.After)
                 )
-                .Select(static one => $"{one}"),
+                .Select(static difference => $"{difference}"),
         ];
         return added.Length == 0
             ? null

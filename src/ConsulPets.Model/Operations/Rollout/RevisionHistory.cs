@@ -49,7 +49,7 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
     {
         StoredRevision? completed = workload.IsOnDelete
             ? null
-            : revisions.FirstOrDefault(one => one.Revision.Name == workload.CompletedRevision);
+            : revisions.FirstOrDefault(revision => revision.Revision.Name == workload.CompletedRevision);
         bool isAfterCompleted = completed?.Number < stored.Number && !HasReturned(stored);
         bool isSkipped = pods.Any(pod =>
             pod.Changed is null && pod.RunningSince < stored.Created && pod.Revision != stored.Revision.PodRevision
@@ -86,7 +86,7 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
         [
             .. revisions
                 .Where(other => HasReturned(other) && GapsAt(other.Created).SequenceEqual(gaps))
-                .OrderBy(static one => one.Created),
+                .OrderBy(static revision => revision.Created),
         ];
         return returned.Length == gaps.Length ? gaps[Array.IndexOf(returned, stored)] : null;
     }
@@ -101,18 +101,24 @@ internal sealed class RevisionHistory(IReadOnlyList<StoredRevision> revisions)
 
         StoredRevision[] returned =
         [
-            .. revisions.Where(one => one.Number > number && HasReturned(one) && !(FirstNumberOf(one) > number)),
+            .. revisions.Where(revision =>
+                revision.Number > number && HasReturned(revision) && !(FirstNumberOf(revision) > number)
+            ),
         ];
-        return revisions.FirstOrDefault(one => one.Number == number)
-            ?? returned.FirstOrDefault(one => FirstNumberOf(one) == number)
+        return revisions.FirstOrDefault(revision => revision.Number == number)
+            ?? returned.FirstOrDefault(revision => FirstNumberOf(revision) == number)
             ?? (returned is [var only] && FirstNumberOf(only) is not null ? only : null);
     }
 
     // The unused numbers between the last revision before a time and the first one after it.
     private IEnumerable<long> GapsAt(DateTimeOffset time)
     {
-        long next = revisions.Where(one => TimeOf(one) > time).Min(static one => (long?)one.Number) ?? 0;
-        long previous = revisions.Where(one => one.Number < next).Max(static one => (long?)one.Number) ?? 0;
+        long next = revisions.Where(revision => TimeOf(revision) > time).Min(static revision => (long?)revision.Number)
+            ?? 0;
+        long previous = revisions
+            .Where(revision => revision.Number < next)
+            .Max(static revision => (long?)revision.Number)
+            ?? 0;
         for (long number = previous + 1; number < next; number++)
         {
             yield return number;

@@ -40,7 +40,9 @@ internal sealed record RolloutChange(
     /// </summary>
     public string Summary =>
         Phrases.List([
-            .. Differences.Select(one => one.Key == SetupKey.Image ? $"image {Next.Image}" : $"{one.Key}").Distinct(),
+            .. Differences
+                .Select(difference => difference.Key == SetupKey.Image ? $"image {Next.Image}" : $"{difference.Key}")
+                .Distinct(),
         ]);
 
     /// <summary>Adds a ConfigMap whose previous content some servers still use.</summary>
@@ -88,8 +90,8 @@ internal sealed record RolloutChange(
     /// </summary>
     public RolloutChange For(OperationView view)
     {
-        bool GetsTemplate(int place) =>
-            !view.IsStatefulSet || view.Observation.OnDelete || place >= view.Workload.Partition;
+        bool GetsTemplate(int index) =>
+            !view.IsStatefulSet || view.Observation.OnDelete || index >= view.Workload.Partition;
         if (view.Operation is { Kind: OperationKind.Resize, Replicas: { } size })
         {
             // The present servers keep what they run. A new one is compared with the server that is furthest behind.
@@ -102,8 +104,8 @@ internal sealed record RolloutChange(
                 Servers = Enumerable
                     .Range(0, size)
                     .ToDictionary(
-                        place => FormattableString.Invariant($"{view.Workload.Name}-{first + place}"),
-                        place => place >= view.Workload.Replicas && GetsTemplate(place) ? behind : Next
+                        index => FormattableString.Invariant($"{view.Workload.Name}-{first + index}"),
+                        index => index >= view.Workload.Replicas && GetsTemplate(index) ? behind : Next
                     ),
             };
         }
@@ -143,12 +145,12 @@ internal sealed record RolloutChange(
         SetupDifference[] carried =
         [
             .. Carried(view)
-                .Where(one =>
+                .Where(difference =>
                     !isRescue
                     || (
                         operation.Kind == OperationKind.Update
-                        && one.Key == SetupKey.Image
-                        && view.Pets.Any(pod => pod.Ready && one.Servers.Contains(pod.Name))
+                        && difference.Key == SetupKey.Image
+                        && view.Pets.Any(pod => pod.Ready && difference.Servers.Contains(pod.Name))
                     )
                 ),
         ];
@@ -207,7 +209,9 @@ internal sealed record RolloutChange(
                 LostProtection.Between(before, Next, view.Workload.Credentials.GossipKey is not null)
             )
             .Select(static lost => $"After this change, {lost.Effect}.")
-            .Concat(Carried(view).Select(one => $"This command also rolls out a waiting change: {Line(one)}."))
+            .Concat(
+                Carried(view).Select(difference => $"This command also rolls out a waiting change: {Line(difference)}.")
+            )
             .Distinct();
 
     // An update that repeats the values of the waiting change continues it. The start guard comes with a change without
@@ -217,9 +221,11 @@ internal sealed record RolloutChange(
         OperationRequest operation = view.Operation;
         SetupDifference[] waiting =
         [
-            .. Differences.Where(one => one.After == Template[one.Key] && one.Key != SetupKey.Guard),
+            .. Differences.Where(difference =>
+                difference.After == Template[difference.Key] && difference.Key != SetupKey.Guard
+            ),
         ];
-        SetupDifference[] others = [.. waiting.Where(one => !Named.Any(key => key.Covers(one.Key)))];
+        SetupDifference[] others = [.. waiting.Where(difference => !Named.Any(key => key.Covers(difference.Key)))];
         bool continues =
             Named.Count == 0
             || OperationPlanner.Continues(operation, view.Observation)

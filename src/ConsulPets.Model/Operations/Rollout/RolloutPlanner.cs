@@ -108,7 +108,7 @@ internal static class RolloutPlanner
         }
 
         // A controller that has not seen the new label would replace the Pod.
-        int place = view.Place(last);
+        int index = view.Place(last);
         return view.Observation.CountedAsUpdated < view.Pets.Count(pod => !pod.Deleting && !view.IsPending(pod))
             ? OperationDecision.Hold(
                 OperationGate.Controller,
@@ -117,8 +117,8 @@ internal static class RolloutPlanner
             : view.Write(
                 OperationStepKind.LowerPartition,
                 "record the progress in",
-                view.State.WithPartition(place),
-                place
+                view.State.WithPartition(index),
+                index
             );
     }
 

@@ -39,8 +39,8 @@ internal static class RolloutRules
     /// </summary>
     /// <remarks>Consul 1.8 ignores that rate.</remarks>
     public static PlanRefusal? SlowHarm(ObservedWorkload workload, RolloutChange change) =>
-        change.Differences.Any(static one =>
-            one is { Key: { Group: SetupKey.Configuration, Name: "limits.rpc_rate" }, After: "0" }
+        change.Differences.Any(static difference =>
+            difference is { Key: { Group: SetupKey.Configuration, Name: "limits.rpc_rate" }, After: "0" }
         ) && ImageReference.Parse(workload.Image) is not { IsConsul: true, Version: { Major: 1, Minor: <= 8 } }
             ? new PlanRefusal(
                 ErrorId.ServerConfigInvalid,
@@ -132,11 +132,11 @@ internal static class RolloutRules
 
         bool hasUntriedTemplate =
             view is { Operation.Kind: OperationKind.Update, Workload.Tool: not null }
-            && change.Differences.Any(one =>
-                one.Key != SetupKey.Image
-                && one.Key.Group != SetupKey.Resources
-                && one.After == change.Template[one.Key]
-                && ready.All(pod => one.Servers.Contains(pod.Name))
+            && change.Differences.Any(difference =>
+                difference.Key != SetupKey.Image
+                && difference.Key.Group != SetupKey.Resources
+                && difference.After == change.Template[difference.Key]
+                && ready.All(pod => difference.Servers.Contains(pod.Name))
             );
         return hasUntriedTemplate || ready.All(pod => (pod.RunningSince ?? pod.Started) < filesChanged);
     }
@@ -181,7 +181,9 @@ internal static class RolloutRules
         }
 
         return view.Workload.Credentials.ServerCertificate is { } secret
-            ? change.Differences.Any(one => one.Key.Group == SetupKey.OtherField && one.Before == secret.Name)
-            : change.Differences.Any(static one => one.Key != SetupKey.Image);
+            ? change.Differences.Any(difference =>
+                difference.Key.Group == SetupKey.OtherField && difference.Before == secret.Name
+            )
+            : change.Differences.Any(static difference => difference.Key != SetupKey.Image);
     }
 }

@@ -31,9 +31,9 @@ internal static class ServingGate
     /// Returns whether a change lowers a limit that only a new connection between two servers can prove.
     /// </summary>
     public static bool LimitsConnections(RolloutChange change) =>
-        change.Differences.Any(static one =>
-            one.Key is { Group: SetupKey.Configuration, Name: "limits.rpc_max_conns_per_client" }
-            && Connections(one.After) < Connections(one.Before)
+        change.Differences.Any(static difference =>
+            difference.Key is { Group: SetupKey.Configuration, Name: "limits.rpc_max_conns_per_client" }
+            && Connections(difference.After) < Connections(difference.Before)
         );
 
     /// <summary>

@@ -25,16 +25,16 @@ internal static class PodReplacement
             return view.Delete(pod, state.TemplateHash is null ? "restart" : "replace").Step!;
         }
 
-        int place = view.Place(pod);
-        return view.Pets.Any(other => view.IsPending(other) && view.Place(other) > place)
+        int index = view.Place(pod);
+        return view.Pets.Any(other => view.IsPending(other) && view.Place(other) > index)
             ? new(OperationStepKind.SetOnDelete, pod.Name, "prepare to replace")
             {
                 State = state.WithOnDelete() with { Window = pod.Name },
             }
             : new(OperationStepKind.SetPartition, pod.Name, "replace")
             {
-                State = state.WithPartition(place),
-                Number = place,
+                State = state.WithPartition(index),
+                Number = index,
             };
     }
 

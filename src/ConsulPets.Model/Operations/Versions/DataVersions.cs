@@ -17,12 +17,14 @@ internal sealed record DataVersions(IReadOnlyList<Version> Seen, Version? Last)
     /// <summary>Reads one list of words for each volume. Returns null if none has a version.</summary>
     public static DataVersions? Parse(IEnumerable<string> volumes)
     {
-        DataVersions[] all = [.. volumes.Select(OfVolume).Where(static one => one.Seen.Count > 0)];
-        Version[] seen = [.. all.SelectMany(static one => one.Seen).Distinct().Order()];
+        DataVersions[] all = [.. volumes.Select(OfVolume).Where(static versions => versions.Seen.Count > 0)];
+        Version[] seen = [.. all.SelectMany(static versions => versions.Seen).Distinct().Order()];
 
         // A volume from before a resize can have older data.
-        Version? last = all.Max(static one => one.Last);
-        return seen.Length == 0 ? null : new(seen, all.Any(one => one.Last is null && one.Newest > last) ? null : last);
+        Version? last = all.Max(static versions => versions.Last);
+        return seen.Length == 0
+            ? null
+            : new(seen, all.Any(versions => versions.Last is null && versions.Newest > last) ? null : last);
     }
 
     private static DataVersions OfVolume(string output)

@@ -151,16 +151,16 @@ internal sealed class SnapshotGrouper(bool byGrowth)
             [
                 .. children
                     .UnorderedItems.SelectMany(static child => child.Element)
-                    .OrderByDescending(one => (allGrowth > 0 ? Math.Abs(one.Growth) : 0, one.Newer.Size))
+                    .OrderByDescending(group => (allGrowth > 0 ? Math.Abs(group.Growth) : 0, group.Newer.Size))
                     .Take(limit),
             ];
             var older = new ItemSum(
-                Older.Count - parts.Sum(static one => one.Older.Count),
-                Older.Size - parts.Sum(static one => one.Older.Size)
+                Older.Count - parts.Sum(static group => group.Older.Count),
+                Older.Size - parts.Sum(static group => group.Older.Size)
             );
             var newer = new ItemSum(
-                Newer.Count - parts.Sum(static one => one.Newer.Count),
-                Newer.Size - parts.Sum(static one => one.Newer.Size)
+                Newer.Count - parts.Sum(static group => group.Newer.Count),
+                Newer.Size - parts.Sum(static group => group.Newer.Size)
             );
             return older.Count + newer.Count == 0 ? parts : [.. parts, new(whole.Kind, $"{name}{Rest}", older, newer)];
         }

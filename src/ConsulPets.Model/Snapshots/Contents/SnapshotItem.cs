@@ -18,12 +18,12 @@ internal readonly record struct SnapshotItem(
     public const string Intention = nameof(Intention);
 
     public KeyScope KeyScope =>
-        Scope.Split('/', 2) is [var partition, var space] ? new(partition, space) : KeyScope.Default;
+        Scope.Split('/', 2) is [var partition, var namespaceName] ? new(partition, namespaceName) : KeyScope.Default;
 
-    public static int Compare(SnapshotItem one, SnapshotItem other) =>
-        string.CompareOrdinal(one.Kind, other.Kind) is var kind and not 0 ? kind
-        : string.CompareOrdinal(one.Name, other.Name) is var name and not 0 ? name
-        : string.CompareOrdinal(one.Scope, other.Scope);
+    public static int Compare(SnapshotItem item, SnapshotItem other) =>
+        string.CompareOrdinal(item.Kind, other.Kind) is var kind and not 0 ? kind
+        : string.CompareOrdinal(item.Name, other.Name) is var name and not 0 ? name
+        : string.CompareOrdinal(item.Scope, other.Scope);
 
     /// <summary>Returns each name of two sorted lists once, with the sums of its records in both.</summary>
     public static IEnumerable<ItemPair> Pair(IEnumerable<SnapshotItem> older, IEnumerable<SnapshotItem> newer)
@@ -55,8 +55,8 @@ internal readonly record struct SnapshotItem(
 
 internal readonly record struct ItemSum(long Count, long Size, ulong Fingerprint = 0)
 {
-    public static ItemSum operator +(ItemSum one, ItemSum other) =>
-        new(one.Count + other.Count, one.Size + other.Size, one.Fingerprint + other.Fingerprint);
+    public static ItemSum operator +(ItemSum sum, ItemSum other) =>
+        new(sum.Count + other.Count, sum.Size + other.Size, sum.Fingerprint + other.Fingerprint);
 }
 
 /// <summary>The records with one name in an older and a newer snapshot.</summary>

@@ -35,7 +35,7 @@ internal static class IntentionJson
     public static KeyScope ScopeOf(JsonObject item) =>
         new(
             item.Text("Partition") is [_, ..] partition ? partition : "default",
-            item.Text("Namespace") is [_, ..] space ? space : "default"
+            item.Text("Namespace") is [_, ..] namespaceName ? namespaceName : "default"
         );
 
     /// <summary>Whether a record of Consul 1.8 can express the source.</summary>
@@ -91,5 +91,5 @@ internal static class IntentionJson
 
     // Only Consul Enterprise accepts a namespace in a config entry.
     private static string? NamespaceOf(JsonObject record, string field) =>
-        record.Text(field) is not ("" or "default") and var space ? space : null;
+        record.Text(field) is not ("" or "default") and var namespaceName ? namespaceName : null;
 }

@@ -74,8 +74,8 @@ internal static class IntentionRestoreRules
         // prevents a loss.
         JsonObject[] restored = [.. selected.Select(static source => Writable(source).Without("LegacyMeta"))];
         var places = Sources(saved.Entry)
-            .Select(static (source, place) => (source, place))
-            .ToLookup(static one => IdentityOf(one.source), static one => one.place);
+            .Select(static (source, index) => (source, index))
+            .ToLookup(static entry => IdentityOf(entry.source), static entry => entry.index);
         body["Sources"] = new JsonArray([
             .. restored
                 .Concat(others.Select(Writable))

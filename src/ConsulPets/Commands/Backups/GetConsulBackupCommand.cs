@@ -62,7 +62,7 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
         if (Destination is not null)
         {
             BackupDestination? scheduled = all.Select(static backups => backups.Schedule.Destination)
-                .FirstOrDefault(one => one?.Path == Destination.TrimEnd('/'));
+                .FirstOrDefault(destination => destination?.Path == Destination.TrimEnd('/'));
             await ListAsync(
                 cluster,
                 namespaceName,
@@ -139,8 +139,8 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
 
         foreach (
             IGrouping<string, ConsulBackup> set in backups
-                .DistinctBy(static one => (one.PetSet, one.Series))
-                .GroupBy(static one => one.PetSet)
+                .DistinctBy(static backup => (backup.PetSet, backup.Series))
+                .GroupBy(static backup => backup.PetSet)
                 .Where(static set => set.Count() > 1)
         )
         {
@@ -149,7 +149,7 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
                     + "so the newest backup might be from servers that started without data, "
                     + "or from another cluster. Choose a backup by its property Series. "
                     + "The last backup of each series is: "
-                    + $"{string.Join(", ", set.Select(static one => $"{one.Name} in {one.Series}"))}. "
+                    + $"{string.Join(", ", set.Select(static backup => $"{backup.Name} in {backup.Series}"))}. "
                     + "To delete a series that you no longer need, delete its folder: "
                     + $"rclone purge {destination.Path}/<series>"
             );

@@ -57,8 +57,8 @@ public sealed class UndoConsulPetSetCommand : OperationCmdlet
     protected override async Task EndAsync()
     {
         foreach (
-            IGrouping<string, PetSetReference> set in revisions.GroupBy(static one =>
-                $"{one.KubeConfig} {one.Context} {one}"
+            IGrouping<string, PetSetReference> set in revisions.GroupBy(static reference =>
+                $"{reference.KubeConfig} {reference.Context} {reference}"
             )
         )
         {

@@ -108,8 +108,8 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
             _ => throw Invalid(nameof(From), From, "Specify a service, or peer/service."),
         };
 
-    private NamedPod ParsePod(string space) =>
-        (NamedPod.Parse(Pod, null) ?? NamedPod.Parse($"{space}/{Pod}", null)) is { } pod
+    private NamedPod ParsePod(string namespaceName) =>
+        (NamedPod.Parse(Pod, null) ?? NamedPod.Parse($"{namespaceName}/{Pod}", null)) is { } pod
         && pod.Name.Split('.').Append(pod.Namespace).All(DiscoveryLink.IsDnsLabel)
             ? pod
             : throw Invalid(nameof(Pod), Pod, "Specify the Pod as namespace/name.");
