@@ -19,13 +19,10 @@ public sealed record CompletionScope(string? KubeConfig, string? Context, string
 /// </summary>
 public abstract class ClusterCompleter : IArgumentCompleter
 {
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(450);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(450);
     private static readonly TimeSpan CacheTime = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
-    private static readonly ConcurrentDictionary<
-        (Type, CompletionScope, string Folder),
-        (long Requested, Task<IReadOnlyList<string>> Names)
-    > Cache = new();
+    private static readonly ConcurrentDictionary<(Type, CompletionScope, string Folder), CacheEntry> Cache = new();
 
     public IEnumerable<CompletionResult> CompleteArgument(
         string commandName,
@@ -36,16 +33,25 @@ public abstract class ClusterCompleter : IArgumentCompleter
     )
     {
         ArgumentNullException.ThrowIfNull(fakeBoundParameters);
-        var scope = new CompletionScope(Text("KubeConfig"), Text("Context"), Text("Namespace"), Text("PetSet"));
-        scope = parameterName is "Context" or "Namespace" ? scope : WithSession(scope);
+        var scope = new CompletionScope(
+            FindArgument("KubeConfig"),
+            FindArgument("Context"),
+            FindArgument("Namespace"),
+            FindArgument("PetSet")
+        );
+        if (parameterName is not ("Context" or "Namespace"))
+        {
+            scope = WithSession(scope);
+        }
         string word = (wordToComplete ?? string.Empty).Trim('\'', '"');
         var pattern = new WildcardPattern(WildcardPattern.Escape(word) + "*", WildcardOptions.IgnoreCase);
-        return Names(scope)
+        return GetNames(scope)
             .Where(pattern.IsMatch)
             .Select(static name => new CompletionResult(Quote(name), name, CompletionResultType.ParameterValue, name))
             .ToArray();
 
-        string? Text(string name) => fakeBoundParameters[name]?.ToString() is { Length: > 0 } text ? text : null;
+        string? FindArgument(string name) =>
+            fakeBoundParameters[name]?.ToString() is { Length: > 0 } text ? text : null;
     }
 
     /// <summary>Requests the names.</summary>
@@ -55,17 +61,27 @@ public abstract class ClusterCompleter : IArgumentCompleter
     );
 
     // As in the command itself, the latest session is the default only if no location is specified.
-    private static CompletionScope WithSession(CompletionScope scope) =>
-        scope is { KubeConfig: null, Context: null, Namespace: null }
-        && Runspace.DefaultRunspace is { } runspace
-        && PetSetSessions.Latest(runspace.InstanceId) is { } session
-            ? scope with
-            {
-                KubeConfig = session.Connection.Choice.KubeConfig,
-                Context = session.Connection.Context,
-                Namespace = session.Namespace,
-            }
-            : scope;
+    private static CompletionScope WithSession(CompletionScope scope)
+    {
+        bool hasLocation = scope.KubeConfig is not null || scope.Context is not null || scope.Namespace is not null;
+        if (hasLocation || Runspace.DefaultRunspace is null)
+        {
+            return scope;
+        }
+
+        PetSetSession? session = PetSetSessions.Latest(Runspace.DefaultRunspace.InstanceId);
+        if (session is null)
+        {
+            return scope;
+        }
+
+        return scope with
+        {
+            KubeConfig = session.Connection.Choice.KubeConfig,
+            Context = session.Connection.Context,
+            Namespace = session.Namespace,
+        };
+    }
 
     private static string Quote(string name)
     {
@@ -75,20 +91,18 @@ public abstract class ClusterCompleter : IArgumentCompleter
         return isPlain ? name : $"'{CodeGeneration.EscapeSingleQuotedStringContent(name)}'";
     }
 
-    private IReadOnlyList<string> Names(CompletionScope scope)
+    private IReadOnlyList<string> GetNames(CompletionScope scope)
     {
         string folder = new SessionState().Path.CurrentFileSystemLocation.ProviderPath;
         (Type, CompletionScope, string) key = (GetType(), scope, folder);
-        if (
-            !Cache.TryGetValue(key, out (long Requested, Task<IReadOnlyList<string>> Names) entry)
-            || TimeProvider.System.GetElapsedTime(entry.Requested) > CacheTime
-        )
+        CacheEntry? entry = Cache.GetValueOrDefault(key);
+        if (entry is null || TimeProvider.System.GetElapsedTime(entry.RequestedAt) > CacheTime)
         {
-            entry = (TimeProvider.System.GetTimestamp(), Task.Run(() => TryRequestAsync(scope, folder)));
+            entry = new CacheEntry(TimeProvider.System.GetTimestamp(), Task.Run(() => TryRequestAsync(scope, folder)));
             Cache[key] = entry;
         }
 
-        return entry.Names.Wait(LongestWait) ? entry.Names.Result : [];
+        return entry.Names.Wait(MaxWait) ? entry.Names.Result : [];
     }
 
     // A completer cannot report an error. The command itself does.
@@ -106,6 +120,8 @@ public abstract class ClusterCompleter : IArgumentCompleter
             return [];
         }
     }
+
+    private sealed record CacheEntry(long RequestedAt, Task<IReadOnlyList<string>> Names);
 }
 
 /// <summary>Completes contexts from the kubeconfig files.</summary>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using ConsulPets.Engine.Operations;
 
 namespace ConsulPets.Completion;
@@ -18,13 +19,9 @@ public abstract class ObjectCompleter : ClusterCompleter
             cancellationToken
         );
         var cluster = new ClusterConnection(new KubernetesApi(connection));
-        return
-        [
-            .. await RequestAsync(
-                new Place(cluster, scope.Namespace ?? connection.Namespace, scope.PetSet),
-                cancellationToken
-            ),
-        ];
+        var target = new Place(cluster, scope.Namespace ?? connection.Namespace, scope.PetSet);
+        IEnumerable<string> names = await RequestAsync(target, cancellationToken);
+        return [.. names];
     }
 
     private protected abstract Task<IEnumerable<string>> RequestAsync(Place place, CancellationToken cancellationToken);
@@ -34,16 +31,18 @@ public abstract class ObjectCompleter : ClusterCompleter
         public async Task<IEnumerable<string>> NamesAsync(
             KubernetesResource resource,
             CancellationToken cancellationToken
-        ) =>
-            (
-                await Cluster.Api.ListAsync(
-                    resource,
-                    resource.IsNamespaced ? Namespace : null,
-                    null,
-                    null,
-                    cancellationToken
-                )
-            ).Select(static item => item.Name());
+        )
+        {
+            string? namespaceName = resource.IsNamespaced ? Namespace : null;
+            IReadOnlyList<JsonElement> items = await Cluster.Api.ListAsync(
+                resource,
+                namespaceName,
+                null,
+                null,
+                cancellationToken
+            );
+            return items.Select(static item => item.Name());
+        }
     }
 }
 
@@ -71,10 +70,15 @@ public sealed class PetSetCompleter : ObjectCompleter
     private protected override async Task<IEnumerable<string>> RequestAsync(
         Place place,
         CancellationToken cancellationToken
-    ) =>
-        (await place.Cluster.Observer.FindWorkloadsAsync(place.Namespace, null, cancellationToken)).Select(static set =>
-            set.Name
+    )
+    {
+        IReadOnlyList<ObservedWorkload> sets = await place.Cluster.Observer.FindWorkloadsAsync(
+            place.Namespace,
+            null,
+            cancellationToken
         );
+        return sets.Select(static set => set.Name);
+    }
 }
 
 /// <summary>Completes Consul servers.</summary>
@@ -105,15 +109,17 @@ public sealed class LostPeerCompleter : ObjectCompleter
         return observations
             .Select(static observation => observation.Consul)
             .OfType<ObservedConsul>()
-            .SelectMany(LostPeers);
+            .SelectMany(GetLostPeerIds);
     }
 
-    private static IEnumerable<string> LostPeers(ObservedConsul consul) =>
-        (consul.Peers ?? [])
-            .Select(static peer => peer.Id)
-            .Where(id =>
-                !consul.Members.Any(member => member.NodeId == id && member.Status == ConsulMemberStatus.Alive)
-            );
+    private static IEnumerable<string> GetLostPeerIds(ObservedConsul consul)
+    {
+        IEnumerable<string> peerIds = (consul.Peers ?? []).Select(static peer => peer.Id);
+        return peerIds.Where(id => !IsAlive(consul, id));
+    }
+
+    private static bool IsAlive(ObservedConsul consul, string nodeId) =>
+        consul.Members.Any(member => member.NodeId == nodeId && member.Status == ConsulMemberStatus.Alive);
 }
 
 /// <summary>Completes ServiceAccounts.</summary>
@@ -159,10 +165,12 @@ public sealed class RevisionCompleter : ObjectCompleter
         CancellationToken cancellationToken
     )
     {
-        if (
-            await place.Cluster.Observer.FindWorkloadsAsync(place.Namespace, place.PetSet, cancellationToken)
-            is not [var set]
-        )
+        IReadOnlyList<ObservedWorkload> sets = await place.Cluster.Observer.FindWorkloadsAsync(
+            place.Namespace,
+            place.PetSet,
+            cancellationToken
+        );
+        if (sets is not [var set])
         {
             return [];
         }

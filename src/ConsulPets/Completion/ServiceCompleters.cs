@@ -18,18 +18,28 @@ public sealed class ServiceCompleter : ObjectCompleter
         {
             Route = new SessionRoute(place.Cluster.Api, Guid.Empty, null, null, null),
         };
-        (string namespaceName, string? name) = place.PetSet?.Split('/') is [var first, var second]
-            ? (first, second)
-            : (place.Namespace, place.PetSet);
-        if (await cluster.Observer.FindWorkloadsAsync(namespaceName, name, cancellationToken) is not [var workload])
+        string namespaceName = place.Namespace;
+        string? setName = place.PetSet;
+        if (setName?.Split('/') is [var namespacePart, var namePart])
+        {
+            namespaceName = namespacePart;
+            setName = namePart;
+        }
+
+        IReadOnlyList<ObservedWorkload> workloads = await cluster.Observer.FindWorkloadsAsync(
+            namespaceName,
+            setName,
+            cancellationToken
+        );
+        if (workloads is not [var workload])
         {
             return [];
         }
 
         PetSetObservation set = await cluster.Observer.ObserveAsync(workload, default, cancellationToken);
         string[] names = await new ServiceReads(cluster, set, cancellationToken).NamesAsync();
-        return names.Where(static one =>
-            !one.EndsWith("-sidecar-proxy", StringComparison.Ordinal) && PlainText.Of(one) == one
+        return names.Where(static name =>
+            !name.EndsWith("-sidecar-proxy", StringComparison.Ordinal) && PlainText.Of(name) == name
         );
     }
 }
@@ -42,10 +52,14 @@ public sealed class PodCompleter : ObjectCompleter
         CancellationToken cancellationToken
     )
     {
-        return await place.Cluster.TryAsync("Pods", () => InAsync(null), ErrorId.KubernetesForbidden)
-            ?? await InAsync(place.Namespace);
+        List<string>? allPods = await place.Cluster.TryAsync(
+            "Pods",
+            () => ListPodsAsync(null),
+            ErrorId.KubernetesForbidden
+        );
+        return allPods ?? await ListPodsAsync(place.Namespace);
 
-        async Task<List<string>> InAsync(string? namespaceName)
+        async Task<List<string>> ListPodsAsync(string? namespaceName)
         {
             var names = new List<string>();
             await place.Cluster.Api.ForEachAsync(
