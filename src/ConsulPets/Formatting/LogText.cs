@@ -20,19 +20,18 @@ public static class LogText
         ArgumentNullException.ThrowIfNull(entry);
         string level = entry.Severity switch
         {
-            ConsulLogLevel.Error => Paint(Red, "ERROR"),
-            ConsulLogLevel.Warning => Paint(Yellow, "WARN "),
+            ConsulLogLevel.Error => Colorize(Red, "ERROR"),
+            ConsulLogLevel.Warning => Colorize(Yellow, "WARN "),
             _ => entry.Level.ToUpperInvariant().PadRight(5),
         };
-        string time = entry.Time.ToString(
-            entry.Time.Date == DateTime.Today ? "HH:mm:ss.fff" : "yyyy-MM-dd HH:mm:ss.fff",
-            CultureInfo.InvariantCulture
-        );
-        string pet = Paint(ServerColors[entry.Pet.Sum(static letter => letter) % ServerColors.Length], entry.Pet);
-        return $"{time} {pet} {level} "
-            + $"{TableCell.Text(entry.Component.Length > 0 ? $"{entry.Component}: {entry.Message}" : entry.Message)}";
+        string timeFormat = entry.Time.Date == DateTime.Today ? "HH:mm:ss.fff" : "yyyy-MM-dd HH:mm:ss.fff";
+        string time = entry.Time.ToString(timeFormat, CultureInfo.InvariantCulture);
+        int colorIndex = entry.Pet.Sum(static letter => letter) % ServerColors.Length;
+        string server = Colorize(ServerColors[colorIndex], entry.Pet);
+        string message = entry.Component.Length > 0 ? $"{entry.Component}: {entry.Message}" : entry.Message;
+        return $"{time} {server} {level} {TableCell.Text(message)}";
     }
 
-    private static string Paint(int color, string text) =>
+    private static string Colorize(int color, string text) =>
         FormattableString.Invariant($"\u001b[{color}m{text}\u001b[0m");
 }

@@ -15,20 +15,21 @@ public static class TableCell
     private const string Reset = "\u001b[0m";
 
     /// <summary>
-    /// Returns text from outside so that it cannot act. Very long text is cut, because PowerShell needs quadratic time
-    /// to show it.
+    /// Returns untrusted text in a form that a terminal or a CI runner does not interpret. Very long text is truncated,
+    /// because PowerShell needs quadratic time to show it.
     /// </summary>
     public static string Text(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
-        return PlainText.Of(
-            text.Length > MaxLength
-                ? FormattableString.Invariant($"{text[..MaxLength]}... ({text.Length:N0} characters)")
-                : text
-        );
+        if (text.Length > MaxLength)
+        {
+            text = FormattableString.Invariant($"{text[..MaxLength]}... ({text.Length:N0} characters)");
+        }
+
+        return PlainText.Of(text);
     }
 
-    /// <summary>Returns the content of a response of Consul so that it cannot act.</summary>
+    /// <summary>Returns the content of a Consul response as text that is safe to display.</summary>
     public static string Content(object? content) => Text(Describe(content));
 
     /// <summary>
@@ -62,8 +63,17 @@ public static class TableCell
     /// Returns text with line breaks between words. PowerShell does this only for six languages, and not with
     /// <c>LANG=C.UTF-8</c>.
     /// </summary>
-    public static string Wrap(string text, int width) =>
-        width < 1 ? Text(text) : string.Join('\n', Text(text).Split('\n').SelectMany(line => Lines(line, width)));
+    public static string Wrap(string text, int width)
+    {
+        string safeText = Text(text);
+        if (width < 1)
+        {
+            return safeText;
+        }
+
+        IEnumerable<string> lines = safeText.Split('\n').SelectMany(line => WrapLine(line, width));
+        return string.Join('\n', lines);
+    }
 
     /// <summary>Returns the width of the window; 0 or less if the host has none.</summary>
     internal static int Columns(PSHost host)
@@ -78,26 +88,40 @@ public static class TableCell
         }
     }
 
-    private static string Describe(object? value) =>
-        (value is PSObject { BaseObject: not PSCustomObject } wrapped ? wrapped.BaseObject : value) switch
+    private static string Describe(object? value)
+    {
+        if (value is PSObject { BaseObject: not PSCustomObject } wrapper)
         {
-            PSObject item =>
-                $"@{{{string.Join("; ", item.Properties.Select(static property => $"{property.Name}={Describe(property.Value)}"))}}}",
-            IDictionary table =>
-                $"@{{{string.Join("; ", table.Keys.Cast<object>().Select(key => $"{key}={Describe(table[key])}"))}}}",
-            Array items => $"{{{string.Join(", ", items.Cast<object>().Take(MaxLength).Select(Describe))}}}",
-            var other => FormattableString.Invariant($"{other}"),
-        };
+            value = wrapper.BaseObject;
+        }
 
-    private static IEnumerable<string> Lines(string text, int width)
+        switch (value)
+        {
+            case PSObject item:
+                IEnumerable<string> properties = item.Properties.Select(static property =>
+                    $"{property.Name}={Describe(property.Value)}"
+                );
+                return "@{" + string.Join("; ", properties) + "}";
+            case IDictionary table:
+                IEnumerable<string> entries = table.Keys.Cast<object>().Select(key => $"{key}={Describe(table[key])}");
+                return "@{" + string.Join("; ", entries) + "}";
+            case Array array:
+                IEnumerable<string> items = array.Cast<object>().Take(MaxLength).Select(Describe);
+                return "{" + string.Join(", ", items) + "}";
+            default:
+                return FormattableString.Invariant($"{value}");
+        }
+    }
+
+    private static IEnumerable<string> WrapLine(string text, int width)
     {
         while (text.Length > width)
         {
             // A word that is longer than the column breaks between its parts: a path, a DNS name, or
             // CreateContainerConfigError.
-            int end = last(index => text[index] == ' ' && text[index - 1] != ' ')
-                ?? last(index => text[index - 1] is '/' or '.' or ':' or ',')
-                ?? last(index => text[index - 1] == '-' || char.IsUpper(text[index]))
+            int end = FindLastBreak(IsWordEnd)
+                ?? FindLastBreak(IsAfterPunctuation)
+                ?? FindLastBreak(IsWordPartStart)
                 ?? width;
             yield return text[..end];
             text = text[end..].TrimStart(' ');
@@ -105,7 +129,16 @@ public static class TableCell
 
         yield return text;
 
-        int? last(Func<int, bool> isBreak) =>
-            Enumerable.Range(1, width).LastOrDefault(isBreak) is > 0 and var index ? index : null;
+        bool IsWordEnd(int index) => text[index] == ' ' && text[index - 1] != ' ';
+
+        bool IsAfterPunctuation(int index) => text[index - 1] is '/' or '.' or ':' or ',';
+
+        bool IsWordPartStart(int index) => text[index - 1] == '-' || char.IsUpper(text[index]);
+
+        int? FindLastBreak(Func<int, bool> isBreak)
+        {
+            int index = Enumerable.Range(1, width).LastOrDefault(isBreak);
+            return index > 0 ? index : null;
+        }
     }
 }

@@ -23,10 +23,16 @@ public static class TableText
     }
 
     /// <summary>Returns a change in bytes with its sign: +3.5 kB, -12 B.</summary>
-    public static string Growth(long bytes) =>
-        Math.Abs(bytes) < 1000
-            ? bytes.ToString("+0 B;-0 B;0", CultureInfo.InvariantCulture)
-            : $"{(bytes < 0 ? '-' : '+')}{Size(Math.Abs(bytes))}";
+    public static string Growth(long bytes)
+    {
+        if (Math.Abs(bytes) < 1000)
+        {
+            return bytes.ToString("+0 B;-0 B;0", CultureInfo.InvariantCulture);
+        }
+
+        char sign = bytes < 0 ? '-' : '+';
+        return sign + Size(Math.Abs(bytes));
+    }
 
     /// <summary>
     /// Returns the status of a server, and marks the canary. An object from a job has only the public properties.
@@ -34,7 +40,8 @@ public static class TableText
     public static string Status(PSObject pet)
     {
         ArgumentNullException.ThrowIfNull(pet);
-        return $"{pet.Properties[nameof(ConsulPet.Status)]?.Value}{(pet.BaseObject is ConsulPet { IsCanary: true } ? " (canary)" : null)}";
+        string status = $"{pet.Properties[nameof(ConsulPet.Status)]?.Value}";
+        return pet.BaseObject is ConsulPet { IsCanary: true } ? $"{status} (canary)" : status;
     }
 
     /// <summary>
@@ -48,22 +55,19 @@ public static class TableText
             return $"\n(paused after {canary})";
         }
 
-        return (
-            $"{set.Properties[nameof(ConsulPetSet.Status)]?.Value}",
-            $"{set.Properties[nameof(ConsulPetSet.Operation)]?.Value}"
-        ) switch
-        {
-            (_, "") or (PetSetStatus.Updating, nameof(OperationKind.Update)) => string.Empty,
-            (_, var operation) => $"\n({operation} is not complete)",
-        };
+        string status = $"{set.Properties[nameof(ConsulPetSet.Status)]?.Value}";
+        string operation = $"{set.Properties[nameof(ConsulPetSet.Operation)]?.Value}";
+        bool isNamedByStatus = status == PetSetStatus.Updating && operation == nameof(OperationKind.Update);
+        return operation.Length == 0 || isNamedByStatus ? string.Empty : $"\n({operation} is not complete)";
     }
 
     /// <summary>Returns a share from 0 to 1 as a percentage and a bar of up to ten characters.</summary>
-    public static string Share(double share) =>
-        string.Create(
-            CultureInfo.InvariantCulture,
-            $"{share * 100, 3:0}% {new string('#', (int)Math.Round(Math.Clamp(share, 0, 1) * 10))}"
-        );
+    public static string Share(double share)
+    {
+        int barLength = (int)Math.Round(Math.Clamp(share, 0, 1) * 10);
+        string bar = new('#', barLength);
+        return string.Create(CultureInfo.InvariantCulture, $"{share * 100, 3:0}% {bar}");
+    }
 
     /// <summary>Returns a number of bytes in the largest unit that fits: 3.5 kB, 79.1 MB.</summary>
     public static string Size(long bytes)
@@ -83,56 +87,58 @@ public static class TableText
     public static string History(ConsulRevision revision)
     {
         ArgumentNullException.ThrowIfNull(revision);
-        List<string> lines =
-        [
-            .. revision.NeverCompleted ? ["never completed:"] : (string[])[],
-            .. revision.Changes.Select(Short),
-        ];
+        List<string> lines = [];
+        if (revision.NeverCompleted)
+        {
+            lines.Add("never completed:");
+        }
+
+        lines.AddRange(revision.Changes.Select(Shorten));
         if (revision.FirstRevision != revision.Revision)
         {
-            string first = revision.FirstRevision is { } number
+            string firstRollout = revision.FirstRevision is { } number
                 ? FormattableString.Invariant($"was revision {number}")
                 : "first ran";
-            lines.Add(
-                FormattableString.Invariant(
-                    $"{first} at {revision.FirstTime:yyyy-MM-dd HH:mm}{(revision.FirstChanges.Length > 0 ? ":" : null)}"
-                )
-            );
-            lines.AddRange(revision.FirstChanges.Select(Short));
+            string colon = revision.FirstChanges.Length > 0 ? ":" : string.Empty;
+            lines.Add(FormattableString.Invariant($"{firstRollout} at {revision.FirstTime:yyyy-MM-dd HH:mm}{colon}"));
+            lines.AddRange(revision.FirstChanges.Select(Shorten));
         }
 
         return string.Join('\n', lines);
 
         // The table has a column for the image.
-        static string Short(string change) =>
+        static string Shorten(string change) =>
             change.StartsWith($"{SetupKey.Image} ", StringComparison.Ordinal) ? $"{SetupKey.Image}" : change;
     }
 
     /// <summary>Returns a plan as -WhatIf shows it, with one line for each step.</summary>
-    internal static string Plan(string headline, IReadOnlyList<ConsulPetStep> steps) =>
-        string.Join(
-            '\n',
-            steps
-                .Select(
-                    static (step, index) =>
-                        FormattableString.Invariant(
-                            $"  {index + 1} {step.Action} {step.Target} ({step.Reason}){Quorum(step)}"
-                        )
-                )
-                .Prepend(headline)
-        );
+    internal static string Plan(string headline, IReadOnlyList<ConsulPetStep> steps)
+    {
+        IEnumerable<string> lines = steps.Select(FormatStep).Prepend(headline);
+        return string.Join('\n', lines);
+    }
 
     /// <summary>
-    /// Breaks the lines of a plan between words, so that it fits the columns. A command to paste and the quorum of a
-    /// step stay whole.
+    /// Wraps the lines of a plan between words. A command to paste and the quorum change of a step are never split.
     /// </summary>
-    internal static string Fit(string plan, int columns) =>
-        string.Join(
-            '\n',
-            plan.Split('\n').SelectMany((line, index) => Lines(line, index == 0 ? "What if: ".Length : 0, columns))
+    internal static string Fit(string plan, int columns)
+    {
+        string[] lines = plan.Split('\n');
+        List<string> wrappedLines = [.. WrapLine(lines[0], "What if: ".Length, columns)];
+        foreach (string line in lines[1..])
+        {
+            wrappedLines.AddRange(WrapLine(line, 0, columns));
+        }
+
+        return string.Join('\n', wrappedLines);
+    }
+
+    private static string FormatStep(ConsulPetStep step, int index) =>
+        FormattableString.Invariant(
+            $"  {index + 1} {step.Action} {step.Target} ({step.Reason}){DescribeQuorumChange(step)}"
         );
 
-    private static IEnumerable<string> Lines(string text, int taken, int columns)
+    private static IEnumerable<string> WrapLine(string text, int prefixLength, int columns)
     {
         // A part of a command would lack its namespace and its context.
         if (text.TrimStart().StartsWith("kubectl ", StringComparison.Ordinal))
@@ -142,17 +148,15 @@ public static class TableText
         }
 
         const string Indent = "      ";
-        int whole = text.IndexOf("run: ", StringComparison.Ordinal) is >= 0 and var run
-            ? run + "run:".Length
-            : text.LastIndexOf(")  ", StringComparison.Ordinal) + 2;
-        string[] words = whole > 1 ? [.. text[..whole].Split(' '), text[(whole + 1)..]] : text.Split(' ');
+        string[] words = SplitWords(text);
         string line = words[0];
         foreach (string word in words[1..])
         {
-            if (taken + line.Length + 1 + word.Length >= columns && line.Trim().Length > 0)
+            if (prefixLength + line.Length + 1 + word.Length >= columns && line.Trim().Length > 0)
             {
                 yield return line.TrimEnd();
-                (line, taken) = (Indent + word, 0);
+                line = Indent + word;
+                prefixLength = 0;
             }
             else
             {
@@ -163,16 +167,40 @@ public static class TableText
         yield return line;
     }
 
-    private static string Quorum(ConsulPetStep step)
+    // A command or a quorum change at the end of the line counts as one word.
+    private static string[] SplitWords(string text)
     {
-        (int before, int after) = (Math.Max(0, step.ToleranceBefore ?? 0), Math.Max(0, step.ToleranceAfter ?? 0));
-        string?[] changes =
-        [
-            step.VotersBefore == step.VotersAfter
-                ? null
-                : FormattableString.Invariant($"{step.VotersBefore} -> {step.VotersAfter} voters"),
-            before == after ? null : FormattableString.Invariant($"tolerance {before} -> {after}"),
-        ];
-        return step.VotersBefore is null ? string.Empty : $"  {string.Join(", ", changes.OfType<string>())}".TrimEnd();
+        int runIndex = text.IndexOf("run: ", StringComparison.Ordinal);
+        int lastBreak =
+            runIndex >= 0 ? runIndex + "run:".Length : text.LastIndexOf(")  ", StringComparison.Ordinal) + 2;
+        if (lastBreak <= 1)
+        {
+            return text.Split(' ');
+        }
+
+        return [.. text[..lastBreak].Split(' '), text[(lastBreak + 1)..]];
+    }
+
+    private static string DescribeQuorumChange(ConsulPetStep step)
+    {
+        if (step.VotersBefore is null)
+        {
+            return string.Empty;
+        }
+
+        List<string> changes = [];
+        if (step.VotersBefore != step.VotersAfter)
+        {
+            changes.Add(FormattableString.Invariant($"{step.VotersBefore} -> {step.VotersAfter} voters"));
+        }
+
+        int toleranceBefore = Math.Max(0, step.ToleranceBefore ?? 0);
+        int toleranceAfter = Math.Max(0, step.ToleranceAfter ?? 0);
+        if (toleranceBefore != toleranceAfter)
+        {
+            changes.Add(FormattableString.Invariant($"tolerance {toleranceBefore} -> {toleranceAfter}"));
+        }
+
+        return $"  {string.Join(", ", changes)}".TrimEnd();
     }
 }
