@@ -41,7 +41,8 @@ public abstract class AgentCmdlet : PetSetCmdlet
         string? address = Address ?? (hasPetSet ? null : ConsulAddress.FromEnvironment());
         if (address is null)
         {
-            await ProcessSetsAsync(Cluster = await OpenAsync());
+            Cluster = await OpenAsync();
+            await ProcessSetsAsync(Cluster);
             return;
         }
 
@@ -49,7 +50,8 @@ public abstract class AgentCmdlet : PetSetCmdlet
         ConsulTls tls = ConsulTls.FromEnvironment();
         tls = tls with { SkipVerification = tls.SkipVerification || SkipCertificateCheck };
         var agent = new ConsulClient(AgentConnection.To(ConsulAddress.Parse(address, tls), TokenText()));
-        await ProcessAsync(agent, await ConsulObserver.AskAsync(agent, Questions(), StopToken), null);
+        ObservedConsul consul = await ConsulObserver.AskAsync(agent, Questions(), StopToken);
+        await ProcessAsync(agent, consul, observation: null);
     }
 
     /// <summary>The cluster of the current pet set. Null for an address.</summary>

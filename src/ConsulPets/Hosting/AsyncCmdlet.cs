@@ -18,20 +18,20 @@ namespace ConsulPets.Hosting;
 public abstract class AsyncCmdlet : PSCmdlet, IDisposable
 {
     // Created with the cmdlet, because StopProcessing runs on another thread (PowerShell/PowerShell#24620).
-    private readonly CancellationTokenSource stopping = new();
+    private readonly CancellationTokenSource stopSource = new();
     private readonly ProgressReporter progress;
     private BlockingCollection<Action>? queue;
     private ExceptionDispatchInfo? failure;
 
     // The error that Ctrl-C would hide, because it is not written yet.
-    private ConsulPetsException? unwritten;
+    private ConsulPetsException? pendingError;
 
     /// <summary>Creates the cmdlet.</summary>
     protected AsyncCmdlet() =>
-        progress = new ProgressReporter(WriteProgress, text => ProgressLog.Write(this, text), Advise);
+        progress = new ProgressReporter(WriteProgress, text => ProgressLog.Write(this, text), WriteAdvice);
 
     /// <summary>The token that Ctrl-C cancels.</summary>
-    protected internal CancellationToken StopToken => stopping.Token;
+    protected internal CancellationToken StopToken => stopSource.Token;
 
     /// <summary>
     /// Returns the line to print after Ctrl-C, which says what has happened so far. The progress of an operation
@@ -57,7 +57,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
 
     public void Dispose()
     {
-        stopping.Dispose();
+        stopSource.Dispose();
         GC.SuppressFinalize(this);
     }
 
@@ -91,7 +91,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     {
         try
         {
-            stopping.Cancel();
+            stopSource.Cancel();
         }
         catch (ObjectDisposedException)
         {
@@ -108,19 +108,19 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     /// <summary>Runs a function on the pipeline thread and returns its result.</summary>
     protected internal Task<T> OnPipelineThreadAsync<T>(Func<T> function)
     {
-        var done = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var completion = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         queue!.Add(() =>
         {
             try
             {
-                done.SetResult(function());
+                completion.SetResult(function());
             }
             catch (Exception exception)
             {
-                done.SetException(exception);
+                completion.SetException(exception);
             }
         });
-        return done.Task;
+        return completion.Task;
     }
 
     /// <summary>Writes an object.</summary>
@@ -151,7 +151,9 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     /// Whether a log gets the line with the progress, because a reader would misunderstand the results without it.
     /// </param>
     protected Task InformAsync(string text, bool isLogged = false) =>
-        IsCaptured ? OnPipelineThreadAsync(() => InformScript(PlainText.Of(text), isLogged)) : NotifyAsync(text);
+        IsCaptured
+            ? OnPipelineThreadAsync(() => WriteCapturedInformation(PlainText.Of(text), isLogged))
+            : NotifyAsync(text);
 
     /// <summary>Writes a line as it is, so that the runner of a pipeline acts on a logging command in it.</summary>
     protected Task TellRunnerAsync(string line) => OnPipelineThreadAsync(() => WriteHostLine(line));
@@ -159,12 +161,11 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     /// <summary>Asks for confirmation. With -WhatIf, shows the description instead.</summary>
     protected Task<bool> ConfirmAsync(string description, string question) =>
         PromptAsync(() =>
-            ShouldProcess(
-                TableText.Fit(PlainText.Of(description), Math.Max(80, TableCell.Columns(Host))),
-                PlainText.Of(question),
-                MyInvocation.MyCommand.Name
-            )
-        );
+        {
+            int width = Math.Max(80, TableCell.Columns(Host));
+            string plan = TableText.Fit(PlainText.Of(description), width);
+            return ShouldProcess(plan, PlainText.Of(question), MyInvocation.MyCommand.Name);
+        });
 
     /// <summary>Runs a function that can ask for confirmation.</summary>
     protected async Task<bool> PromptAsync(Func<bool> prompt)
@@ -185,15 +186,20 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     /// </summary>
     protected Task<bool> ConfirmAlwaysAsync(string question) =>
         PromptAsync(() =>
-            IsBound("Confirm")
-            || $"{GetVariableValue("ConfirmPreference")}" == nameof(ConfirmImpact.None)
-            || Host.UI.PromptForChoice(
+        {
+            if (IsBound("Confirm") || $"{GetVariableValue("ConfirmPreference")}" == nameof(ConfirmImpact.None))
+            {
+                return true;
+            }
+
+            int choice = Host.UI.PromptForChoice(
                 MyInvocation.MyCommand.Name,
                 PlainText.Of(question),
-                [new("&Yes"), new("&No")],
+                [new ChoiceDescription("&Yes"), new ChoiceDescription("&No")],
                 defaultChoice: 1
-            ) == 0
-        );
+            );
+            return choice == 0;
+        });
 
     /// <summary>Runs code for one of several objects. An error is written and does not stop the others.</summary>
     protected async Task ReportErrorsAsync(Func<Task> work)
@@ -204,9 +210,10 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
-            unwritten = exception;
-            await WriteErrorAsync(await ExplainAsync(exception));
-            unwritten = null;
+            pendingError = exception;
+            ConsulPetsException explainedError = await ExplainAsync(exception);
+            await WriteErrorAsync(explainedError);
+            pendingError = null;
         }
     }
 
@@ -253,7 +260,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
 
     // This method loads the engine. If that fails, the caller must be able to end the command.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static Task InFolderAsync(string folder, Func<Task> body)
+    private static Task RunInFolderAsync(string folder, Func<Task> body)
     {
         UserFile.CurrentFolder = folder;
         return body();
@@ -270,7 +277,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     {
         try
         {
-            queue?.Add(() => Guard(action));
+            queue?.Add(() => RunAndCaptureFailure(action));
         }
         catch (InvalidOperationException)
         {
@@ -278,29 +285,31 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         }
     }
 
-    // Nothing awaits these actions, so an exception stops the code and leaves with the cmdlet.
-    private void Guard(Action action)
+    // Nothing awaits these actions, so an exception cancels the work, and the cmdlet rethrows it at the end.
+    private void RunAndCaptureFailure(Action action)
     {
         try
         {
             action();
         }
-        catch (PipelineStoppedException) when (Stopping || stopping.IsCancellationRequested)
+        catch (PipelineStoppedException) when (Stopping || stopSource.IsCancellationRequested)
         {
             // A stopped cmdlet can no longer write, even before PowerShell calls StopProcessing.
-            stopping.Cancel();
+            stopSource.Cancel();
         }
         catch (Exception exception)
         {
             failure ??= ExceptionDispatchInfo.Capture(exception);
-            stopping.Cancel();
+            stopSource.Cancel();
         }
     }
 
     private void Run(Func<Task> body)
     {
         using var actions = new BlockingCollection<Action>();
-        (queue, DescribeStop, unwritten) = (actions, null, null);
+        queue = actions;
+        DescribeStop = null;
+        pendingError = null;
         string folder = SessionState.Path.CurrentFileSystemLocation.ProviderPath;
 
         // The work runs on the thread pool, so no await needs ConfigureAwait.
@@ -308,12 +317,13 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         {
             try
             {
-                await InFolderAsync(folder, body);
+                await RunInFolderAsync(folder, body);
             }
             catch (ConsulPetsException exception)
             {
-                unwritten = exception;
-                ExceptionDispatchInfo.Throw(await ExplainAsync(exception));
+                pendingError = exception;
+                ConsulPetsException explainedError = await ExplainAsync(exception);
+                ExceptionDispatchInfo.Throw(explainedError);
             }
             finally
             {
@@ -327,9 +337,9 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
                 action();
             }
 
-            if (!stopping.IsCancellationRequested)
+            if (!stopSource.IsCancellationRequested)
             {
-                Guard(progress.Refresh);
+                RunAndCaptureFailure(progress.Refresh);
             }
         }
 
@@ -342,7 +352,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         string? stopMessage = progress.StopMessage ?? DescribeStop?.Invoke();
         try
         {
-            if (!Stopping && !stopping.IsCancellationRequested)
+            if (!Stopping && !stopSource.IsCancellationRequested)
             {
                 progress.Complete();
             }
@@ -350,20 +360,14 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
             work.GetAwaiter().GetResult();
             failure?.Throw();
         }
-        catch (Exception exception)
-            when (Stopping
-                || (
-                    stopping.IsCancellationRequested
-                    && exception is OperationCanceledException or PipelineStoppedException
-                )
-            )
+        catch (Exception exception) when (Stopping || IsCancellation(exception))
         {
             failure?.Throw();
 
             // The error stream is closed, but the host still accepts text.
-            if (Stopping && unwritten is not null)
+            if (Stopping && pendingError is not null)
             {
-                Host.UI.WriteErrorLine(PlainText.Of($"{MyInvocation.MyCommand.Name}: {unwritten.Message}"));
+                Host.UI.WriteErrorLine(PlainText.Of($"{MyInvocation.MyCommand.Name}: {pendingError.Message}"));
             }
 
             if (stopMessage is not null)
@@ -387,7 +391,10 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
         }
     }
 
-    private void InformScript(string text, bool isLogged)
+    private bool IsCancellation(Exception exception) =>
+        stopSource.IsCancellationRequested && exception is OperationCanceledException or PipelineStoppedException;
+
+    private void WriteCapturedInformation(string text, bool isLogged)
     {
         ActionPreference preference = CommandStreams.InformationPreference(this);
         bool showsInformation = preference == ActionPreference.Continue;
@@ -419,7 +426,7 @@ public abstract class AsyncCmdlet : PSCmdlet, IDisposable
     }
 
     // Without a terminal, the log has the whole status.
-    private void Advise(string text)
+    private void WriteAdvice(string text)
     {
         if (!IsCaptured)
         {

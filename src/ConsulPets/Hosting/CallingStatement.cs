@@ -14,26 +14,32 @@ internal static class CallingStatement
     public static bool HandlesErrors(InvocationInfo invocation)
     {
         bool hasVariable = invocation.BoundParameters.ContainsKey("ErrorVariable");
-        if (Find(invocation) is not { Parent: PipelineAst pipeline } command)
+        if (FindCommand(invocation) is not { Parent: PipelineAst pipeline } command)
         {
             return hasVariable;
         }
 
         // $PSDefaultParameterValues can bind a variable that the script never reads.
-        return (hasVariable && command.CommandElements.Any(CanBeErrorVariable))
-            || IsBeforeOr(pipeline)
-            || ReadsSuccessFirst(Next(Statement(pipeline)));
+        if (hasVariable && command.CommandElements.Any(CanBeErrorVariable))
+        {
+            return true;
+        }
+
+        if (IsLeftOfOrOperator(pipeline))
+        {
+            return true;
+        }
+
+        StatementAst? nextStatement = FindNextStatement(GetEnclosingStatement(pipeline));
+        return ReadsSuccessFirst(nextStatement);
     }
 
-    private static CommandAst? Find(InvocationInfo invocation)
+    private static CommandAst? FindCommand(InvocationInfo invocation)
     {
-        string? script = Runspace
-            .DefaultRunspace?.Debugger?.GetCallStack()
-            .FirstOrDefault()
-            ?.Position?.StartScriptPosition.GetFullScript();
-        return Parser
-                .ParseInput(script ?? string.Empty, out _, out _)
-                .Find(IsAtInvocation, searchNestedScriptBlocks: true) as CommandAst;
+        CallStackFrame? frame = Runspace.DefaultRunspace?.Debugger?.GetCallStack().FirstOrDefault();
+        string script = frame?.Position?.StartScriptPosition.GetFullScript() ?? string.Empty;
+        ScriptBlockAst syntax = Parser.ParseInput(script, out _, out _);
+        return syntax.Find(IsAtInvocation, searchNestedScriptBlocks: true) as CommandAst;
 
         bool IsAtInvocation(Ast node) =>
             node is CommandAst
@@ -41,55 +47,77 @@ internal static class CallingStatement
                 == (invocation.ScriptLineNumber, invocation.OffsetInLine);
     }
 
-    private static bool CanBeErrorVariable(CommandElementAst element) =>
-        element is VariableExpressionAst { Splatted: true }
-        || (
-            element is CommandParameterAst { ParameterName: var name }
-            && name.ToUpperInvariant() is "EV" or ['E', 'R', 'R', 'O', 'R', 'V', ..]
-        );
+    private static bool CanBeErrorVariable(CommandElementAst element)
+    {
+        if (element is CommandParameterAst parameter)
+        {
+            string name = parameter.ParameterName.ToUpperInvariant();
+            return name == "EV" || name.StartsWith("ERRORV", StringComparison.Ordinal);
+        }
+
+        return element is VariableExpressionAst { Splatted: true };
+    }
 
     // The reference assembly lacks PipelineChainAst, which PowerShell 7 added.
-    private static bool IsBeforeOr(PipelineAst pipeline) =>
-        PSObject.AsPSObject(pipeline.Parent).Properties is var chain
-        && $"{chain["Operator"]?.Value}" == "OrOr"
-        && pipeline.Equals(chain["LhsPipelineChain"]?.Value);
+    private static bool IsLeftOfOrOperator(PipelineAst pipeline)
+    {
+        PSMemberInfoCollection<PSPropertyInfo> chain = PSObject.AsPSObject(pipeline.Parent).Properties;
+        return $"{chain["Operator"]?.Value}" == "OrOr" && pipeline.Equals(chain["LhsPipelineChain"]?.Value);
+    }
 
     // Returns the statement that passes on the success of a pipeline. Other expressions around the pipeline can reset
     // $?.
-    private static Ast Statement(Ast node) =>
-        node switch
-        {
-            { Parent: AssignmentStatementAst assignment } => assignment,
-            {
-                Parent: StatementBlockAst
-                {
-                    Statements.Count: 1,
-                    Parent: ArrayExpressionAst { Parent.Parent: AssignmentStatementAst assignment }
-                }
-            } => assignment,
-            _ => node,
-        };
-
-    private static StatementAst? Next(Ast statement)
+    private static Ast GetEnclosingStatement(Ast node)
     {
-        IEnumerable<StatementAst> block = (statement.Parent as NamedBlockAst)?.Statements
-            ?? (statement.Parent as StatementBlockAst)?.Statements
-            ?? Enumerable.Empty<StatementAst>();
-        return block.SkipWhile(other => other != statement).ElementAtOrDefault(1);
+        if (node.Parent is AssignmentStatementAst assignment)
+        {
+            return assignment;
+        }
+
+        // As in: $result = @(command)
+        if (node.Parent is StatementBlockAst { Statements.Count: 1, Parent: ArrayExpressionAst array })
+        {
+            return array.Parent?.Parent as AssignmentStatementAst ?? node;
+        }
+
+        return node;
     }
 
+    private static StatementAst? FindNextStatement(Ast statement)
+    {
+        IEnumerable<StatementAst> block = statement.Parent switch
+        {
+            NamedBlockAst namedBlock => namedBlock.Statements,
+            StatementBlockAst statementBlock => statementBlock.Statements,
+            _ => [],
+        };
+        return block.SkipWhile(sibling => sibling != statement).ElementAtOrDefault(1);
+    }
+
+    // Returns whether the statement reads $? before it runs a command, which would overwrite the variable.
     private static bool ReadsSuccessFirst(StatementAst? statement)
     {
-        Ast? first = statement is IfStatementAst choice ? choice.Clauses[0].Item1 : statement as PipelineBaseAst;
-        return first?.Find(
-                static node => node is VariableExpressionAst { VariablePath.UserPath: "?" },
-                searchNestedScriptBlocks: false
-            )
-                is { } success
-            && first.Find(
-                node => node is CommandBaseAst && node.Extent.EndOffset <= success.Extent.StartOffset,
-                searchNestedScriptBlocks: false
-            )
-                is null;
+        Ast? pipeline = statement is IfStatementAst ifStatement
+            ? ifStatement.Clauses[0].Item1
+            : statement as PipelineBaseAst;
+        if (pipeline is null)
+        {
+            return false;
+        }
+
+        Ast? successVariable = pipeline.Find(
+            static node => node is VariableExpressionAst { VariablePath.UserPath: "?" },
+            searchNestedScriptBlocks: false
+        );
+        if (successVariable is null)
+        {
+            return false;
+        }
+
+        Ast? earlierCommand = pipeline.Find(
+            node => node is CommandBaseAst && node.Extent.EndOffset <= successVariable.Extent.StartOffset,
+            searchNestedScriptBlocks: false
+        );
+        return earlierCommand is null;
     }
 }

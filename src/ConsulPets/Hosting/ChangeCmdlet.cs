@@ -19,8 +19,10 @@ public abstract class ChangeCmdlet(int timeoutSeconds = 300) : OnePetSetCmdlet
     /// <summary>Writes the changed pet set for <c>-PassThru</c>, else only the result.</summary>
     private protected Task FinishAsync(ClusterConnection cluster, ObservedWorkload workload, string result) =>
         FinishAsync(result, async () =>
-            await WriteAsync((await cluster.Observer.ObserveAgainAsync(workload, default, StopToken)).ToPetSet())
-        );
+        {
+            PetSetObservation observation = await cluster.Observer.ObserveAgainAsync(workload, default, StopToken);
+            await WriteAsync(observation.ToPetSet());
+        });
 
     /// <summary>Writes other objects for <c>-PassThru</c>, else only the result.</summary>
     private protected Task FinishAsync(string result, Func<Task> passThru) =>

@@ -14,17 +14,17 @@ namespace ConsulPets.Hosting;
 public abstract class ClusterCmdlet : AsyncCmdlet
 {
     // Select-Object, binding by property name, and the commands in between pass on only the name of a namespace. So the
-    // process remembers its origin.
-    private static readonly ConcurrentDictionary<(Uri Server, string Namespace), bool> OnlyFound = new();
+    // process remembers whether the user chose a namespace or -AllNamespaces discovered it.
+    private static readonly ConcurrentDictionary<(Uri Server, string Namespace), bool> DiscoveredNamespaces = new();
 
-    private readonly HashSet<string> seenColumns = [];
+    private readonly HashSet<string> checkedColumns = [];
     private readonly ConcurrentQueue<string> remarks = [];
-    private ClusterObject? located;
+    private ClusterObject? locationSource;
     private CommandScope? scope;
-    private Func<ConsulPetsException, Task<ConsulPetsException>>? explain;
-    private string[] typed = [];
+    private Func<ConsulPetsException, Task<ConsulPetsException>>? explainError;
+    private string[] commandLineParameters = [];
     private string? specifiedNamespace;
-    private (string? Namespace, string? Context, string? KubeConfig) specified;
+    private (string? Namespace, string? Context, string? KubeConfig) commandLineLocation;
 
     /// <summary>Creates the cmdlet.</summary>
     protected ClusterCmdlet() => WarmUp.Start();
@@ -68,21 +68,21 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     {
         base.BeginProcessing();
         NumberLiteral.Restore(MyInvocation);
-        specified = (Namespace, Context, KubeConfig);
-        typed = [.. MyInvocation.BoundParameters.Keys];
+        commandLineLocation = (Namespace, Context, KubeConfig);
+        commandLineParameters = [.. MyInvocation.BoundParameters.Keys];
         (string Name, string? Value)[] location =
         [
             (nameof(Namespace), Namespace),
             (nameof(Context), Context),
             (nameof(KubeConfig), KubeConfig),
         ];
-        if (
-            Array.Find(location, parameter => IsBound(parameter.Name) && string.IsNullOrEmpty(parameter.Value)).Name is
-            { } empty
-        )
+        string? emptyParameter = Array
+            .Find(location, parameter => IsBound(parameter.Name) && string.IsNullOrEmpty(parameter.Value))
+            .Name;
+        if (emptyParameter is not null)
         {
             ConsulPetsException exception = ErrorRecords.InvalidArgument(
-                $"The value of -{empty} is empty.",
+                $"The value of -{emptyParameter} is empty.",
                 "Specify a value, or omit the parameter.",
                 MyInvocation.MyCommand.Name
             );
@@ -93,7 +93,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     private protected virtual void Terminate(ErrorRecord error) => ThrowTerminatingError(error);
 
     /// <summary>Returns whether a parameter is on the command line, and not from the pipeline.</summary>
-    private protected bool WasSpecified(string parameter) => typed.Contains(parameter);
+    private protected bool WasSpecified(string parameter) => commandLineParameters.Contains(parameter);
 
     /// <summary>Returns the Consul token to use without a session, or null.</summary>
     private protected string? TokenText() =>
@@ -106,26 +106,25 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     private protected virtual bool SearchesAllNamespaces => false;
 
     /// <summary>
-    /// Returns and remembers whether only -AllNamespaces found a namespace, which then receives no credentials from the
-    /// environment.
+    /// Returns and remembers whether -AllNamespaces discovered a namespace that the user never named. Such a namespace
+    /// receives no credentials from the environment.
     /// </summary>
     private protected bool IsOnlyFound(KubernetesConnection connection, string namespaceName)
     {
-        object?[] arguments =
-        [
-            located,
-            .. MyInvocation.BoundParameters.Values.SelectMany(static value => value as object[] ?? [value]),
-        ];
-        return
-            NamespaceRules.IsOnlyFound(
-                namespaceName,
-                [connection.Namespace, specified.Namespace],
-                SearchesAllNamespaces,
-                arguments
-            )
-                is { } isOnlyFound
-            ? OnlyFound[(connection.Server, namespaceName)] = isOnlyFound
-            : OnlyFound.GetValueOrDefault((connection.Server, namespaceName));
+        object?[] arguments = [locationSource, .. FlattenArguments()];
+        bool? isDiscovered = NamespaceRules.IsOnlyFound(
+            namespaceName,
+            [connection.Namespace, commandLineLocation.Namespace],
+            SearchesAllNamespaces,
+            arguments
+        );
+        if (isDiscovered is null)
+        {
+            return DiscoveredNamespaces.GetValueOrDefault((connection.Server, namespaceName));
+        }
+
+        DiscoveredNamespaces[(connection.Server, namespaceName)] = isDiscovered.Value;
+        return isDiscovered.Value;
     }
 
     /// <summary>
@@ -150,8 +149,8 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         remarks.Clear();
         UseClusterOfArgument();
         await WarnAboutColumnsAsync();
-        PetSetSession? session = CurrentSession() is { } current ? PetSetSessions.Get(current) : null;
-        KubernetesConnection connection = await (session is null ? ConnectAsync() : session.OpenAsync(StopToken));
+        PetSetSession? session = CurrentSession() is { } currentSession ? PetSetSessions.Get(currentSession) : null;
+        KubernetesConnection connection = session is null ? await ConnectAsync() : await session.OpenAsync(StopToken);
         if (Session is not null)
         {
             await CheckSessionClusterAsync(session!.ToSession());
@@ -181,19 +180,25 @@ public abstract class ClusterCmdlet : AsyncCmdlet
                 IsOnlyFound = name => IsOnlyFound(connection, name),
             },
         };
-        var causes = new PetSetChecker(cluster);
+        var checker = new PetSetChecker(cluster);
         return cluster with
         {
-            FindCause = causes.FindCauseAsync,
+            FindCause = checker.FindCauseAsync,
             FindRisks = (set, operation, cancellationToken) =>
                 new CapacityReader(cluster, set).WarningsAsync(operation, cancellationToken),
-            OnUsed = set => explain = error => ExplainForAsync(set, error),
+            OnUsed = set =>
+            {
+                explainError = error => ExplainSetErrorAsync(set, error);
+            },
         };
 
-        Task<ConsulPetsException> ExplainForAsync(ObservedWorkload set, ConsulPetsException error)
+        Task<ConsulPetsException> ExplainSetErrorAsync(ObservedWorkload set, ConsulPetsException error)
         {
-            error = cluster.Route.WithholdsToken(set) ? WithheldToken.Explain(error, set) : error;
-            return causes.ExplainAsync(
+            if (cluster.Route.WithholdsToken(set))
+            {
+                error = WithheldToken.Explain(error, set);
+            }
+            return checker.ExplainAsync(
                 error,
                 set,
                 MyInvocation.MyCommand.Name,
@@ -204,7 +209,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     }
 
     private protected override Task<ConsulPetsException> ExplainAsync(ConsulPetsException error) =>
-        explain?.Invoke(error) ?? Task.FromResult(error);
+        explainError?.Invoke(error) ?? Task.FromResult(error);
 
     /// <summary>
     /// Shows the progress of a connection under a name, for example "Rotating the CA of default/consul".
@@ -240,8 +245,9 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         IReadOnlyList<string> warnings
     )
     {
-        string below = string.Concat(notes.Concat(remarks).Concat(warnings).Select(static line => $"\n  {line}"));
-        if (!await ConfirmAsync(plan + below, question + below))
+        IEnumerable<string> lines = notes.Concat(remarks).Concat(warnings);
+        string footer = string.Concat(lines.Select(static line => $"\n  {line}"));
+        if (!await ConfirmAsync(plan + footer, question + footer))
         {
             return false;
         }
@@ -260,12 +266,10 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     /// </summary>
     private protected void UseLocationOf(ClusterObject item)
     {
-        located = item;
-        (Namespace, Context, KubeConfig) = (
-            item.Namespace ?? specified.Namespace,
-            specified.Context ?? item.Context,
-            specified.KubeConfig ?? item.KubeConfig
-        );
+        locationSource = item;
+        Namespace = item.Namespace ?? commandLineLocation.Namespace;
+        Context = commandLineLocation.Context ?? item.Context;
+        KubeConfig = commandLineLocation.KubeConfig ?? item.KubeConfig;
     }
 
     /// <summary>Selects the cluster in the columns of a row, unless parameters override them.</summary>
@@ -273,21 +277,31 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     {
         if (row?.Columns is not null)
         {
-            (Context, KubeConfig) = (specified.Context ?? row.Context, specified.KubeConfig ?? row.KubeConfig);
+            Context = commandLineLocation.Context ?? row.Context;
+            KubeConfig = commandLineLocation.KubeConfig ?? row.KubeConfig;
         }
     }
 
     /// <summary>Returns whether the command ignores a column that the user can expect it to use.</summary>
     private protected virtual bool WarnsAbout(string column) => MyInvocation.MyCommand.Parameters.ContainsKey(column);
 
+    private IEnumerable<object> FlattenArguments() =>
+        MyInvocation.BoundParameters.Values.SelectMany(static value => value as object[] ?? [value]);
+
     private async Task WarnAboutColumnsAsync()
     {
-        IEnumerable<object> arguments = MyInvocation.BoundParameters.Values.SelectMany(static value =>
-            value as object[] ?? [value]
-        );
-        foreach (string column in arguments.OfType<PetSetReference>().SelectMany(static row => row.Columns?.Keys ?? []))
+        IEnumerable<string> columns = FlattenArguments()
+            .OfType<PetSetReference>()
+            .SelectMany(static row => row.Columns?.Keys ?? []);
+        foreach (string column in columns)
         {
-            if (seenColumns.Add(column) && !IsBound(column) && await OnPipelineThreadAsync(() => WarnsAbout(column)))
+            bool isNewColumn = checkedColumns.Add(column);
+            if (!isNewColumn || IsBound(column))
+            {
+                continue;
+            }
+
+            if (await OnPipelineThreadAsync(() => WarnsAbout(column)))
             {
                 await WarnAsync(
                     $"The column '{column}' is not used. To pass it as a parameter, run the command in ForEach-Object."
@@ -308,7 +322,8 @@ public abstract class ClusterCmdlet : AsyncCmdlet
 
         foreach ((string name, object value) in MyInvocation.BoundParameters)
         {
-            (string? context, string? kubeConfig) = (value is PSObject wrapped ? wrapped.BaseObject : value) switch
+            object argument = value is PSObject wrapper ? wrapper.BaseObject : value;
+            (string? context, string? kubeConfig) = argument switch
             {
                 PetSetReference reference => (reference.Context, reference.KubeConfig),
                 ClusterObject source when name != nameof(Session) => (source.Context, source.KubeConfig),
@@ -343,22 +358,25 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         }
 
         // A row is not an object in a cluster, so parameters override its columns.
-        string namespaceName = (reference?.Columns is null ? null : specified.Namespace)
-            ?? reference?.Namespace
-            ?? Namespace
-            ?? CurrentSession()?.Namespace
-            ?? cluster.Api.Connection.Namespace;
+        bool isRow = reference?.Columns is not null;
+        string? namespaceName = isRow ? commandLineLocation.Namespace : null;
+        namespaceName ??= reference?.Namespace ?? Namespace;
+        namespaceName ??= CurrentSession()?.Namespace ?? cluster.Api.Connection.Namespace;
         scope = cluster.Api.Connection.ScopeOf(namespaceName);
 
-        // The next command in the pipeline needs the origin, even if this one sends nothing to Consul.
+        // The next command in the pipeline must know how the namespace was chosen, even if this command sends nothing
+        // to Consul.
         _ = IsOnlyFound(cluster.Api.Connection, namespaceName);
         return namespaceName;
     }
 
     /// <summary>Returns the namespace and the context as part of a sentence.</summary>
-    private protected static string LocationOf(ClusterConnection cluster, string namespaceName) =>
-        "in namespace "
-        + $"'{namespaceName}'{(cluster.Api.Connection.Context is { } context ? $" of context '{context}'" : string.Empty)}";
+    private protected static string LocationOf(ClusterConnection cluster, string namespaceName)
+    {
+        string? context = cluster.Api.Connection.Context;
+        string location = $"in namespace '{namespaceName}'";
+        return context is null ? location : $"{location} of context '{context}'";
+    }
 
     /// <summary>Returns a pet set with its namespace and context, as part of a question.</summary>
     private protected static string Describe(ClusterConnection cluster, ObservedWorkload set) =>
@@ -381,7 +399,7 @@ public abstract class ClusterCmdlet : AsyncCmdlet
 
     private async Task<KubernetesConnection> ConnectAsync()
     {
-        string? file = await KubeConfigPathAsync();
+        string? file = await ResolveKubeConfigAsync();
         return await KubernetesConnection.OpenAsync(
             new ClusterChoice(file, string.IsNullOrEmpty(Context) ? null : Context),
             StopToken
@@ -391,11 +409,10 @@ public abstract class ClusterCmdlet : AsyncCmdlet
     // An object from the pipeline brings its cluster along. The session must be in the same one.
     private async Task CheckSessionClusterAsync(ConsulSession session)
     {
-        string? file = await KubeConfigPathAsync();
-        if (
-            (string.IsNullOrEmpty(Context) || Context == session.Context)
-            && (file is null || file == session.KubeConfig)
-        )
+        string? file = await ResolveKubeConfigAsync();
+        bool isSameContext = string.IsNullOrEmpty(Context) || Context == session.Context;
+        bool isSameFile = file is null || file == session.KubeConfig;
+        if (isSameContext && isSameFile)
         {
             return;
         }
@@ -410,6 +427,6 @@ public abstract class ClusterCmdlet : AsyncCmdlet
         );
     }
 
-    private async Task<string?> KubeConfigPathAsync() =>
+    private async Task<string?> ResolveKubeConfigAsync() =>
         string.IsNullOrEmpty(KubeConfig) ? null : await ResolvePathAsync(KubeConfig);
 }

@@ -9,9 +9,9 @@ namespace ConsulPets.Hosting;
 internal static class CommandEvents
 {
     // Other text can be a secret or a local path.
-    private static readonly string[] PublicText = ["Image", "To", "StopAfter", "StorageSize", "StorageClass"];
-    private static readonly string[] Reporting = ["Wait", "PassThru", "TimeoutSeconds"];
-    private static readonly string[] Location =
+    private static readonly string[] PublicTextParameters = ["Image", "To", "StopAfter", "StorageSize", "StorageClass"];
+    private static readonly string[] ReportingParameters = ["Wait", "PassThru", "TimeoutSeconds"];
+    private static readonly string[] LocationParameters =
     [
         "PetSet",
         "Name",
@@ -37,10 +37,10 @@ internal static class CommandEvents
         string changes = ""
     )
     {
-        var recorder = new ChangeRecorder(cluster, Describe(cmdlet, subject)) { Changes = changes };
+        var recorder = new ChangeRecorder(cluster, DescribeCommand(cmdlet, subject)) { Changes = changes };
         await recorder.RunAsync(
             _ => Task.FromResult<ObservedWorkload?>(set),
-            Announced(cmdlet, set.FullName, change),
+            WithStopMessage(cmdlet, set.FullName, change),
             cmdlet.StopToken
         );
         await new StoredManifest(cluster, set).RefreshAsync(cmdlet.StopToken);
@@ -53,46 +53,68 @@ internal static class CommandEvents
         string namespaceName,
         string set,
         Func<Task> change
-    ) =>
-        new ChangeRecorder(cluster, Describe(cmdlet, null)).RunAsync(
-            async cancellationToken =>
-                await cluster.Observer.FindWorkloadsAsync(namespaceName, set, cancellationToken) is [var found, ..]
-                    ? found
-                    : null,
-            Announced(cmdlet, $"{namespaceName}/{set}", change),
+    )
+    {
+        var recorder = new ChangeRecorder(cluster, DescribeCommand(cmdlet, null));
+        return recorder.RunAsync(
+            FindSetAsync,
+            WithStopMessage(cmdlet, $"{namespaceName}/{set}", change),
             cmdlet.StopToken
         );
 
+        async Task<ObservedWorkload?> FindSetAsync(CancellationToken cancellationToken)
+        {
+            IReadOnlyList<ObservedWorkload> workloads = await cluster.Observer.FindWorkloadsAsync(
+                namespaceName,
+                set,
+                cancellationToken
+            );
+            return workloads.Count > 0 ? workloads[0] : null;
+        }
+    }
+
     // Ctrl-C during a change is never silent. A command can have a more exact line.
-    private static Func<Task> Announced(AsyncCmdlet cmdlet, string target, Func<Task> change) =>
+    private static Func<Task> WithStopMessage(AsyncCmdlet cmdlet, string target, Func<Task> change) =>
         async () =>
         {
-            Func<string?>? own = cmdlet.DescribeStop;
-            string general =
+            Func<string?>? originalDescribeStop = cmdlet.DescribeStop;
+            string defaultMessage =
                 $"{cmdlet.MyInvocation.MyCommand.Name} was stopped while it changed {target}. "
                 + "To continue, run the command again.";
-            cmdlet.DescribeStop = () => own?.Invoke() ?? general;
+            cmdlet.DescribeStop = () => originalDescribeStop?.Invoke() ?? defaultMessage;
             await change();
-            cmdlet.DescribeStop = own;
+            cmdlet.DescribeStop = originalDescribeStop;
         };
 
-    private static string Describe(AsyncCmdlet cmdlet, string? subject)
+    private static string DescribeCommand(AsyncCmdlet cmdlet, string? subject)
     {
-        IEnumerable<string> parameters = cmdlet
-            .MyInvocation.BoundParameters.ExceptBy(
-                [.. Location, .. Reporting, .. Cmdlet.CommonParameters, .. Cmdlet.OptionalCommonParameters],
-                static bound => bound.Key
-            )
-            .Select(static bound =>
-                bound.Value switch
-                {
-                    SwitchParameter flag => flag ? $"-{bound.Key}" : $"-{bound.Key}:$false",
-                    _ when bound.Value is ValueType || PublicText.Contains(bound.Key) => FormattableString.Invariant(
-                        $"-{bound.Key} {bound.Value}"
-                    ),
-                    _ => $"-{bound.Key} ...",
-                }
-            );
-        return string.Join(' ', parameters.Prepend($"{cmdlet.MyInvocation.MyCommand.Name} {subject}".TrimEnd()));
+        string[] omittedParameters =
+        [
+            .. LocationParameters,
+            .. ReportingParameters,
+            .. Cmdlet.CommonParameters,
+            .. Cmdlet.OptionalCommonParameters,
+        ];
+        List<string> words = [$"{cmdlet.MyInvocation.MyCommand.Name} {subject}".TrimEnd()];
+        foreach ((string name, object value) in cmdlet.MyInvocation.BoundParameters)
+        {
+            if (!omittedParameters.Contains(name))
+            {
+                words.Add(DescribeParameter(name, value));
+            }
+        }
+
+        return string.Join(' ', words);
+    }
+
+    private static string DescribeParameter(string name, object value)
+    {
+        if (value is SwitchParameter flag)
+        {
+            return flag ? $"-{name}" : $"-{name}:$false";
+        }
+
+        bool canShowValue = value is ValueType || PublicTextParameters.Contains(name);
+        return canShowValue ? FormattableString.Invariant($"-{name} {value}") : $"-{name} ...";
     }
 }

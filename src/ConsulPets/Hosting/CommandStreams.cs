@@ -24,32 +24,33 @@ internal static class CommandStreams
     /// </summary>
     public static bool IsInformationRedirected(PSCmdlet cmdlet)
     {
-        object? pipe = Read(cmdlet.CommandRuntime, "InformationOutputPipe");
-        bool endsInFile = Read(pipe, "PipelineProcessor") is not null;
-        return endsInFile || Read(pipe, "NullPipe") is true || HasOwnRedirection(cmdlet);
+        object? pipe = ReadProperty(cmdlet.CommandRuntime, "InformationOutputPipe");
+        bool endsInFile = ReadProperty(pipe, "PipelineProcessor") is not null;
+        return endsInFile || ReadProperty(pipe, "NullPipe") is true || HasOwnRedirection(cmdlet);
     }
 
     /// <summary>Returns whether PowerShell formats the results for a reader, because nothing else takes them.</summary>
     public static bool AreResultsDisplayed(PSCmdlet cmdlet)
     {
-        object? pipe = Read(cmdlet.CommandRuntime, "OutputPipe");
-        object? nextCommand = Read(pipe, "DownstreamCmdlet");
-        return Read(nextCommand, "CommandInfo") is CommandInfo { Name: "Out-Default" or "Out-Host" or "Format-Table" };
+        object? pipe = ReadProperty(cmdlet.CommandRuntime, "OutputPipe");
+        object? nextCommand = ReadProperty(pipe, "DownstreamCmdlet");
+        return ReadProperty(nextCommand, "CommandInfo")
+            is CommandInfo { Name: "Out-Default" or "Out-Host" or "Format-Table" };
     }
 
     private static bool HasOwnRedirection(PSCmdlet cmdlet)
     {
         // The reference assembly is older than this property.
-        string text = $"{Read(cmdlet.MyInvocation, "Statement")}";
+        string text = $"{ReadProperty(cmdlet.MyInvocation, "Statement")}";
         ScriptBlockAst statement = Parser.ParseInput(text, out _, out _);
         return statement.Find(node => node is CommandAst, searchNestedScriptBlocks: false) is CommandAst command
-            && command.Redirections.Any(IsOfInformation);
+            && command.Redirections.Any(RedirectsInformation);
 
-        static bool IsOfInformation(RedirectionAst redirection) =>
+        static bool RedirectsInformation(RedirectionAst redirection) =>
             redirection.FromStream is RedirectionStream.Information or RedirectionStream.All;
     }
 
     // No public member shows the pipes. If a later PowerShell lacks a property, the answer is null.
-    private static object? Read(object? owner, string property) =>
+    private static object? ReadProperty(object? owner, string property) =>
         owner?.GetType().GetProperty(property, AnyProperty)?.GetValue(owner);
 }

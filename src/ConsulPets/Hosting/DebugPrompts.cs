@@ -12,31 +12,35 @@ internal static class DebugPrompts
     /// <summary>Lets the preference variables decide, as they do for a function.</summary>
     public static void TurnOff(PSCmdlet cmdlet)
     {
-        Dictionary<string, object> bound = cmdlet.MyInvocation.BoundParameters;
-        if (!LanguagePrimitives.IsTrue(bound.GetValueOrDefault("Debug")))
+        Dictionary<string, object> parameters = cmdlet.MyInvocation.BoundParameters;
+        if (!LanguagePrimitives.IsTrue(parameters.GetValueOrDefault("Debug")))
         {
             return;
         }
 
-        if (!bound.ContainsKey("Verbose"))
+        if (!parameters.ContainsKey("Verbose"))
         {
-            Set(cmdlet.CommandRuntime, "Verbose", Preference(cmdlet, "VerbosePreference") == ActionPreference.Continue);
+            SetProperty(
+                cmdlet.CommandRuntime,
+                "Verbose",
+                GetPreference(cmdlet, "VerbosePreference") == ActionPreference.Continue
+            );
         }
 
-        if (!bound.ContainsKey("WarningAction"))
+        if (!parameters.ContainsKey("WarningAction"))
         {
-            Set(cmdlet.CommandRuntime, "WarningPreference", Preference(cmdlet, "WarningPreference"));
+            SetProperty(cmdlet.CommandRuntime, "WarningPreference", GetPreference(cmdlet, "WarningPreference"));
         }
     }
 
-    private static ActionPreference Preference(PSCmdlet cmdlet, string variable) =>
+    private static ActionPreference GetPreference(PSCmdlet cmdlet, string variable) =>
         LanguagePrimitives.TryConvertTo(cmdlet.GetVariableValue(variable), out ActionPreference value)
             ? value
             : ActionPreference.Continue;
 
     // The common parameters set these properties, and no public member does. If a later PowerShell lacks them, it keeps
     // its own behavior.
-    private static void Set(ICommandRuntime runtime, string property, object value) =>
+    private static void SetProperty(ICommandRuntime runtime, string property, object value) =>
         runtime
             .GetType()
             .GetProperty(property, BindingFlags.Instance | BindingFlags.NonPublic)

@@ -29,15 +29,15 @@ internal static class ErrorRecords
     public static ErrorRecord Of(Exception exception, CommandScope scope, object? target) =>
         exception switch
         {
-            ConsulPetsException own => Of(own, scope),
+            ConsulPetsException moduleError => Of(moduleError, scope),
             HttpRequestException or IOException => Of(ConnectionLost(exception, target), scope),
-            IContainsErrorRecord known => new(known.ErrorRecord, exception),
+            IContainsErrorRecord powerShellError => new(powerShellError.ErrorRecord, exception),
             _ => new(exception, exception.GetType().Name, ErrorCategory.NotSpecified, target),
         };
 
     /// <summary>
-    /// Returns what ends a script as <c>throw</c> does. ThrowTerminatingError ends only the statement, so the script
-    /// would exit with 0.
+    /// Returns an exception that ends a script as <c>throw</c> does. ThrowTerminatingError ends only the statement, so
+    /// the script would exit with 0.
     /// </summary>
     public static RuntimeException Thrown(ErrorRecord error) =>
         new(error.Exception.Message, error.Exception, error) { WasThrownFromThrowStatement = true };

@@ -13,18 +13,16 @@ internal static class MissingPet
         IEnumerable<string> servers
     )
     {
-        ShellCommand list = $"Get-ConsulPet{namespaceName is null:-AllNamespaces}";
-        return new(
-            ErrorId.PetNotFound,
-            $"{(namespaceName is null ? "The cluster" : $"Namespace '{namespaceName}'")} has no Consul server "
-                + $"'{name}'.{Spelling.DidYouMean(name, servers)}",
-            sets.Contains(name, StringComparer.OrdinalIgnoreCase)
-                ? Advice.Run(
-                    $"'{name}' is a pet set. To restart all its servers, use Restart-ConsulPetSet. To list its servers",
-                    $"{list} -PetSet {name}"
-                )
-                : Advice.Run("To list the servers", list),
-            name
-        );
+        ShellCommand listCommand = $"Get-ConsulPet{namespaceName is null:-AllNamespaces}";
+        string location = namespaceName is null ? "The cluster" : $"Namespace '{namespaceName}'";
+        string message = $"{location} has no Consul server '{name}'.{Spelling.DidYouMean(name, servers)}";
+        bool isSetName = sets.Contains(name, StringComparer.OrdinalIgnoreCase);
+        Advice advice = isSetName
+            ? Advice.Run(
+                $"'{name}' is a pet set. To restart all its servers, use Restart-ConsulPetSet. To list its servers",
+                $"{listCommand} -PetSet {name}"
+            )
+            : Advice.Run("To list the servers", listCommand);
+        return new ConsulPetsException(ErrorId.PetNotFound, message, advice, name);
     }
 }

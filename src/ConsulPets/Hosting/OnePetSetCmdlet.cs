@@ -22,6 +22,7 @@ public abstract class OnePetSetCmdlet : PetSetCmdlet
         CheckInput(PetSet);
         PetSetReference? petSet = isReading ? PetSet : RequirePetSet(PetSet);
         ClusterConnection cluster = await OpenAsync();
-        return (cluster, await FindOnePetSetAsync(cluster, petSet));
+        ObservedWorkload workload = await FindOnePetSetAsync(cluster, petSet);
+        return (cluster, workload);
     }
 }

@@ -17,14 +17,14 @@ public abstract class OperationCmdlet : ChangeCmdlet
     [Parameter]
     public SwitchParameter Force { get; set; }
 
-    /// <summary>Returns what prepares the operation, and shows its progress.</summary>
+    /// <summary>Creates a preparer that shows its progress.</summary>
     private protected RolloutPreparer Preparer(
         ClusterConnection cluster,
         ObservedWorkload workload,
         OperationTerms terms
     ) => new(Show(cluster, $"{terms.Active} {workload.FullName}"), Force);
 
-    /// <summary>Returns the same for an operation that can change the version, with the snapshot before it.</summary>
+    /// <summary>Creates a preparer that also saves a snapshot before the Consul version changes.</summary>
     private protected async Task<RolloutPreparer> PreparerAsync(
         ClusterConnection cluster,
         ObservedWorkload workload,
@@ -35,13 +35,16 @@ public abstract class OperationCmdlet : ChangeCmdlet
     {
         cluster = Show(cluster, $"{terms.Active} {workload.FullName}");
         string? remark = UpgradeRules.SnapshotRemark(snapshotPath, CIJob.IsRunning);
-        var saver = new UpgradeSaver(cluster, snapshotPath is null ? null : await ResolvePathAsync(snapshotPath))
+        string? fullPath = snapshotPath is null ? null : await ResolvePathAsync(snapshotPath);
+        var saver = new UpgradeSaver(cluster, fullPath)
         {
             Remark = remark,
             OnSaved = path =>
-                Notify(
-                    $"The snapshot of {workload.FullName} from before the update contains secrets, and is in {path}\n{remark}".TrimEnd()
-                ),
+            {
+                string message =
+                    $"The snapshot of {workload.FullName} from before the update contains secrets, and is in {path}";
+                Notify($"{message}\n{remark}".TrimEnd());
+            },
             OnMoved = path => Notify($"The earlier snapshot with this name is now in {path}"),
             OnUnwritable = reason =>
                 WarnAsync(
@@ -49,13 +52,13 @@ public abstract class OperationCmdlet : ChangeCmdlet
                         + $"{Phrases.Sentence(reason)} Specify a writable -SnapshotPath."
                 ),
         };
-        return new(cluster, Force) { Saver = skipsSnapshot ? null : saver };
+        return new RolloutPreparer(cluster, Force) { Saver = skipsSnapshot ? null : saver };
     }
 
     /// <summary>Shows the plan or asks the question, runs the operation, and reports the result.</summary>
     /// <param name="cluster">The connection.</param>
     /// <param name="rollout">The operation.</param>
-    /// <param name="terms">Its names.</param>
+    /// <param name="terms">The words for the operation in messages.</param>
     /// <param name="question">The question for -Confirm. The changes follow it.</param>
     /// <param name="showsBackups">Whether the plan shows the age of the newest backup.</param>
     private protected async Task RunAsync(
@@ -66,61 +69,30 @@ public abstract class OperationCmdlet : ChangeCmdlet
         bool showsBackups = false
     )
     {
-        (OperationRequest operation, OperationObservation observation, OperationDecision first) = (
-            rollout.Operation,
-            rollout.Observation,
-            rollout.First
-        );
-        (ObservedWorkload workload, RolloutChange effect) = (rollout.Workload, rollout.Effect);
+        OperationRequest operation = rollout.Operation;
+        OperationObservation observation = rollout.Observation;
+        ObservedWorkload workload = rollout.Workload;
+        RolloutChange effect = rollout.Effect;
         string target = workload.FullName;
         var source = new SetSource(cluster, workload);
-        int? size = operation.Kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume
-            ? ResizeGoal.Of(rollout.View)?.Target
-            : null;
+        bool changesSize = operation.Kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume;
+        int? size = changesSize ? ResizeGoal.Of(rollout.View)?.Target : null;
         SourceDifferences? differences = await source.CompareAsync(rollout.Template?.Template, size, StopToken);
-        if (first.Kind == OperationDecisionKind.Done && rollout.Template?.HasPreparation != true)
+        bool hasPreparation = rollout.Template is { HasPreparation: true };
+        if (rollout.First.Kind == OperationDecisionKind.Done && !hasPreparation)
         {
-            bool givesBack =
-                differences is { HoldsFields: true }
-                && await ConfirmAsync(
-                    $"{target}: give changed fields back to {workload.Tool}",
-                    $"Let {workload.Tool} change all fields of {target} again?"
-                );
-            await (
-                givesBack
-                    ? this.RecordAsync(cluster, workload, () => source.GiveBackAsync(StopToken))
-                    : Task.CompletedTask
-            );
-            string nothing = givesBack
-                ? $"Gave the changed fields of {target} back to {workload.Tool}."
-                : $"Nothing to do: {Phrases.Sentence(first.Message)}";
-            await FinishAsync(
-                cluster,
-                workload,
-                rollout.Checks.Saver is { IsRequested: true } ? $"{nothing} No snapshot was saved." : nothing
-            );
+            await FinishWithoutRolloutAsync(cluster, rollout, source, differences);
             return;
         }
 
         ConsulPetPlan plan = rollout.Plan(observation);
-        string? advice = rollout.Checks.Controller is { } controller
-            ? GitOpsRules.Warning(workload.Scope, controller, plan.Writes, differences?.Values)
-            : null;
-        string? update =
-            workload.Controller is null && differences?.Advice is { } text
-                ? $"When this command has succeeded, update the source of the set. {text}"
-                : null;
+        List<string> sourceWarnings = GetSourceWarnings(rollout, plan, differences);
         string backups = showsBackups
             ? await DescribeBackupsAsync(cluster, workload.Namespace, workload.Name)
             : string.Empty;
-        string description = TableText.Plan(Headline(rollout, terms), plan.Steps) + backups;
-        string[] risks =
-        [
-            .. effect.Warnings(rollout.View),
-            .. rollout.Findings.Risks,
-            .. new[] { advice, update }.OfType<string>(),
-        ];
-        if (!await ConfirmAsync(description, question, Notes(rollout, plan), risks))
+        string description = TableText.Plan(CreateHeadline(rollout, terms), plan.Steps) + backups;
+        string[] risks = [.. effect.Warnings(rollout.View), .. rollout.Findings.Risks, .. sourceWarnings];
+        if (!await ConfirmAsync(description, question, GetNotes(rollout, plan), risks))
         {
             return;
         }
@@ -143,32 +115,28 @@ public abstract class OperationCmdlet : ChangeCmdlet
             await source.GiveBackAsync(StopToken);
         }
 
-        if (ResizeGoal.Forgotten(operation, observation) is { } forgotten)
+        if (ResizeGoal.Forgotten(operation, observation) is { } resizeWarning)
         {
-            await WarnAsync(forgotten);
+            await WarnAsync(resizeWarning);
         }
 
-        if (
-            operation.Kind == OperationKind.Resize
-            && await new AgentTokenReader(cluster).ProblemAsync(workload, StopToken) is { } tokens
-        )
+        if (operation.Kind == OperationKind.Resize)
         {
-            await WarnAsync(tokens);
+            string? tokenProblem = await new AgentTokenReader(cluster).ProblemAsync(workload, StopToken);
+            if (tokenProblem is not null)
+            {
+                await WarnAsync(tokenProblem);
+            }
         }
 
-        bool isNewImage =
-            operation.Image is not null
-            && effect.Differences.Any(static difference => difference.Key == SetupKey.Image);
-        string result = canary is not null
-            ? $"{terms.Completed} {canary} of {target}, and paused. "
-                + $"To continue, run the command {(operation.Canary ? "without -Canary" : "again")}."
-            : $"{terms.Completed} {target}.{(isNewImage ? $" The servers run {operation.Image}." : null)}";
-        result += rollout.Checks.Saver is { HasSaved: false, Omission: { } omission } ? $" {omission}" : null;
-        await FinishAsync(
-            cluster,
-            workload,
-            result + await new ApplicationReader(cluster).ResultAsync(rollout, StopToken)
-        );
+        string result = DescribeResult(rollout, terms, canary);
+        if (rollout.Checks.Saver is { HasSaved: false, Omission: { } omission })
+        {
+            result += $" {omission}";
+        }
+
+        result += await new ApplicationReader(cluster).ResultAsync(rollout, StopToken);
+        await FinishAsync(cluster, workload, result);
     }
 
     /// <summary>Refuses two ways to choose the server after which a rollout pauses.</summary>
@@ -184,29 +152,113 @@ public abstract class OperationCmdlet : ChangeCmdlet
         }
     }
 
-    private static IEnumerable<string> Notes(PreparedRollout rollout, ConsulPetPlan plan)
+    // No server changes, but the module can still own fields that belong to the tool that manages the set.
+    private async Task FinishWithoutRolloutAsync(
+        ClusterConnection cluster,
+        PreparedRollout rollout,
+        SetSource source,
+        SourceDifferences? differences
+    )
     {
-        var notes = new List<string?> { Replacement(rollout), CanaryPlanner.Describe(rollout.View, plan) };
-        notes.AddRange(rollout.Effect.Describe());
-        notes.AddRange(plan.Ways.Take(1).Select(static _ => "How:").Concat(plan.Ways.Select(static way => $"- {way}")));
-        notes.AddRange(rollout.Findings.Notes);
-        if (
-            rollout.Change.Version is { IsPending: true } version
-            && (rollout.Operation.Kind == OperationKind.Update || version.IsUpgrade)
-        )
+        ObservedWorkload workload = rollout.Workload;
+        string target = workload.FullName;
+        bool shouldReleaseFields = false;
+        if (differences is { HoldsFields: true })
         {
-            string test = rollout.Workload.Scope.Locate(
-                $"Test-ConsulUpgrade {rollout.Workload.Name} -Image {version.Image}"
+            shouldReleaseFields = await ConfirmAsync(
+                $"{target}: give changed fields back to {workload.Tool}",
+                $"Let {workload.Tool} change all fields of {target} again?"
             );
-            notes.Add($"If you have not tried the version with a copy of the data yet, run: {test}");
         }
 
-        int pause = rollout.Observation.State?.Borrowed.Partition ?? rollout.Workload.Partition;
-        if (
-            rollout.Operation.Kind == OperationKind.Update
-            && rollout.Workload is { IsOfChart: true, Release: not null }
-            && pause > 0
-        )
+        string result;
+        if (shouldReleaseFields)
+        {
+            await this.RecordAsync(cluster, workload, () => source.GiveBackAsync(StopToken));
+            result = $"Gave the changed fields of {target} back to {workload.Tool}.";
+        }
+        else
+        {
+            result = $"Nothing to do: {Phrases.Sentence(rollout.First.Message)}";
+        }
+
+        if (rollout.Checks.Saver is { IsRequested: true })
+        {
+            result += " No snapshot was saved.";
+        }
+
+        await FinishAsync(cluster, workload, result);
+    }
+
+    // The source is what the set is deployed from, such as a Git repository or a Helm release.
+    private static List<string> GetSourceWarnings(
+        PreparedRollout rollout,
+        ConsulPetPlan plan,
+        SourceDifferences? differences
+    )
+    {
+        List<string> warnings = [];
+        if (rollout.Checks.Controller is { } controller)
+        {
+            string? warning = GitOpsRules.Warning(rollout.Workload.Scope, controller, plan.Writes, differences?.Values);
+            if (warning is not null)
+            {
+                warnings.Add(warning);
+            }
+        }
+
+        if (rollout.Workload.Controller is null && differences?.Advice is { } advice)
+        {
+            warnings.Add($"When this command has succeeded, update the source of the set. {advice}");
+        }
+
+        return warnings;
+    }
+
+    private static string DescribeResult(PreparedRollout rollout, OperationTerms terms, string? canary)
+    {
+        OperationRequest operation = rollout.Operation;
+        string target = rollout.Workload.FullName;
+        if (canary is not null)
+        {
+            string instruction = operation.Canary ? "without -Canary" : "again";
+            return $"{terms.Completed} {canary} of {target}, and paused. To continue, run the command {instruction}.";
+        }
+
+        bool isNewImage =
+            operation.Image is not null
+            && rollout.Effect.Differences.Any(static difference => difference.Key == SetupKey.Image);
+        string result = $"{terms.Completed} {target}.";
+        return isNewImage ? $"{result} The servers run {operation.Image}." : result;
+    }
+
+    private static IEnumerable<string> GetNotes(PreparedRollout rollout, ConsulPetPlan plan)
+    {
+        var notes = new List<string?>
+        {
+            DescribeReplacedOperation(rollout),
+            CanaryPlanner.Describe(rollout.View, plan),
+        };
+        notes.AddRange(rollout.Effect.Describe());
+        string[] updateMethods = [.. plan.Ways.Select(static method => $"- {method}")];
+        if (updateMethods.Length > 0)
+        {
+            notes.Add("How:");
+            notes.AddRange(updateMethods);
+        }
+        notes.AddRange(rollout.Findings.Notes);
+        bool isUpdate = rollout.Operation.Kind == OperationKind.Update;
+        if (rollout.Change.Version is { IsPending: true } version && (isUpdate || version.IsUpgrade))
+        {
+            string testCommand = rollout.Workload.Scope.Locate(
+                $"Test-ConsulUpgrade {rollout.Workload.Name} -Image {version.Image}"
+            );
+            notes.Add($"If you have not tried the version with a copy of the data yet, run: {testCommand}");
+        }
+
+        int partition = rollout.Observation.State?.Borrowed.Partition ?? rollout.Workload.Partition;
+        bool isHelmRelease = rollout.Workload is { IsOfChart: true, Release: not null };
+        if (isUpdate && isHelmRelease && partition > 0)
         {
             notes.Add(
                 "After the last server, end the pause with 'helm upgrade' and server.updatePartition=0, "
@@ -218,18 +270,29 @@ public abstract class OperationCmdlet : ChangeCmdlet
     }
 
     // Resuming a suspended set replaces nothing.
-    private static string? Replacement(PreparedRollout rollout) =>
-        rollout.Observation.State is { } other
-        && !OperationPlanner.Continues(rollout.Operation, rollout.Observation)
-        && (rollout.Operation.Kind, other.Kind) is not (OperationKind.Resume, OperationKind.Suspend)
-            ? $"This replaces an unfinished operation: {UnfinishedOperation.DescribeWithPause(other)}."
-            : null;
-
-    private static string Headline(PreparedRollout rollout, OperationTerms terms)
+    private static string? DescribeReplacedOperation(PreparedRollout rollout)
     {
-        string target =
-            rollout.Workload.FullName
-            + (rollout.Template?.Revision is { } number ? FormattableString.Invariant($" to revision {number}") : null);
+        OperationState? state = rollout.Observation.State;
+        if (state is null || OperationPlanner.Continues(rollout.Operation, rollout.Observation))
+        {
+            return null;
+        }
+
+        if (rollout.Operation.Kind == OperationKind.Resume && state.Kind == OperationKind.Suspend)
+        {
+            return null;
+        }
+
+        return $"This replaces an unfinished operation: {UnfinishedOperation.DescribeWithPause(state)}.";
+    }
+
+    private static string CreateHeadline(PreparedRollout rollout, OperationTerms terms)
+    {
+        string target = rollout.Workload.FullName;
+        if (rollout.Template?.Revision is { } revision)
+        {
+            target += FormattableString.Invariant($" to revision {revision}");
+        }
         if (!OperationPlanner.Continues(rollout.Operation, rollout.Observation))
         {
             return target;

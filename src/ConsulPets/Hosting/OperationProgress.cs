@@ -13,31 +13,31 @@ internal sealed class OperationProgress(
     Func<OperationObservation, ConsulPetPlan> plan
 )
 {
-    private int? total;
-    private int done;
+    private int? totalServers;
+    private int completedServers;
 
     public OperationRunner CreateRunner(ClusterConnection cluster) =>
         new(cluster with { OnWaiting = Show, OnWritten = step => cmdlet.Detail($"{activity}: written: {step}") })
         {
-            OnObserved = Count,
+            OnObserved = UpdateCount,
             OnStep = step => Show(step.Description),
         };
 
-    private void Count(OperationObservation observation, OperationDecision decision)
+    private void UpdateCount(OperationObservation observation, OperationDecision decision)
     {
-        if (OperationCount.Left(plan(observation), observation.Set) is not { } left)
+        if (OperationCount.Left(plan(observation), observation.Set) is not { } remainingServers)
         {
             return;
         }
 
-        total ??= left;
-        int counted = Math.Max(done, total.Value - left);
-        if (counted != done)
+        totalServers ??= remainingServers;
+        int newCount = Math.Max(completedServers, totalServers.Value - remainingServers);
+        if (newCount != completedServers)
         {
-            done = counted;
+            completedServers = newCount;
             Show(decision.Step?.Description ?? decision.Message);
         }
     }
 
-    private void Show(string status) => cmdlet.ShowProgress(activity, status, done, total ?? 0);
+    private void Show(string status) => cmdlet.ShowProgress(activity, status, completedServers, totalServers ?? 0);
 }

@@ -11,7 +11,7 @@ namespace ConsulPets.Hosting;
 /// <summary>A command that stops the servers that the user named, one at a time, if the others keep quorum.</summary>
 public abstract class PetOperationCmdlet : PetSetCmdlet
 {
-    private readonly List<ConsulPet> received = [];
+    private readonly List<ConsulPet> pipedServers = [];
 
     private protected const string ByName = "Name";
     private protected const string ByObject = "InputObject";
@@ -50,7 +50,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
     {
         if (ParameterSetName == ByObject)
         {
-            received.AddRange(InputObject);
+            pipedServers.AddRange(InputObject);
             return;
         }
 
@@ -60,17 +60,18 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         foreach (string name in Name)
         {
             await ReportErrorsAsync(async () =>
-                servers.Add((PetSet?.Name ?? await FindPetSetOfAsync(cluster, namespaceName, name), name))
-            );
+            {
+                string setName = PetSet?.Name ?? await GetOwnerNameAsync(cluster, namespaceName, name);
+                servers.Add((setName, name));
+            });
         }
 
-        foreach (
-            IGrouping<string, string> set in servers.GroupBy(
-                static server => server.Set,
-                static server => server.Name,
-                StringComparer.Ordinal
-            )
-        )
+        ILookup<string, string> serversBySet = servers.ToLookup(
+            static server => server.Set,
+            static server => server.Name,
+            StringComparer.Ordinal
+        );
+        foreach (IGrouping<string, string> set in serversBySet)
         {
             string[] names = [.. set.Distinct(StringComparer.OrdinalIgnoreCase)];
             await ReportErrorsAsync(() => RunAsync(cluster, namespaceName, set.Key, names));
@@ -82,22 +83,17 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
     /// </summary>
     protected override async Task EndAsync()
     {
-        foreach (
-            IGrouping<string, ConsulPet> set in received.GroupBy(static pet =>
-                $"{pet.KubeConfig} {pet.Context} {pet.Namespace}/{pet.PetSet}"
-            )
-        )
+        ILookup<string, ConsulPet> serversBySet = pipedServers.ToLookup(static server =>
+            $"{server.KubeConfig} {server.Context} {server.Namespace}/{server.PetSet}"
+        );
+        foreach (IGrouping<string, ConsulPet> set in serversBySet)
         {
             await ReportErrorsAsync(async () =>
             {
                 UseLocationOf(set.First());
                 ClusterConnection cluster = await OpenAsync();
-                await RunAsync(
-                    cluster,
-                    NamespaceOf(cluster, null),
-                    set.First().PetSet,
-                    [.. set.Select(static pet => pet.Name)]
-                );
+                string[] names = [.. set.Select(static server => server.Name)];
+                await RunAsync(cluster, NamespaceOf(cluster, null), set.First().PetSet, names);
             });
         }
     }
@@ -110,7 +106,7 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
     /// <param name="hasWaited">Whether the command has waited for the servers.</param>
     private protected abstract string Result(string servers, bool hasWaited);
 
-    private async Task<string> FindPetSetOfAsync(ClusterConnection cluster, string namespaceName, string name)
+    private async Task<string> GetOwnerNameAsync(ClusterConnection cluster, string namespaceName, string name)
     {
         IReadOnlyList<ObservedWorkload> sets = await cluster.Observer.FindWorkloadsAsync(
             namespaceName,
@@ -124,48 +120,35 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
                 set.Kind == PetSetKind.StatefulSet
                 && PetName.Ordinal(name, set.Name) is { } ordinal
                 && set.Wants(ordinal);
-            if (
-                isExpected
-                || (await cluster.Observer.PetNamesAsync(namespaceName, set.Name, StopToken)).Contains(
-                    name,
-                    StringComparer.OrdinalIgnoreCase
-                )
-            )
+            if (isExpected)
+            {
+                return set.Name;
+            }
+
+            IEnumerable<string> serverNames = await cluster.Observer.PetNamesAsync(namespaceName, set.Name, StopToken);
+            if (serverNames.Contains(name, StringComparer.OrdinalIgnoreCase))
             {
                 return set.Name;
             }
         }
 
-        throw MissingPet.Error(
-            name,
-            namespaceName,
-            sets.Select(static set => set.Name),
-            await cluster.Observer.PetNamesAsync(namespaceName, null, StopToken)
-        );
+        IEnumerable<string> setNames = sets.Select(static set => set.Name);
+        IEnumerable<string> allServers = await cluster.Observer.PetNamesAsync(namespaceName, null, StopToken);
+        throw MissingPet.Error(name, namespaceName, setNames, allServers);
     }
 
     private async Task RunAsync(ClusterConnection cluster, string namespaceName, string set, string[] names)
     {
         ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(namespaceName, set, StopToken);
-        PreparedRollout rollout = await new RolloutPreparer(Show(cluster, Activity(names)), Force).PrepareAsync(
-            workload,
-            Request(names),
-            null,
-            StopToken
-        );
+        var preparer = new RolloutPreparer(Show(cluster, DescribeActivity(names)), Force);
+        PreparedRollout rollout = await preparer.PrepareAsync(workload, Request(names), null, StopToken);
         IReadOnlyList<ObservedPod> pods = rollout.Observation.Set.Pods;
         rollout = rollout with
         {
             Operation = rollout.Operation with { ConfirmedPods = [.. pods.Select(static pod => pod.Uid)] },
         };
-        rollout = Of(
-            rollout,
-            [
-                .. names.Select(name =>
-                    pods.FirstOrDefault(pod => pod.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.Name ?? name
-                ),
-            ]
-        );
+        string[] podNames = [.. names.Select(name => NormalizeCase(name, pods))];
+        rollout = WithServers(rollout, podNames);
         if (AgentRules.MustWaitForServer(rollout.Observation.Set))
         {
             rollout = rollout with { Operation = rollout.Operation with { NoWait = false } };
@@ -183,8 +166,10 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
             return;
         }
 
-        rollout = Of(rollout, servers);
-        OperationRunner runner = new OperationProgress(this, Activity(servers), rollout.Plan).CreateRunner(cluster);
+        rollout = WithServers(rollout, servers);
+        OperationRunner runner = new OperationProgress(this, DescribeActivity(servers), rollout.Plan).CreateRunner(
+            cluster
+        );
         await this.RecordAsync(
             cluster,
             workload,
@@ -194,8 +179,8 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
         );
         if (PassThru)
         {
-            PetSetObservation after = await cluster.Observer.ObserveAgainAsync(workload, default, StopToken);
-            await WriteServersAsync(servers, after.ToPets());
+            PetSetObservation observation = await cluster.Observer.ObserveAgainAsync(workload, default, StopToken);
+            await WriteServersAsync(servers, observation.ToPets());
             return;
         }
 
@@ -205,12 +190,17 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
             result = CatalogRules.WithLostTokens(result, rollout.Observation.Set);
         }
 
-        await NotifyAsync(result + await new ApplicationReader(cluster).ResultAsync(rollout, StopToken));
+        result += await new ApplicationReader(cluster).ResultAsync(rollout, StopToken);
+        await NotifyAsync(result);
 
-        string Activity(IEnumerable<string> pets) => $"{Terms.Active} {string.Join(", ", pets)} of {workload.FullName}";
+        string DescribeActivity(IEnumerable<string> serverNames) =>
+            $"{Terms.Active} {string.Join(", ", serverNames)} of {workload.FullName}";
     }
 
-    private static PreparedRollout Of(PreparedRollout rollout, IReadOnlyList<string> servers) =>
+    private static string NormalizeCase(string name, IReadOnlyList<ObservedPod> pods) =>
+        pods.FirstOrDefault(pod => pod.Name.Equals(name, StringComparison.OrdinalIgnoreCase))?.Name ?? name;
+
+    private static PreparedRollout WithServers(PreparedRollout rollout, IReadOnlyList<string> servers) =>
         rollout with
         {
             Operation = rollout.Operation with { Pets = servers },
@@ -225,31 +215,29 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
             return await ConfirmServersAsync(cluster, rollout, isResumed: true) ? servers : [];
         }
 
-        var confirmed = new List<string>();
+        var confirmedServers = new List<string>();
         foreach (string server in servers)
         {
             await ReportErrorsAsync(async () =>
             {
-                if (await ConfirmServersAsync(cluster, Of(rollout, [server]), isResumed: false))
+                if (await ConfirmServersAsync(cluster, WithServers(rollout, [server]), isResumed: false))
                 {
-                    confirmed.Add(server);
+                    confirmedServers.Add(server);
                 }
             });
         }
 
-        return confirmed;
+        return confirmedServers;
     }
 
     private Task<bool> ConfirmServersAsync(ClusterConnection cluster, PreparedRollout rollout, bool isResumed)
     {
-        (OperationRequest operation, OperationObservation observation, RolloutChange effect) = (
-            rollout.Operation,
-            rollout.Observation,
-            rollout.Effect
-        );
+        OperationRequest operation = rollout.Operation;
+        OperationObservation observation = rollout.Observation;
+        RolloutChange effect = rollout.Effect;
         string servers = string.Join(", ", operation.Pets!);
 
-        // If an interrupted run has stopped no server yet, the runner withdraws it.
+        // If an interrupted run has stopped no server yet, the runner cancels the operation.
         PlanRefusal? refusal = OperationPlanner.Decide(operation, observation).Refusal ?? effect.Refusal(rollout.View);
         if (refusal is not null && OperationPlanner.Cancellation(operation, observation) is null)
         {
@@ -261,9 +249,8 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
             ? $"{plan.Target} (resuming an interrupted {Terms.Verb.ToLowerInvariant()})"
             : plan.Target;
         string set = Describe(cluster, rollout.Workload);
-        string question =
-            $"{(isResumed ? $"Continue {Terms.Active.ToLowerInvariant()}" : Terms.Verb)} {servers} of "
-            + $"{set}?{DescribeLeader(observation, operation.Pets!)}";
+        string verb = isResumed ? $"Continue {Terms.Active.ToLowerInvariant()}" : Terms.Verb;
+        string question = $"{verb} {servers} of {set}?{DescribeLeader(observation, operation.Pets!)}";
         return ConfirmAsync(
             TableText.Plan(headline, plan.Steps),
             question,
@@ -273,16 +260,18 @@ public abstract class PetOperationCmdlet : PetSetCmdlet
     }
 
     // The new Pods of a DaemonSet have other names. They are the youngest ones.
-    private async Task WriteServersAsync(IReadOnlyList<string> previous, IReadOnlyList<ConsulPet> current)
+    private async Task WriteServersAsync(IReadOnlyList<string> previousNames, IReadOnlyList<ConsulPet> currentServers)
     {
-        ConsulPet[] same =
+        ConsulPet[] sameNameServers =
         [
-            .. previous.Select(name => current.FirstOrDefault(pet => pet.Name == name)).OfType<ConsulPet>(),
+            .. previousNames
+                .Select(name => currentServers.FirstOrDefault(server => server.Name == name))
+                .OfType<ConsulPet>(),
         ];
-        await WriteAllAsync(
-            same.Concat(
-                current.Except(same).OrderByDescending(static pet => pet.Created).Take(previous.Count - same.Length)
-            )
-        );
+        IEnumerable<ConsulPet> replacements = currentServers
+            .Except(sameNameServers)
+            .OrderByDescending(static server => server.Created)
+            .Take(previousNames.Count - sameNameServers.Length);
+        await WriteAllAsync(sameNameServers.Concat(replacements));
     }
 }

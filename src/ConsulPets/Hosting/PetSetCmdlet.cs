@@ -7,7 +7,7 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Hosting;
 
-/// <summary>A command that finds the pet sets that it is for.</summary>
+/// <summary>A command that resolves its parameters to pet sets.</summary>
 public abstract class PetSetCmdlet : ClusterCmdlet
 {
     /// <summary>
@@ -42,14 +42,17 @@ public abstract class PetSetCmdlet : ClusterCmdlet
             return reference;
         }
 
-        return Session is not null && CurrentSession() is { } session
-            ? new PetSetReference(session)
-            : throw new ConsulPetsException(
-                ErrorId.PetSetNotSpecified,
-                "No pet set is specified.",
-                Advice.Run("Specify -PetSet or -Session. To list the pet sets", $"Get-ConsulPetSet -AllNamespaces"),
-                MyInvocation.MyCommand.Name
-            );
+        if (Session is not null && CurrentSession() is { } session)
+        {
+            return new PetSetReference(session);
+        }
+
+        throw new ConsulPetsException(
+            ErrorId.PetSetNotSpecified,
+            "No pet set is specified.",
+            Advice.Run("Specify -PetSet or -Session. To list the pet sets", $"Get-ConsulPetSet -AllNamespaces"),
+            MyInvocation.MyCommand.Name
+        );
     }
 
     /// <summary>Returns the specified pet set, else that of the session, else the only one in the namespace.</summary>
@@ -65,24 +68,33 @@ public abstract class PetSetCmdlet : ClusterCmdlet
             return await cluster.Observer.GetWorkloadAsync(namespaceName, reference.Name, StopToken);
         }
 
-        IReadOnlyList<ObservedWorkload> all = await cluster.Observer.FindWorkloadsAsync(namespaceName, null, StopToken);
-        return all switch
+        IReadOnlyList<ObservedWorkload> workloads = await cluster.Observer.FindWorkloadsAsync(
+            namespaceName,
+            null,
+            StopToken
+        );
+        if (workloads.Count == 1)
         {
-            [var only] => only,
-            [] => throw new ConsulPetsException(
+            return workloads[0];
+        }
+
+        if (workloads.Count == 0)
+        {
+            throw new ConsulPetsException(
                 ErrorId.PetSetNotFound,
                 $"Namespace '{namespaceName}' has no StatefulSet or DaemonSet that runs Consul servers.",
                 Advice.Run("To list the pet sets", $"Get-ConsulPetSet -AllNamespaces"),
                 namespaceName
-            ),
-            _ => throw new ConsulPetsException(
-                ErrorId.PetSetAmbiguous,
-                $"Namespace '{namespaceName}' has {all.Count} pet sets: "
-                    + $"{string.Join(", ", all.Select(static set => set.Name))}.",
-                $"Specify one of them, for example: -PetSet {all[0].Name}",
-                namespaceName
-            ),
-        };
+            );
+        }
+
+        string names = string.Join(", ", workloads.Select(static set => set.Name));
+        throw new ConsulPetsException(
+            ErrorId.PetSetAmbiguous,
+            $"Namespace '{namespaceName}' has {workloads.Count} pet sets: {names}.",
+            $"Specify one of them, for example: -PetSet {workloads[0].Name}",
+            namespaceName
+        );
     }
 
     /// <summary>
@@ -113,10 +125,8 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     /// </summary>
     private protected CommandMemory MemoryOf(ClusterConnection cluster, PetSetReference? reference)
     {
-        (KubernetesConnection connection, string namespaceName) = (
-            cluster.Api.Connection,
-            NamespaceOf(cluster, OrSession(reference))
-        );
+        KubernetesConnection connection = cluster.Api.Connection;
+        string namespaceName = NamespaceOf(cluster, OrSession(reference));
         string sessions = string.Join(',', PetSetSessions.Of(RunspaceId).Select(static session => session.Id));
         object credentials = (
             SpecifiedToken(),
@@ -141,7 +151,7 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     )
     {
         CheckInput(reference);
-        using var ahead = new ReadAhead(MemoryOf(cluster, reference).Reads, StopToken);
+        using var readAhead = new ReadAhead(MemoryOf(cluster, reference).Reads, StopToken);
         await ForEachPetSetAsync(cluster, reference, work);
     }
 
@@ -150,10 +160,8 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     {
         if (!IsCaptured || IsSilenceMisleading)
         {
-            await InformAsync(
-                await DescribeEmptyAsync(cluster, namespaceName),
-                isLogged: ProgressLog.UsesStandardError
-            );
+            string message = await DescribeEmptyAsync(cluster, namespaceName);
+            await InformAsync(message, isLogged: ProgressLog.UsesStandardError);
         }
     }
 
@@ -166,12 +174,12 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     {
         try
         {
-            IReadOnlyList<ObservedBackups> found = await new BackupReader(cluster.Api).ReadAsync(
+            IReadOnlyList<ObservedBackups> backupsBySet = await new BackupReader(cluster.Api).ReadAsync(
                 namespaceName,
                 set,
                 StopToken
             );
-            return found is [{ } backups]
+            return backupsBySet is [{ } backups]
                 ? $"\n  {backups.DescribeNewest(DateTimeOffset.UtcNow)}"
                 : "\n  Scheduled backups are not enabled.";
         }
@@ -194,7 +202,10 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     )
     {
         bool isConfirmed = await ConfirmAsync(plan, question, [], []);
-        await (isConfirmed ? this.RecordAsync(cluster, set, change) : Task.CompletedTask);
+        if (isConfirmed)
+        {
+            await this.RecordAsync(cluster, set, change);
+        }
         return isConfirmed;
     }
 
@@ -214,14 +225,19 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         string message = $"Namespace '{namespaceName}' has no pet sets.";
         try
         {
-            int others = (await cluster.Observer.FindWorkloadsAsync(null, null, StopToken)).Count;
+            int otherSetCount = (await cluster.Observer.FindWorkloadsAsync(null, null, StopToken)).Count;
+            if (otherSetCount == 0)
+            {
+                return message;
+            }
+
             string count =
-                others == 1 ? "There is 1 pet set" : FormattableString.Invariant($"There are {others} pet sets");
-            return others == 0
-                ? message
-                : Advice
-                    .Run($"{message} {count} in other namespaces. To list all", $"Get-ConsulPetSet -AllNamespaces")
-                    .In(Location);
+                otherSetCount == 1
+                    ? "There is 1 pet set"
+                    : FormattableString.Invariant($"There are {otherSetCount} pet sets");
+            return Advice
+                .Run($"{message} {count} in other namespaces. To list all", $"Get-ConsulPetSet -AllNamespaces")
+                .In(Location);
         }
         catch (ConsulPetsException exception) when (exception.Kind == ErrorKind.PermissionDenied)
         {
@@ -240,9 +256,13 @@ public abstract class PetSetCmdlet : ClusterCmdlet
             return [await cluster.Observer.GetWorkloadAsync(namespaceName, reference.Name, StopToken)];
         }
 
-        IReadOnlyList<ObservedWorkload> all = await cluster.Observer.FindWorkloadsAsync(namespaceName, null, StopToken);
+        IReadOnlyList<ObservedWorkload> workloads = await cluster.Observer.FindWorkloadsAsync(
+            namespaceName,
+            null,
+            StopToken
+        );
         var names = new NamePatterns(reference is null ? null : [reference.Name]);
-        return [.. all.Where(workload => names.Match(workload.Name))];
+        return [.. workloads.Where(workload => names.Match(workload.Name))];
     }
 
     /// <summary>Returns the specified pet set, else that of the session, else null.</summary>
@@ -250,8 +270,8 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         reference ?? (CurrentSession() is { } session ? new PetSetReference(session) : null);
 
     /// <summary>
-    /// Refuses a change that a GitOps controller would revert. Returns the warning if it can revert it, or if the user
-    /// insists.
+    /// Refuses a change that a GitOps controller would revert. Returns a warning instead if the controller only might
+    /// revert the change, or with -Force.
     /// </summary>
     private protected async Task<string[]> CheckControllerAsync(
         ClusterConnection cluster,
@@ -261,7 +281,9 @@ public abstract class PetSetCmdlet : ClusterCmdlet
     )
     {
         Fact<GitOpsController> controller =
-            writes.Count == 0 ? new(null, null) : await new GitOpsReader(cluster.Api).FindAsync(set, StopToken);
+            writes.Count == 0
+                ? new Fact<GitOpsController>(null, null)
+                : await new GitOpsReader(cluster.Api).FindAsync(set, StopToken);
         if (GitOpsRules.Unchecked(set.Name, controller, writes) is { } remark)
         {
             Remark(remark);
@@ -283,11 +305,13 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         bool force
     )
     {
-        if (
-            cronJob is not { } item
-            || await new GitOpsReader(cluster.Api).FindAsync("CronJob", item, StopToken)
-                is not { Value: { } controller }
-        )
+        if (cronJob is not { } item)
+        {
+            return [];
+        }
+
+        Fact<GitOpsController> lookup = await new GitOpsReader(cluster.Api).FindAsync("CronJob", item, StopToken);
+        if (lookup is not { Value: { } controller })
         {
             return [];
         }
@@ -303,9 +327,14 @@ public abstract class PetSetCmdlet : ClusterCmdlet
         GitOpsController controller,
         IReadOnlyList<string> writes,
         bool force
-    ) =>
-        !force && GitOpsRules.Refusal(name, scope, controller, writes) is { } refusal
-            ? throw refusal.ToException(target)
-        : GitOpsRules.Warning(scope, controller, writes) is { } warning ? [warning]
-        : [];
+    )
+    {
+        if (!force && GitOpsRules.Refusal(name, scope, controller, writes) is { } refusal)
+        {
+            throw refusal.ToException(target);
+        }
+
+        string? warning = GitOpsRules.Warning(scope, controller, writes);
+        return warning is null ? [] : [warning];
+    }
 }

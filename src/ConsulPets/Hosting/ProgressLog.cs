@@ -11,12 +11,12 @@ internal static class ProgressLog
     public static void Write(PSCmdlet cmdlet, string text)
     {
         // $ProgressPreference does not count, because CI scripts set it to hide the bar.
-        InvocationInfo call = cmdlet.MyInvocation;
+        InvocationInfo invocation = cmdlet.MyInvocation;
         bool isSilent =
-            call.BoundParameters.GetValueOrDefault("ProgressAction")
+            invocation.BoundParameters.GetValueOrDefault("ProgressAction")
             is ActionPreference.SilentlyContinue
                 or ActionPreference.Ignore;
-        if (isSilent || !Console.IsOutputRedirected || call.PipelinePosition != call.PipelineLength)
+        if (isSilent || !Console.IsOutputRedirected || invocation.PipelinePosition != invocation.PipelineLength)
         {
             return;
         }

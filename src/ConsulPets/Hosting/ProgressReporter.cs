@@ -12,20 +12,20 @@ internal sealed partial class ProgressReporter(Action<ProgressRecord> write, Act
     public static readonly TimeSpan RefreshInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan LogInterval = TimeSpan.FromSeconds(30);
     private const int ActivityId = 1016;
-    private readonly HashSet<(string Activity, string Advice)> advised = [];
+    private readonly HashSet<(string Activity, string Advice)> shownAdvice = [];
     private string? activity;
     private string status = string.Empty;
-    private int done;
-    private int total;
-    private long started;
-    private long? shown;
-    private long? logged;
+    private int completedSteps;
+    private int totalSteps;
+    private long startedAt;
+    private long? lastShownAt;
+    private long? lastLoggedAt;
 
     /// <summary>The text to print when Ctrl-C stops an operation that can continue later, or null.</summary>
     public string? StopMessage =>
-        total > 0
+        totalSteps > 0
             ? FormattableString.Invariant(
-                $"{activity}: stopped at {done} of {total}. To continue, run the command again."
+                $"{activity}: stopped at {completedSteps} of {totalSteps}. To continue, run the command again."
             )
             : null;
 
@@ -34,21 +34,26 @@ internal sealed partial class ProgressReporter(Action<ProgressRecord> write, Act
     {
         if (activity != newActivity)
         {
-            started = TimeProvider.System.GetTimestamp();
+            startedAt = TimeProvider.System.GetTimestamp();
         }
 
-        if (activity != newActivity || done != newDone)
+        if (activity != newActivity || completedSteps != newDone)
         {
-            logged = null;
+            lastLoggedAt = null;
         }
 
-        if (Advice().Match(newStatus) is { Success: true } advice && advised.Add((newActivity, advice.Value)))
+        Match advice = Advice().Match(newStatus);
+        bool isNewAdvice = advice.Success && shownAdvice.Add((newActivity, advice.Value));
+        if (isNewAdvice)
         {
             advise($"{newActivity}: {newStatus}");
-            logged = null;
+            lastLoggedAt = null;
         }
 
-        (activity, status, done, total) = (newActivity, newStatus, newDone, newTotal);
+        activity = newActivity;
+        status = newStatus;
+        completedSteps = newDone;
+        totalSteps = newTotal;
         Refresh();
     }
 
@@ -60,18 +65,18 @@ internal sealed partial class ProgressReporter(Action<ProgressRecord> write, Act
             return;
         }
 
-        TimeSpan elapsed = TimeProvider.System.GetElapsedTime(started);
-        string count = total > 0 ? FormattableString.Invariant($"{done} of {total}, ") : string.Empty;
+        TimeSpan elapsed = TimeProvider.System.GetElapsedTime(startedAt);
+        string count =
+            totalSteps > 0 ? FormattableString.Invariant($"{completedSteps} of {totalSteps}, ") : string.Empty;
         string prefix = $"{count}{(int)elapsed.TotalMinutes}:{elapsed.Seconds:00}: ";
-        if (IsDue(ref shown, RefreshInterval))
+        if (TryStartNextInterval(ref lastShownAt, RefreshInterval))
         {
             string text = prefix + Advice().Replace(status, string.Empty);
-            write(
-                new ProgressRecord(ActivityId, activity, text) { PercentComplete = total > 0 ? 100 * done / total : -1 }
-            );
+            int percent = totalSteps > 0 ? 100 * completedSteps / totalSteps : -1;
+            write(new ProgressRecord(ActivityId, activity, text) { PercentComplete = percent });
         }
 
-        if (IsDue(ref logged, LogInterval))
+        if (TryStartNextInterval(ref lastLoggedAt, LogInterval))
         {
             log(FormattableString.Invariant($"[{DateTimeOffset.Now:HH:mm:ss}] {activity}: {prefix}{status}"));
         }
@@ -81,15 +86,21 @@ internal sealed partial class ProgressReporter(Action<ProgressRecord> write, Act
     {
         if (activity is not null)
         {
-            (activity, shown, logged, total) = (null, null, null, 0);
+            activity = null;
+            lastShownAt = null;
+            lastLoggedAt = null;
+            totalSteps = 0;
             write(new ProgressRecord(ActivityId, " ", " ") { RecordType = ProgressRecordType.Completed });
         }
     }
 
-    private static bool IsDue(ref long? last, TimeSpan interval)
+    private static bool TryStartNextInterval(ref long? intervalStart, TimeSpan interval)
     {
-        bool isDue = last is null || TimeProvider.System.GetElapsedTime(last.Value) >= interval;
-        last = isDue ? TimeProvider.System.GetTimestamp() : last;
+        bool isDue = intervalStart is null || TimeProvider.System.GetElapsedTime(intervalStart.Value) >= interval;
+        if (isDue)
+        {
+            intervalStart = TimeProvider.System.GetTimestamp();
+        }
         return isDue;
     }
 

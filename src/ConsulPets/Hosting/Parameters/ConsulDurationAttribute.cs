@@ -12,31 +12,37 @@ public sealed class ConsulDurationAttribute : ArgumentTransformationAttribute
 {
     public override object? Transform(EngineIntrinsics engineIntrinsics, object? inputData)
     {
-        object? value = inputData is PSObject wrapped ? wrapped.BaseObject : inputData;
+        object? value = inputData is PSObject wrapper ? wrapper.BaseObject : inputData;
 
         // PowerShell parses 10s without quotes as a 16-bit number. The text of the value is still what the user typed.
-        if (
-            value is short
-            && inputData is PSObject
-            && ConsulDuration.Parse(LanguagePrimitives.ConvertTo<string>(inputData)) is { } typed
-        )
+        if (value is short && inputData is PSObject)
         {
-            return typed;
+            string literal = LanguagePrimitives.ConvertTo<string>(inputData);
+            if (ConsulDuration.Parse(literal) is { } literalDuration)
+            {
+                return literalDuration;
+            }
         }
 
-        return value switch
+        if (value is int or long or double or decimal or short or byte or uint or ulong or float)
         {
-            string text when double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _) =>
-                throw NoUnit(text),
-            string text when ConsulDuration.Parse(text.Trim()) is { } duration => duration,
-            int or long or double or decimal or short or byte or uint or ulong or float => throw NoUnit(
-                Convert.ToString(value, CultureInfo.InvariantCulture)!
-            ),
-            _ => inputData,
-        };
+            throw CreateMissingUnitError(Convert.ToString(value, CultureInfo.InvariantCulture)!);
+        }
+
+        if (value is not string text)
+        {
+            return inputData;
+        }
+
+        if (double.TryParse(text, NumberStyles.Float, CultureInfo.InvariantCulture, out _))
+        {
+            throw CreateMissingUnitError(text);
+        }
+
+        return ConsulDuration.Parse(text.Trim()) ?? inputData;
     }
 
-    private static ArgumentTransformationMetadataException NoUnit(string number) =>
+    private static ArgumentTransformationMetadataException CreateMissingUnitError(string number) =>
         new(
             $"'{number}' has no unit. Specify {number}s for seconds, {number}ms for milliseconds, "
                 + "or a time such as 00:00:10."

@@ -8,14 +8,17 @@ internal static class FilePaths
     /// <summary>Returns the full path of a file, which does not have to exist.</summary>
     public static string Resolve(SessionState session, string path)
     {
-        string full = session.Path.GetUnresolvedProviderPathFromPSPath(path, out ProviderInfo provider, out _);
-        return provider.Name == "FileSystem"
-            ? full
-            : throw ErrorRecords.InvalidArgument(
-                $"The location of '{path}' is not in the file system, but in the provider {provider.Name}.",
-                "Specify the full path of a file, or change to a folder with Set-Location.",
-                path
-            );
+        string fullPath = session.Path.GetUnresolvedProviderPathFromPSPath(path, out ProviderInfo provider, out _);
+        if (provider.Name == "FileSystem")
+        {
+            return fullPath;
+        }
+
+        throw ErrorRecords.InvalidArgument(
+            $"The location of '{path}' is not in the file system, but in the provider {provider.Name}.",
+            "Specify the full path of a file, or change to a folder with Set-Location.",
+            path
+        );
     }
 
     /// <summary>
@@ -23,9 +26,9 @@ internal static class FilePaths
     /// </summary>
     public static string[] Match(SessionState session, string path, bool isLiteral)
     {
-        string full = Resolve(session, path);
+        string fullPath = Resolve(session, path);
         return isLiteral || !WildcardPattern.ContainsWildcardCharacters(path)
-            ? [full]
+            ? [fullPath]
             : [.. session.Path.GetResolvedProviderPathFromPSPath(path, out _)];
     }
 }

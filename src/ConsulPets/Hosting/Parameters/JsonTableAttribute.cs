@@ -12,7 +12,8 @@ public sealed class JsonTableAttribute : ArgumentTransformationAttribute
 {
     public override object? Transform(EngineIntrinsics engineIntrinsics, object? inputData)
     {
-        if ((inputData is PSObject wrapped ? wrapped.BaseObject : inputData) is not string text)
+        object? value = inputData is PSObject wrapper ? wrapper.BaseObject : inputData;
+        if (value is not string text)
         {
             return inputData;
         }
@@ -20,7 +21,7 @@ public sealed class JsonTableAttribute : ArgumentTransformationAttribute
         try
         {
             using var document = JsonDocument.Parse(text.TrimStart('\uFEFF'), ServerConfigText.Tolerant);
-            return ValueOf(document.RootElement) as Hashtable ?? inputData;
+            return FromJson(document.RootElement) as Hashtable ?? inputData;
         }
         catch (JsonException exception)
         {
@@ -32,7 +33,7 @@ public sealed class JsonTableAttribute : ArgumentTransformationAttribute
         }
     }
 
-    private static object? ValueOf(JsonElement value)
+    private static object? FromJson(JsonElement value)
     {
         switch (value.ValueKind)
         {
@@ -40,12 +41,12 @@ public sealed class JsonTableAttribute : ArgumentTransformationAttribute
                 var table = new Hashtable();
                 foreach (JsonProperty entry in value.EnumerateObject())
                 {
-                    table[entry.Name] = ValueOf(entry.Value);
+                    table[entry.Name] = FromJson(entry.Value);
                 }
 
                 return table;
             case JsonValueKind.Array:
-                return value.EnumerateArray().Select(ValueOf).ToArray();
+                return value.EnumerateArray().Select(FromJson).ToArray();
             case JsonValueKind.Null:
                 return null;
             default:

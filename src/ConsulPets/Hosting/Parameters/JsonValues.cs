@@ -7,13 +7,16 @@ namespace ConsulPets.Hosting;
 /// <summary>Converts PowerShell values (hashtables, arrays, objects) to JSON.</summary>
 internal static class JsonValues
 {
-    private static readonly JsonSerializerOptions Escaping = new() { MaxDepth = JsonObjects.Readable.MaxDepth };
+    private static readonly JsonSerializerOptions SerializerOptions = new()
+    {
+        MaxDepth = JsonObjects.Readable.MaxDepth,
+    };
 
     /// <summary>Returns a value as JSON. A string or a number literal stays as it is.</summary>
     public static string Text(object value, string parameter) =>
         Unwrap(value) as string
         ?? NumberLiteral.Of(value)?.Text
-        ?? JsonSerializer.Serialize(Element(value, parameter), Escaping);
+        ?? JsonSerializer.Serialize(Element(value, parameter), SerializerOptions);
 
     public static JsonElement Element(object value, string parameter) =>
         JsonWriting.Element(writer => Write(writer, value, parameter, 0));
@@ -24,7 +27,7 @@ internal static class JsonValues
         var map = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (DictionaryEntry entry in table)
         {
-            map[LanguagePrimitives.ConvertTo<string>(entry.Key)] = Label(entry.Value);
+            map[LanguagePrimitives.ConvertTo<string>(entry.Key)] = ToLabelValue(entry.Value);
         }
 
         return map;
@@ -36,15 +39,14 @@ internal static class JsonValues
         var changes = new SortedDictionary<string, string?>(StringComparer.Ordinal);
         foreach (DictionaryEntry entry in table)
         {
-            changes[LanguagePrimitives.ConvertTo<string>(entry.Key)] = Unwrap(entry.Value) is null
-                ? null
-                : Label(entry.Value);
+            string name = LanguagePrimitives.ConvertTo<string>(entry.Key);
+            changes[name] = Unwrap(entry.Value) is null ? null : ToLabelValue(entry.Value);
         }
 
         return changes;
     }
 
-    private static string Label(object? value) =>
+    private static string ToLabelValue(object? value) =>
         Unwrap(value) switch
         {
             true => "true",
@@ -75,14 +77,13 @@ internal static class JsonValues
                 writer.WriteText(text);
                 break;
             case null or bool or int or long or short or byte or uint or ulong or double or decimal or byte[]:
-                JsonSerializer.Serialize(writer, Unwrap(value), Escaping);
+                JsonSerializer.Serialize(writer, Unwrap(value), SerializerOptions);
                 break;
             case IDictionary or PSCustomObject:
                 writer.WriteStartObject();
-                foreach (
-                    (string name, object? item) in Entries(value!)
-                        .OrderBy(static entry => entry.Name, StringComparer.Ordinal)
-                )
+                IEnumerable<(string Name, object? Value)> entries = GetEntries(value!)
+                    .OrderBy(static entry => entry.Name, StringComparer.Ordinal);
+                foreach ((string name, object? item) in entries)
                 {
                     writer.WritePropertyName(name);
                     Write(writer, item, parameter, depth + 1);
@@ -99,19 +100,19 @@ internal static class JsonValues
 
                 writer.WriteEndArray();
                 break;
-            case var other:
+            case var unsupportedValue:
                 throw ErrorRecords.InvalidArgument(
-                    $"-{parameter} contains a {other.GetType().Name}, which cannot be converted to JSON.",
+                    $"-{parameter} contains a {unsupportedValue.GetType().Name}, which cannot be converted to JSON.",
                     "Specify strings, numbers, Booleans, arrays, and hashtables.",
                     parameter
                 );
         }
     }
 
-    private static IEnumerable<(string Name, object? Value)> Entries(object value) =>
+    private static IEnumerable<(string Name, object? Value)> GetEntries(object value) =>
         Unwrap(value) is IDictionary table
             ? table.Keys.Cast<object>().Select(key => (LanguagePrimitives.ConvertTo<string>(key), table[key]))
             : PSObject.AsPSObject(value).Properties.Select(static property => (property.Name, (object?)property.Value));
 
-    private static object? Unwrap(object? value) => value is PSObject wrapped ? wrapped.BaseObject : value;
+    private static object? Unwrap(object? value) => value is PSObject wrapper ? wrapper.BaseObject : value;
 }

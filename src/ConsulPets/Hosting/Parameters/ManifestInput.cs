@@ -43,12 +43,19 @@ internal sealed class ManifestInput
             ),
             string path => (null, path),
             FileSystemInfo file => (null, file.FullName),
-            PathInfo resolved => (null, resolved.ProviderPath),
+            PathInfo pathInfo => (null, pathInfo.ProviderPath),
             ConsulPetManifest manifest => (JsonValues.Text(manifest.Content, parameter), null),
             _ => (JsonValues.Text(input, parameter), null),
         };
 
-    public static object Unwrap(object input) =>
-        NumberLiteral.Of(input)?.Text
-        ?? (input is PSObject { BaseObject: not PSCustomObject } wrapped ? wrapped.BaseObject : input);
+    /// <summary>Returns the value in a PSObject. For a number literal, returns the text that the user typed.</summary>
+    public static object Unwrap(object input)
+    {
+        if (NumberLiteral.Of(input) is { } literal)
+        {
+            return literal.Text;
+        }
+
+        return input is PSObject { BaseObject: not PSCustomObject } wrapper ? wrapper.BaseObject : input;
+    }
 }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Engine.Manifests;
 
@@ -9,8 +10,8 @@ internal static class ManifestParameter
     private static readonly string[] Extensions = [".yaml", ".yml", ".json"];
 
     /// <summary>
-    /// Converts files, texts, lines of one text, or objects. Converted objects have no written form and keep their own
-    /// changes.
+    /// Converts files, texts, lines of one text, or objects. Each result includes the JSON from before the conversion,
+    /// except for an input that is already converted, which also keeps its list of changes.
     /// </summary>
     public static async Task<IReadOnlyList<(ConsulPetManifest Manifest, JsonObject? Written)>> ConvertAsync(
         AsyncCmdlet cmdlet,
@@ -19,32 +20,39 @@ internal static class ManifestParameter
         Action<string>? onNamespace = null
     )
     {
-        var converted = new List<(ConsulPetManifest, JsonObject?)>();
-        foreach (object input in AreLines(inputs) ? [string.Join('\n', inputs) + "\n"] : inputs)
+        var manifests = new List<(ConsulPetManifest, JsonObject?)>();
+        if (AreLines(inputs))
+        {
+            inputs = [string.Join('\n', inputs) + "\n"];
+        }
+
+        foreach (object input in inputs)
         {
             if (ManifestInput.Unwrap(input) is ConsulPetManifest manifest)
             {
-                converted.Add((manifest, null));
+                manifests.Add((manifest, null));
                 continue;
             }
 
-            (string? text, string? specified) = ManifestInput.Read(input, parameter);
-            string?[] files = specified is null
+            (string? text, string? path) = ManifestInput.Read(input, parameter);
+            string?[] files = path is null
                 ? [null]
-                : [.. await FindFilesAsync(cmdlet, specified, isLiteral: false, onNamespace)];
+                : [.. await FindFilesAsync(cmdlet, path, isLiteral: false, onNamespace)];
             foreach (string? file in files)
             {
                 string content = text ?? await ManifestFile.ReadAsync(file!, cmdlet.StopToken);
                 ConvertedManifest result = ManifestConverter.Convert(content, file);
-                converted.AddRange(
-                    result.Manifests.Zip(result.Written, static (manifest, written) =>
-                        (manifest, written is { } json ? JsonObject.Create(json) : null)
-                    )
-                );
+                foreach (
+                    (ConsulPetManifest convertedManifest, JsonElement? source) in result.Manifests.Zip(result.Written)
+                )
+                {
+                    JsonObject? sourceJson = source is null ? null : JsonObject.Create(source.Value);
+                    manifests.Add((convertedManifest, sourceJson));
+                }
             }
         }
 
-        return converted;
+        return manifests;
     }
 
     /// <summary>
@@ -57,27 +65,36 @@ internal static class ManifestParameter
         Action<string>? onNamespace = null
     )
     {
-        string[] found = await cmdlet.ResolvePathsAsync(path, isLiteral);
-        string[] files = [.. found.SelectMany(static item => Directory.Exists(item) ? ManifestsIn(item) : [item])];
+        string[] matches = await cmdlet.ResolvePathsAsync(path, isLiteral);
+        string[] files =
+        [
+            .. matches.SelectMany(static item => Directory.Exists(item) ? ListManifestFiles(item) : [item]),
+        ];
 
         foreach (string kustomization in Array.FindAll(files, Kustomization.IsFile))
         {
             string? folder = Path.GetDirectoryName(kustomization);
-            files =
-            [
-                .. files.Where(file => Path.GetDirectoryName(file) != folder),
-                .. await Kustomization.FilesAsync(kustomization, onNamespace, cmdlet.StopToken),
-            ];
+            IEnumerable<string> otherFiles = files.Where(file => Path.GetDirectoryName(file) != folder);
+            IEnumerable<string> listedFiles = await Kustomization.FilesAsync(
+                kustomization,
+                onNamespace,
+                cmdlet.StopToken
+            );
+            files = [.. otherFiles, .. listedFiles];
         }
 
-        return files.Length > 0
-            ? files
-            : throw new ConsulPetsException(
-                ErrorId.ManifestUnreadable,
-                $"Cannot find a {(found.Length > 0 ? "manifest in" : "file that matches")} '{path}'.",
-                "Specify a YAML or JSON file.",
-                path
-            );
+        if (files.Length > 0)
+        {
+            return files;
+        }
+
+        string subject = matches.Length > 0 ? "manifest in" : "file that matches";
+        throw new ConsulPetsException(
+            ErrorId.ManifestUnreadable,
+            $"Cannot find a {subject} '{path}'.",
+            "Specify a YAML or JSON file.",
+            path
+        );
     }
 
     /// <summary>Returns the content of a manifest as the Kubernetes API expects it.</summary>
@@ -88,8 +105,8 @@ internal static class ManifestParameter
     public static async Task ReportAsync(AsyncCmdlet cmdlet, ConsulPetManifestChange change)
     {
         string line = change.Line > 0 ? FormattableString.Invariant($", line {change.Line}") : string.Empty;
-        string value = change is { Action: ManifestAction.Changed or ManifestAction.Added, To: { } to }
-            ? $" {to}"
+        string value = change is { Action: ManifestAction.Changed or ManifestAction.Added, To: { } newValue }
+            ? $" {newValue}"
             : string.Empty;
         string text =
             $"{change.Kind} {change.Name}{line}, {change.Path}: "
@@ -106,15 +123,18 @@ internal static class ManifestParameter
 
     // Get-Content and native commands return a text as several strings, and some of them cannot be file names.
     private static bool AreLines(IReadOnlyList<object> inputs) =>
-        inputs.Count > 1
-        && inputs.All(static input =>
-            ManifestInput.Unwrap(input) is string text && !text.Contains('\n', StringComparison.Ordinal)
-        )
-        && inputs.Any(static input =>
-            $"{input}" is "---" or "" || $"{input}".EndsWith(':') || $"{input}".Contains(": ", StringComparison.Ordinal)
-        );
+        inputs.Count > 1 && inputs.All(IsSingleLine) && inputs.Any(IsYamlLine);
 
-    private static IEnumerable<string> ManifestsIn(string folder) =>
+    private static bool IsSingleLine(object input) =>
+        ManifestInput.Unwrap(input) is string text && !text.Contains('\n', StringComparison.Ordinal);
+
+    private static bool IsYamlLine(object input)
+    {
+        string line = $"{input}";
+        return line is "---" or "" || line.EndsWith(':') || line.Contains(": ", StringComparison.Ordinal);
+    }
+
+    private static IEnumerable<string> ListManifestFiles(string folder) =>
         Directory
             .EnumerateFiles(folder)
             .Where(static file =>

@@ -2,7 +2,7 @@ using System.Management.Automation;
 
 namespace ConsulPets.Hosting;
 
-/// <summary>Names that a user specifies, some with wildcards. No names match everything.</summary>
+/// <summary>Names that a user specifies, some with wildcards. An empty list matches everything.</summary>
 internal sealed class NamePatterns(string[]? names)
 {
     private readonly WildcardPattern[] patterns =
@@ -13,8 +13,9 @@ internal sealed class NamePatterns(string[]? names)
     public bool Match(string name) => patterns.Length == 0 || patterns.Any(pattern => pattern.IsMatch(name));
 
     /// <summary>Returns the names without wildcards that were not found.</summary>
-    public IEnumerable<string> Missing(IReadOnlyCollection<string> found) =>
+    public IEnumerable<string> Missing(IReadOnlyCollection<string> existingNames) =>
         (names ?? []).Where(name =>
-            !WildcardPattern.ContainsWildcardCharacters(name) && !found.Contains(name, StringComparer.OrdinalIgnoreCase)
+            !WildcardPattern.ContainsWildcardCharacters(name)
+            && !existingNames.Contains(name, StringComparer.OrdinalIgnoreCase)
         );
 }

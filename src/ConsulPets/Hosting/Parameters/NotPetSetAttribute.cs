@@ -9,12 +9,17 @@ namespace ConsulPets.Hosting;
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class NotPetSetAttribute : ArgumentTransformationAttribute
 {
-    public override object? Transform(EngineIntrinsics engineIntrinsics, object? inputData) =>
-        inputData is not null && PSObject.AsPSObject(inputData).TypeNames.Any(IsPetSet)
-            ? throw new ArgumentTransformationMetadataException(
+    public override object? Transform(EngineIntrinsics engineIntrinsics, object? inputData)
+    {
+        if (inputData is not null && PSObject.AsPSObject(inputData).TypeNames.Any(IsPetSet))
+        {
+            throw new ArgumentTransformationMetadataException(
                 "To pass a ConsulPets.ConsulPetSet object or a session, specify -PetSet before it."
-            )
-            : inputData;
+            );
+        }
+
+        return inputData;
+    }
 
     // Objects from jobs have a prefix.
     private static bool IsPetSet(string type) =>

@@ -17,8 +17,12 @@ internal static class PemFile
         }
     }
 
-    public static async Task<SuppliedCA> ReadCAAsync(AsyncCmdlet cmdlet, string certificate, string key) =>
-        new(await ReadAsync(cmdlet, certificate), await ReadAsync(cmdlet, key));
+    public static async Task<SuppliedCA> ReadCAAsync(AsyncCmdlet cmdlet, string certificate, string key)
+    {
+        string certificatePem = await ReadAsync(cmdlet, certificate);
+        string keyPem = await ReadAsync(cmdlet, key);
+        return new SuppliedCA(certificatePem, keyPem);
+    }
 
     private static async Task<string> ReadAsync(AsyncCmdlet cmdlet, string path)
     {

@@ -6,18 +6,21 @@ namespace ConsulPets.Hosting;
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
 {
-    public override object? Transform(EngineIntrinsics engineIntrinsics, object? inputData) =>
-        (inputData is null ? null : ManifestInput.Unwrap(inputData)) switch
+    public override object? Transform(EngineIntrinsics engineIntrinsics, object? inputData)
+    {
+        object? value = inputData is null ? null : ManifestInput.Unwrap(inputData);
+        return value switch
         {
             FileSystemInfo file => throw new ArgumentTransformationMetadataException(
                 $"'{file.Name}' is a file or a folder, not a pet set. To read a table, use Import-Csv. "
                     + "To read a manifest, use New-ConsulPetSet -Manifest."
             ),
             object[] rows => WithoutBlanks(Array.ConvertAll(rows, row => Transform(engineIntrinsics, row))),
-            PSObject row => Read(row) ?? inputData,
+            PSObject row => ReadRow(row) ?? inputData,
             string name => name,
             _ => inputData,
         };
+    }
 
     /// <summary>Returns whether the value of a parameter is only a row without any value.</summary>
     internal static bool IsBlank(object? value) =>
@@ -29,7 +32,14 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
             ? [PetSetReference.BlankRow]
             : [.. rows.Where(static row => !IsBlank(row))];
 
-    private static PetSetReference? Read(PSObject row)
+    private static bool IsMalformedHeader(string header)
+    {
+        bool hasWrongDelimiter =
+            header.AsSpan().ContainsAny(";,\t") && header.Contains("Name", StringComparison.OrdinalIgnoreCase);
+        return hasWrongDelimiter || header != header.Trim();
+    }
+
+    private static PetSetReference? ReadRow(PSObject row)
     {
         Dictionary<string, string> columns = row.Properties.ToDictionary(
             static column => column.Name,
@@ -39,13 +49,7 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
 
         // Otherwise, a column such as "Namespace " would be ignored, and the command would use a pet set in another
         // namespace.
-        if (
-            columns.Keys.FirstOrDefault(static key =>
-                (key.AsSpan().ContainsAny(";,\t") && key.Contains("Name", StringComparison.OrdinalIgnoreCase))
-                || key != key.Trim()
-            ) is
-            { } header
-        )
+        if (columns.Keys.FirstOrDefault(IsMalformedHeader) is { } header)
         {
             throw new ArgumentTransformationMetadataException(
                 $"Cannot read the column '{header}'. Check -Delimiter of Import-Csv, and remove spaces around the name."
@@ -67,7 +71,7 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
         bool isPetSet = row.TypeNames.Any(static type =>
             type.EndsWith(typeof(ConsulPetSet).FullName!, StringComparison.Ordinal)
         );
-        string? namespaceName = Take("Namespace");
+        string? namespaceName = RemoveColumn("Namespace");
 
         // Export-Csv of a pet set writes these columns, which describe it too.
         if (columns.ContainsKey(nameof(ConsulPetSet.HealthyVoters)))
@@ -76,22 +80,27 @@ public sealed class PetSetRowAttribute : ArgumentTransformationAttribute
             columns.Remove(nameof(ConsulPetSet.ServerConfig));
         }
 
-        return name.Length == 0
-            ? throw new ArgumentTransformationMetadataException(
+        if (name.Length == 0)
+        {
+            throw new ArgumentTransformationMetadataException(
                 "The column 'Name' is empty. Specify the name of a pet set, or remove the row."
-            )
-            : new PetSetReference(namespaceName is null ? name : $"{namespaceName}/{name}")
-            {
-                Context = Take("Context"),
-                KubeConfig = Take("KubeConfig"),
-                IsOnlyFound = null,
-                Columns = isPetSet
-                    ? null
-                    : columns
-                        .Where(static column => column.Value.Length > 0)
-                        .ToDictionary(StringComparer.OrdinalIgnoreCase),
-            };
+            );
+        }
 
-        string? Take(string column) => columns.Remove(column, out string? value) && value.Length > 0 ? value : null;
+        string? context = RemoveColumn("Context");
+        string? kubeConfig = RemoveColumn("KubeConfig");
+        Dictionary<string, string> otherColumns = columns
+            .Where(static column => column.Value.Length > 0)
+            .ToDictionary(StringComparer.OrdinalIgnoreCase);
+        return new PetSetReference(namespaceName is null ? name : $"{namespaceName}/{name}")
+        {
+            Context = context,
+            KubeConfig = kubeConfig,
+            IsOnlyFound = null,
+            Columns = isPetSet ? null : otherColumns,
+        };
+
+        string? RemoveColumn(string column) =>
+            columns.Remove(column, out string? value) && value.Length > 0 ? value : null;
     }
 }

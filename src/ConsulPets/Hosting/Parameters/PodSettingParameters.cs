@@ -25,31 +25,42 @@ internal static class PodSettingParameters
     public static IEnumerable<string> Notes(TemplateChange change) =>
         Quantity.RequestNotes(change.Values.GetValueOrDefault(PodSetting.Resources));
 
-    private static TemplateChange Read(Func<string, object?> argument, bool isNew) =>
-        new()
+    private static TemplateChange Read(Func<string, object?> getArgument, bool isNew)
+    {
+        var values = new Dictionary<PodSetting, JsonNode>();
+        foreach (PodSetting setting in PodSetting.All)
         {
-            Values = (
-                from setting in PodSetting.All
-                let given = argument(setting.Parameter)
-                where given is not null
-                let value = Value(setting, given is PSObject wrapped ? wrapped.BaseObject : given, isNew)
-                where !isNew || !PodSetting.IsEmpty(value) || setting.Owner == PodSetting.Container
-                select KeyValuePair.Create(setting, value)
-            ).ToImmutableDictionary(),
-        };
+            object? argument = getArgument(setting.Parameter);
+            if (argument is null)
+            {
+                continue;
+            }
 
-    private static JsonNode Value(PodSetting setting, object given, bool isNew) =>
+            JsonNode value = ToJson(setting, argument is PSObject wrapper ? wrapper.BaseObject : argument, isNew);
+            if (!isNew || !PodSetting.IsEmpty(value) || setting.Owner == PodSetting.Container)
+            {
+                values.Add(setting, value);
+            }
+        }
+
+        return new TemplateChange { Values = values.ToImmutableDictionary() };
+    }
+
+    private static JsonNode ToJson(PodSetting setting, object argument, bool isNew) =>
         setting.Form switch
         {
-            PodValue.Text => JsonValue.Create((string)given),
-            PodValue.Entries when !isNew => JsonSerializer.SerializeToNode(JsonValues.Changes((Hashtable)given))!,
-            PodValue.Entries or PodValue.Map => JsonSerializer.SerializeToNode(JsonValues.Map((Hashtable)given))!,
-            _ => Json(setting, given),
+            PodValue.Text => JsonValue.Create((string)argument),
+            PodValue.Entries when !isNew => JsonSerializer.SerializeToNode(JsonValues.Changes((Hashtable)argument))!,
+            PodValue.Entries or PodValue.Map => JsonSerializer.SerializeToNode(JsonValues.Map((Hashtable)argument))!,
+            _ => ParseAndValidate(setting, argument),
         };
 
-    private static JsonNode Json(PodSetting setting, object given)
+    private static JsonNode ParseAndValidate(PodSetting setting, object argument)
     {
-        JsonNode value = JsonNode.Parse(JsonValues.Text(given, setting.Parameter), documentOptions: JsonObjects.Deep)!;
+        JsonNode value = JsonNode.Parse(
+            JsonValues.Text(argument, setting.Parameter),
+            documentOptions: JsonObjects.Deep
+        )!;
         if (setting == PodSetting.Resources)
         {
             Quantity.CheckResources(value);

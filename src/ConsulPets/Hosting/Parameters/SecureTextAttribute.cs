@@ -9,13 +9,21 @@ namespace ConsulPets.Hosting;
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class SecureTextAttribute : ArgumentTransformationAttribute
 {
-    public override object? Transform(EngineIntrinsics engineIntrinsics, object? inputData) =>
-        (inputData is PSObject wrapped ? wrapped.BaseObject : inputData) switch
+    public override object? Transform(EngineIntrinsics engineIntrinsics, object? inputData)
+    {
+        object? value = inputData is PSObject wrapper ? wrapper.BaseObject : inputData;
+        if (value is not string text)
         {
-            string text when string.IsNullOrWhiteSpace(text) => throw new ArgumentTransformationMetadataException(
+            return inputData;
+        }
+
+        if (string.IsNullOrWhiteSpace(text))
+        {
+            throw new ArgumentTransformationMetadataException(
                 "The token is empty. Specify a value, or omit the parameter."
-            ),
-            string text => new NetworkCredential(string.Empty, text.Trim()).SecurePassword,
-            _ => inputData,
-        };
+            );
+        }
+
+        return new NetworkCredential(string.Empty, text.Trim()).SecurePassword;
+    }
 }

@@ -15,21 +15,23 @@ internal static class ServerConfigParameter
 
         (string? text, string? path) = ManifestInput.Unwrap(value) switch
         {
-            string line when IsText(line) && !File.Exists(line) => (line, null),
+            string line when IsInlineConfig(line) && !File.Exists(line) => (line, null),
             IList lines when lines.Cast<object>().All(static line => ManifestInput.Unwrap(line) is string) => (
                 string.Join('\n', lines.Cast<object>()),
                 null
             ),
             _ => ManifestInput.Read(value, "ServerConfig"),
         };
-        return (
-            path is null
-                ? ServerConfigText.Parse(text!)
-                : await ServerConfigText.ReadAsync(await cmdlet.ResolvePathAsync(path), cmdlet.StopToken)
-        ).ToJsonString();
+        if (path is null)
+        {
+            return ServerConfigText.Parse(text!).ToJsonString();
+        }
+
+        string fullPath = await cmdlet.ResolvePathAsync(path);
+        return (await ServerConfigText.ReadAsync(fullPath, cmdlet.StopToken)).ToJsonString();
     }
 
-    private static bool IsText(string value) =>
+    private static bool IsInlineConfig(string value) =>
         value.Trim() is "" or ['[', ..]
         || value.AsSpan().ContainsAny("{=\"")
         || value.Contains(": ", StringComparison.Ordinal);
