@@ -17,15 +17,16 @@ public sealed class ModuleInitializer : IModuleAssemblyInitializer, IModuleAssem
         "Dependencies"
     );
     private static readonly Lazy<EngineLoadContext> Context = new(static () => new EngineLoadContext(Folder));
-    private static readonly object Gate = new();
-    private static int imports;
+    private static readonly object ImportLock = new();
+    private static int importCount;
 
     /// <summary>Called by PowerShell on import.</summary>
     public void OnImport()
     {
-        lock (Gate)
+        lock (ImportLock)
         {
-            if (imports++ == 0)
+            importCount++;
+            if (importCount == 1)
             {
                 AssemblyLoadContext.Default.Resolving += Resolve;
             }
@@ -35,9 +36,10 @@ public sealed class ModuleInitializer : IModuleAssemblyInitializer, IModuleAssem
     /// <summary>Called by PowerShell on removal.</summary>
     public void OnRemove(PSModuleInfo psModuleInfo)
     {
-        lock (Gate)
+        lock (ImportLock)
         {
-            if (--imports == 0)
+            importCount--;
+            if (importCount == 0)
             {
                 AssemblyLoadContext.Default.Resolving -= Resolve;
             }

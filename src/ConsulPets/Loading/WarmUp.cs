@@ -9,11 +9,12 @@ namespace ConsulPets.Loading;
 /// </summary>
 internal static class WarmUp
 {
-    private static int starts;
+    private static int startedFlag;
 
     public static void Start()
     {
-        if (Interlocked.Exchange(ref starts, 1) == 0 && Environment.ProcessorCount > 1)
+        bool isFirstCall = Interlocked.Exchange(ref startedFlag, 1) == 0;
+        if (isFirstCall && Environment.ProcessorCount > 1)
         {
             _ = Task.Run(RunAsync);
         }
@@ -37,9 +38,8 @@ internal static class WarmUp
             };
 
             // The request fails at the end of the empty stream.
-            await ((Task)client.SendAsync(request, CancellationToken.None)).ConfigureAwait(
-                ConfigureAwaitOptions.SuppressThrowing
-            );
+            Task sendTask = client.SendAsync(request, CancellationToken.None);
+            await sendTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         using JsonDocument document = JsonDocument.Parse("""{"a":["b"]}""");
