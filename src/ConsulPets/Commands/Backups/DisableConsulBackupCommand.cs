@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using System.Text.Json;
+using ConsulPets.Backups;
 using ConsulPets.Engine.Backups;
 using ConsulPets.Formatting;
 using ConsulPets.Hosting;
@@ -32,29 +33,26 @@ public sealed class DisableConsulBackupCommand : OnePetSetCmdlet
             return;
         }
 
-        string? uploaded =
-            cronJob is { } found && DestinationPod.Read(found) is { } remote
-                ? $" The uploaded backups remain in {remote.Path}."
-                : null;
-        string data = PurgeVolumes
-            ? $"This deletes all backups in the cluster. It cannot be undone.{uploaded}"
+        BackupDestination? destination = cronJob is null ? null : DestinationPod.Read(cronJob.Value);
+        string? uploadNote = destination is null ? null : $" The uploaded backups remain in {destination.Path}.";
+        string dataNote = PurgeVolumes
+            ? $"This deletes all backups in the cluster. It cannot be undone.{uploadNote}"
             : "The stored backups remain.";
-        string question = $"Disable backups of pet set '{petSet.Name}' {LocationOf(cluster, namespaceName)}? {data}";
-        string[] reverted = await CheckControllerAsync(
+        string question =
+            $"Disable backups of pet set '{petSet.Name}' {LocationOf(cluster, namespaceName)}? {dataNote}";
+        string[] gitOpsWarnings = await CheckControllerAsync(
             cluster,
             cronJob,
             PurgeVolumes ? GitOpsRules.Removal : GitOpsRules.Backups,
             Force
         );
-        if (await ConfirmAsync(TableText.Plan(target, steps), question, [], reverted))
+        if (await ConfirmAsync(TableText.Plan(target, steps), question, [], gitOpsWarnings))
         {
             await this.RecordAsync(cluster, namespaceName, petSet.Name, () =>
                 stopper.RunAsync(PurgeVolumes, StopToken)
             );
-            await NotifyAsync(
-                "Disabled backups of "
-                    + $"{target}{(PurgeVolumes ? ", and deleted those in the cluster" : string.Empty)}.{uploaded}"
-            );
+            string purgeNote = PurgeVolumes ? ", and deleted those in the cluster" : string.Empty;
+            await NotifyAsync($"Disabled backups of {target}{purgeNote}.{uploadNote}");
         }
     }
 }

@@ -72,86 +72,125 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         string target = workload.FullName;
         var scheduler = new BackupScheduler(Show(cluster, $"Scheduling backups of {target}"), workload);
-        var given = new GivenDestination(Destination, DestinationSecret, ServiceAccount, UploadImage, KeepRemote);
+        var destinationSettings = new GivenDestination(
+            Destination,
+            DestinationSecret,
+            ServiceAccount,
+            UploadImage,
+            KeepRemote
+        );
         BackupPlan plan = await scheduler.PlanAsync(
-            new BackupSettings(Schedule, Keep, StorageSize, StorageClass) { Destination = given },
+            new BackupSettings(Schedule, Keep, StorageSize, StorageClass) { Destination = destinationSettings },
             StopToken
         );
         string question = $"Schedule backups of {Describe(cluster, workload)}?";
         BackupDestination? destination = plan.Schedule.Destination;
-        string encryption = destination?.IsEncrypted switch
-        {
-            true => "It is encrypted before the upload.",
-            false => "It is not encrypted, so everyone who can read the destination gets the keys and tokens.",
-            null => "If the backup is not encrypted, everyone who can read the destination gets the keys and tokens.",
-        };
-        string[] notes = destination is null ? [] : [$"A backup contains all keys and ACL tokens. {encryption}"];
-        if (plan.EndsEncryption)
-        {
-            notes = ["This change ends the encryption of the uploads.", .. notes];
-        }
-
-        notes =
-        [
-            .. notes,
-            .. plan.Fit.Notes(),
-            .. plan.Fit.Rejection is { } rejection ? [BackupFit.Problem(rejection)] : (string[])[],
-        ];
+        List<string> notes = GetNotes(plan);
         if (Destination is [.., ' '])
         {
             Remark("The destination ends with a space, which becomes a part of the name of its folder.");
         }
 
-        string[] reverted = await CheckControllerAsync(cluster, plan.Changed, GitOpsRules.Backups, Force);
-        if (!await ConfirmAsync(TableText.Plan(target, plan.Steps), question, notes, reverted))
+        string[] gitOpsWarnings = await CheckControllerAsync(cluster, plan.Changed, GitOpsRules.Backups, Force);
+        if (!await ConfirmAsync(TableText.Plan(target, plan.Steps), question, notes, gitOpsWarnings))
         {
             return;
         }
 
-        string loss =
+        string encryptionWarning =
             $"The backups of {target} are no longer encrypted if they go to {destination?.Path}. "
             + "Everyone who can read them gets all keys and ACL tokens.";
-        if (plan.EndsEncryption && !await ConfirmAlwaysAsync($"{loss} Upload them without encryption?"))
+        if (plan.EndsEncryption && !await ConfirmAlwaysAsync($"{encryptionWarning} Upload them without encryption?"))
         {
             return;
         }
 
         ConsulBackup? backup = null;
         var runner = new BackupRunner(Show(cluster, $"Saving a backup of {target}"), workload);
-        string list = workload.Scope.Locate($"Get-ConsulBackup {workload.Name}");
+        string listCommand = workload.Scope.Locate($"Get-ConsulBackup {workload.Name}");
         DescribeStop = () =>
             runner.IsStarted
-                ? $"Saving a backup of {target}: Kubernetes continues the backup. To see the result, run: {list}"
+                ? $"Saving a backup of {target}: Kubernetes continues the backup. To see the result, run: {listCommand}"
                 : null;
         await this.RecordAsync(cluster, workload, EnableAsync);
         if (backup is not null)
         {
-            string upload = destination is null
+            string uploadNote = destination is null
                 ? "It stays in the cluster."
                 : $"It is uploaded {destination.Describe()}.";
-            await NotifyAsync($"Saved the backup {backup.Name}, and tested it. {upload}");
+            await NotifyAsync($"Saved the backup {backup.Name}, and tested it. {uploadNote}");
             await WriteAsync(backup);
         }
 
         async Task EnableAsync()
         {
-            string? withoutManifest = await scheduler.EnableAsync(plan, StopToken);
-            await ReportAsync(target, plan, withoutManifest);
-            backup = RunNow ? await runner.RunAsync(TimeSpan.FromSeconds(TimeoutSeconds), StopToken) : null;
+            string? manifestProblem = await scheduler.EnableAsync(plan, StopToken);
+            await ReportAsync(target, plan, manifestProblem);
+            if (RunNow)
+            {
+                backup = await runner.RunAsync(TimeSpan.FromSeconds(TimeoutSeconds), StopToken);
+            }
         }
     }
 
-    private async Task ReportAsync(string target, BackupPlan plan, string? withoutManifest)
+    private static List<string> GetNotes(BackupPlan plan)
+    {
+        List<string> notes = [];
+        if (plan.EndsEncryption)
+        {
+            notes.Add("This change ends the encryption of the uploads.");
+        }
+
+        if (plan.Schedule.Destination is { } destination)
+        {
+            string encryption = destination.IsEncrypted switch
+            {
+                true => "It is encrypted before the upload.",
+                false => "It is not encrypted, so everyone who can read the destination gets the keys and tokens.",
+                null =>
+                    "If the backup is not encrypted, everyone who can read the destination gets the keys and tokens.",
+            };
+            notes.Add($"A backup contains all keys and ACL tokens. {encryption}");
+        }
+
+        notes.AddRange(plan.Fit.Notes());
+        if (plan.Fit.Rejection is { } rejection)
+        {
+            notes.Add(BackupFit.Problem(rejection));
+        }
+
+        return notes;
+    }
+
+    private static string DescribeRebuild(string target, BackupDestination destination)
+    {
+        string text =
+            $"To rebuild {target} elsewhere, keep these outside the cluster: the name {destination.Path}, "
+            + $"and all entries of the Secret '{destination.Secret}'.";
+        if (destination.IsEncrypted is true)
+        {
+            text += " Without that Secret's password, nobody can read the backups.";
+        }
+
+        if (destination.ServiceAccount is not null)
+        {
+            text += " The new cluster also needs a service account with the cloud identity.";
+        }
+
+        return text + " The steps are in docs/runbooks/cluster-gone.md in the module folder.";
+    }
+
+    private async Task ReportAsync(string target, BackupPlan plan, string? manifestProblem)
     {
         BackupDestination? destination = plan.Schedule.Destination;
         if (!RunNow || !plan.IsUnchanged)
         {
-            string? uploads = destination is null ? null : $" Each backup is uploaded {destination.Describe()}.";
+            string? uploadNote = destination is null ? null : $" Each backup is uploaded {destination.Describe()}.";
             await NotifyAsync(
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"Enabled backups of {target} at '{plan.Schedule.Cron}'. "
-                        + $"The newest {plan.Schedule.Keep} are kept.{uploads}"
+                        + $"The newest {plan.Schedule.Keep} are kept.{uploadNote}"
                 )
             );
         }
@@ -161,28 +200,17 @@ public sealed class EnableConsulBackupCommand : OnePetSetCmdlet
             await NotifyAsync(BackupFit.Problem(rejection));
         }
 
-        if (withoutManifest is not null)
+        if (manifestProblem is not null)
         {
             await NotifyAsync(
                 $"The uploaded backups do not include the current manifest of {target}, "
-                    + $"so keep a copy of the set's settings yourself. {withoutManifest}"
+                    + $"so keep a copy of the set's settings yourself. {manifestProblem}"
             );
         }
 
         if (plan.ChecksDestination)
         {
-            await NotifyAsync(
-                $"To rebuild {target} elsewhere, keep these outside the cluster: "
-                    + $"the name {destination!.Path}, "
-                    + "and all entries of the Secret "
-                    + $"'{destination.Secret}'.{(destination.IsEncrypted == true ? " Without that Secret's password, nobody can read the backups." : null)} "
-                    + (
-                        destination.ServiceAccount is null
-                            ? null
-                            : "The new cluster also needs a service account with the cloud identity. "
-                    )
-                    + "The steps are in docs/runbooks/cluster-gone.md in the module folder."
-            );
+            await NotifyAsync(DescribeRebuild(target, destination!));
         }
     }
 }

@@ -51,40 +51,47 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
         ClusterConnection cluster = await OpenAsync();
         PetSetReference? reference = OrSession(PetSet);
         string namespaceName = NamespaceOf(cluster, reference);
-        string? set =
+        string? setName =
             reference is null || WildcardPattern.ContainsWildcardCharacters(reference.Name) ? null : reference.Name;
-        IReadOnlyList<ObservedBackups> all = await new BackupReader(cluster.Api).ReadAsync(
+        IReadOnlyList<ObservedBackups> backupsBySet = await new BackupReader(cluster.Api).ReadAsync(
             namespaceName,
-            set,
+            setName,
             StopToken
         );
         var names = new NamePatterns(reference is null ? null : [reference.Name]);
         if (Destination is not null)
         {
-            BackupDestination? scheduled = all.Select(static backups => backups.Schedule.Destination)
+            BackupDestination? scheduledDestination = backupsBySet
+                .Select(static backups => backups.Schedule.Destination)
                 .FirstOrDefault(destination => destination?.Path == Destination.TrimEnd('/'));
-            await ListAsync(
+            var settings = new GivenDestination(Destination, DestinationSecret, ServiceAccount, UploadImage);
+            await ListUploadsAsync(
                 cluster,
                 namespaceName,
-                BackupDestination.Of(new(Destination, DestinationSecret, ServiceAccount, UploadImage), scheduled)!,
+                BackupDestination.Of(settings, scheduledDestination)!,
                 names
             );
             return;
         }
 
-        if (set is not null && all.Count == 0)
+        if (setName is not null && backupsBySet.Count == 0)
         {
-            throw BackupStopper.NotEnabled(namespaceName, set);
+            throw BackupStopper.NotEnabled(namespaceName, setName);
         }
 
-        foreach (ObservedBackups backups in all.Where(backups => names.Match(backups.PetSet)))
+        foreach (ObservedBackups backups in backupsBySet.Where(backups => names.Match(backups.PetSet)))
         {
             if (FromVolume)
             {
                 var volume = new BackupVolume(Show(cluster, "Reading the volume"), namespaceName, backups.PetSet);
                 await ReportErrorsAsync(async () =>
-                    await WriteAllAsync(await volume.ListAsync(backups.Schedule.Destination, StopToken))
-                );
+                {
+                    IEnumerable<ConsulBackup> storedBackups = await volume.ListAsync(
+                        backups.Schedule.Destination,
+                        StopToken
+                    );
+                    await WriteAllAsync(storedBackups);
+                });
                 continue;
             }
 
@@ -101,18 +108,18 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
             }
             else if (backups is { Report: null, LastRun: null })
             {
-                string run = Location.Locate($"Enable-ConsulBackup {backups.PetSet} -RunNow");
+                string runCommand = Location.Locate($"Enable-ConsulBackup {backups.PetSet} -RunNow");
                 await WarnAsync(
                     $"No backup of '{backups.PetSet}' has reported a result. "
-                        + $"To look for older ones, use -FromVolume. To start one now, run: {run}"
+                        + $"To look for older ones, use -FromVolume. To start one now, run: {runCommand}"
                 );
             }
             else if (backups.LacksResult(DateTimeOffset.UtcNow))
             {
-                string read = Location.Locate($"Get-ConsulBackup {backups.PetSet} -FromVolume");
+                string readCommand = Location.Locate($"Get-ConsulBackup {backups.PetSet} -FromVolume");
                 await WarnAsync(
                     $"The last backup of '{backups.PetSet}' has not reported its result, "
-                        + $"so newer ones might exist. To read the volume, run: {read}"
+                        + $"so newer ones might exist. To read the volume, run: {readCommand}"
                 );
             }
 
@@ -120,15 +127,16 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
         }
     }
 
-    private async Task ListAsync(
+    private async Task ListUploadsAsync(
         ClusterConnection cluster,
         string namespaceName,
         BackupDestination destination,
         NamePatterns names
     )
     {
-        var remote = new RemoteBackups(Show(cluster, $"Reading {destination.Path}"), namespaceName, destination);
-        ConsulBackup[] backups = [.. (await remote.ListAsync(StopToken)).Where(backup => names.Match(backup.PetSet))];
+        var remoteBackups = new RemoteBackups(Show(cluster, $"Reading {destination.Path}"), namespaceName, destination);
+        IEnumerable<ConsulBackup> uploads = await remoteBackups.ListAsync(StopToken);
+        ConsulBackup[] backups = [.. uploads.Where(backup => names.Match(backup.PetSet))];
         if (backups.Length == 0)
         {
             await WarnAsync(
@@ -137,19 +145,18 @@ public sealed class GetConsulBackupCommand : PetSetCmdlet
             );
         }
 
-        foreach (
-            IGrouping<string, ConsulBackup> set in backups
-                .DistinctBy(static backup => (backup.PetSet, backup.Series))
-                .GroupBy(static backup => backup.PetSet)
-                .Where(static set => set.Count() > 1)
-        )
+        IEnumerable<IGrouping<string, ConsulBackup>> setsWithSeveralSeries = backups
+            .DistinctBy(static backup => (backup.PetSet, backup.Series))
+            .GroupBy(static backup => backup.PetSet)
+            .Where(static set => set.Count() > 1);
+        foreach (IGrouping<string, ConsulBackup> set in setsWithSeveralSeries)
         {
+            string lastBackups = string.Join(", ", set.Select(static backup => $"{backup.Name} in {backup.Series}"));
             await WarnAsync(
                 $"The backups of '{set.Key}' belong to {set.Count()} series, "
                     + "so the newest backup might be from servers that started without data, "
                     + "or from another cluster. Choose a backup by its property Series. "
-                    + "The last backup of each series is: "
-                    + $"{string.Join(", ", set.Select(static backup => $"{backup.Name} in {backup.Series}"))}. "
+                    + $"The last backup of each series is: {lastBackups}. "
                     + "To delete a series that you no longer need, delete its folder: "
                     + $"rclone purge {destination.Path}/<series>"
             );
