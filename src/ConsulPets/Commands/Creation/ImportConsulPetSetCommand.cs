@@ -27,16 +27,17 @@ public sealed class ImportConsulPetSetCommand : OnePetSetCmdlet
                 ? "No Pod restarts."
                 : $"No Pod restarts. The pet set remains managed by {plan.ManagingTool.Name}.";
             string question = $"Import {Describe(cluster, set)}? {note}";
-            if (
-                !await TryChangeAsync(cluster, set, $"{TableText.Plan(target, plan.Steps)}\n  {note}", question, () =>
-                    importer.ImportAsync(set, plan, StopToken)
-                )
-            )
+            string description = $"{TableText.Plan(target, plan.Steps)}\n  {note}";
+            bool isImported = await TryChangeAsync(cluster, set, description, question, () =>
+                importer.ImportAsync(set, plan, StopToken)
+            );
+            if (!isImported)
             {
                 return;
             }
         }
 
-        await WriteAsync((await cluster.Observer.ObserveAgainAsync(set, default, StopToken)).ToPetSet());
+        PetSetObservation observation = await cluster.Observer.ObserveAgainAsync(set, default, StopToken);
+        await WriteAsync(observation.ToPetSet());
     }
 }

@@ -68,12 +68,13 @@ public sealed partial class NewConsulPetSetCommand
         }
 
         PemFile.ValidateCA(CACertificate, CAKey, Name);
-        if (
-            CACertificate is not null
-            && manifests.Count == 0
-            && Switch(Tls, nameof(Tls)) != true
-            && Switch(Secure, nameof(Secure)) != true
-        )
+        if (CACertificate is null || manifests.Count > 0)
+        {
+            return;
+        }
+
+        bool usesTls = ReadSwitch(Tls, nameof(Tls)) is true || ReadSwitch(Secure, nameof(Secure)) is true;
+        if (!usesTls)
         {
             throw ErrorRecords.InvalidArgument(
                 "-CACertificate and -CAKey require TLS.",

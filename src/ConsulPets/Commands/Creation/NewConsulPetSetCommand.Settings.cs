@@ -12,7 +12,7 @@ public sealed partial class NewConsulPetSetCommand
     private const string RowSet = "Row";
     private const string DatacenterPattern = "^[a-zA-Z0-9_-]+$";
 
-    private static readonly string[] Columns =
+    private static readonly string[] SupportedColumns =
     [
         nameof(Kind),
         nameof(Replicas),
@@ -35,68 +35,101 @@ public sealed partial class NewConsulPetSetCommand
     public PetSetReference? Row { get; set; }
 
     private protected override bool WarnsAbout(string column) =>
-        !Columns.Contains(column, StringComparer.OrdinalIgnoreCase);
+        !SupportedColumns.Contains(column, StringComparer.OrdinalIgnoreCase);
 
     // A parameter that was not specified never differs from a set that exists.
-    private async Task<GivenSettings> GivenAsync()
+    private async Task<GivenSettings> ReadSettingsAsync()
     {
-        bool isSecure = Switch(Secure, nameof(Secure)) == true;
-        return new()
+        bool isSecure = ReadSwitch(Secure, nameof(Secure)) is true;
+        return new GivenSettings
         {
-            Kind =
-                IsBound(nameof(Kind)) ? Kind
-                : Cell(nameof(Kind), "^(Stateful|Daemon)Set$", "StatefulSet or DaemonSet") is { } kind
-                    ? Enum.Parse<PetSetKind>(kind, ignoreCase: true)
-                : null,
-            Replicas =
-                IsBound(nameof(Replicas)) ? Replicas
-                : Cell(nameof(Replicas), "^[1-9][0-9]?$", "a number from 1 to 99") is { } size
-                    ? int.Parse(size, CultureInfo.InvariantCulture)
-                : null,
+            Kind = ReadKind(),
+            Replicas = ReadReplicas(),
             Datacenter = IsBound(nameof(Datacenter))
                 ? Datacenter
-                : Cell(nameof(Datacenter), DatacenterPattern, "only letters, digits, hyphens, and underscores"),
-            StorageSize = IsBound(nameof(StorageSize)) ? StorageSize : Cell(nameof(StorageSize)),
-            StorageClass = StorageClass ?? Cell(nameof(StorageClass)),
-            Ephemeral = Switch(Ephemeral, nameof(Ephemeral)),
-            GossipEncryption = Switch(
+                : ReadCell(nameof(Datacenter), DatacenterPattern, "only letters, digits, hyphens, and underscores"),
+            StorageSize = IsBound(nameof(StorageSize)) ? StorageSize : ReadCell(nameof(StorageSize)),
+            StorageClass = StorageClass ?? ReadCell(nameof(StorageClass)),
+            Ephemeral = ReadSwitch(Ephemeral, nameof(Ephemeral)),
+            GossipEncryption = ReadSwitch(
                 GossipEncryption,
                 nameof(GossipEncryption),
                 isSecure || GossipKeySecret is not null
             ),
-            Tls = Switch(Tls, nameof(Tls), isSecure || CASecret is not null),
-            Acl = Switch(Acl, nameof(Acl), isSecure || PrimaryTokenSecret is not null),
-            Template = PodSettingParameters.ForNewSet(Argument) with
+            Tls = ReadSwitch(Tls, nameof(Tls), isSecure || CASecret is not null),
+            Acl = ReadSwitch(Acl, nameof(Acl), isSecure || PrimaryTokenSecret is not null),
+            Template = PodSettingParameters.ForNewSet(FindArgument) with
             {
                 ServerConfigJson = await ServerConfigParameter.ReadAsync(
                     this,
-                    ServerConfig ?? Cell(nameof(ServerConfig))
+                    ServerConfig ?? ReadCell(nameof(ServerConfig))
                 ),
             },
-            EarlierTemplate = PodSettingParameters.ForNewSet(name => NumberLiteral.AsNumbers(Argument(name))),
+            EarlierTemplate = PodSettingParameters.ForNewSet(name => NumberLiteral.AsNumbers(FindArgument(name))),
         };
 
-        object? Argument(string name) =>
-            MyInvocation.BoundParameters.GetValueOrDefault(name) ?? (WarnsAbout(name) ? null : Cell(name));
+        object? FindArgument(string name) =>
+            MyInvocation.BoundParameters.GetValueOrDefault(name) ?? (WarnsAbout(name) ? null : ReadCell(name));
     }
 
-    private bool? Switch(SwitchParameter value, string name, bool isImplied = false) =>
-        value || isImplied ? true
-        : IsBound(name) ? false
-        : Cell(name, "^(true|false|yes|no|1|0)$", "true or false") is { } cell
-            ? cell.ToLowerInvariant() is "true" or "yes" or "1"
-        : null;
+    private PetSetKind? ReadKind()
+    {
+        if (IsBound(nameof(Kind)))
+        {
+            return Kind;
+        }
 
-    private string? Cell(string column) => Row?.Columns?.GetValueOrDefault(column);
+        string? cell = ReadCell(nameof(Kind), "^(Stateful|Daemon)Set$", "StatefulSet or DaemonSet");
+        return cell is null ? null : Enum.Parse<PetSetKind>(cell, ignoreCase: true);
+    }
 
-    private string? Cell(string column, string pattern, string expected) =>
-        Cell(column) is { } cell
-        && !Regex.IsMatch(cell, pattern, RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)
-            ? throw new ConsulPetsException(
-                ErrorId.InvalidArgument,
-                $"The column '{column}' of '{Name}' has the invalid value '{cell}'.",
-                $"Specify {expected}.",
-                Name
-            )
-            : Cell(column);
+    private int? ReadReplicas()
+    {
+        if (IsBound(nameof(Replicas)))
+        {
+            return Replicas;
+        }
+
+        string? cell = ReadCell(nameof(Replicas), "^[1-9][0-9]?$", "a number from 1 to 99");
+        return cell is null ? null : int.Parse(cell, CultureInfo.InvariantCulture);
+    }
+
+    private bool? ReadSwitch(SwitchParameter value, string name, bool isImplied = false)
+    {
+        if (value || isImplied)
+        {
+            return true;
+        }
+
+        if (IsBound(name))
+        {
+            return false;
+        }
+
+        string? cell = ReadCell(name, "^(true|false|yes|no|1|0)$", "true or false");
+        if (cell is null)
+        {
+            return null;
+        }
+
+        return cell.ToLowerInvariant() is "true" or "yes" or "1";
+    }
+
+    private string? ReadCell(string column) => Row?.Columns?.GetValueOrDefault(column);
+
+    private string? ReadCell(string column, string pattern, string expectedFormat)
+    {
+        string? cell = ReadCell(column);
+        if (cell is null || Regex.IsMatch(cell, pattern, RegexOptions.IgnoreCase | RegexOptions.CultureInvariant))
+        {
+            return cell;
+        }
+
+        throw new ConsulPetsException(
+            ErrorId.InvalidArgument,
+            $"The column '{column}' of '{Name}' has the invalid value '{cell}'.",
+            $"Specify {expectedFormat}.",
+            Name
+        );
+    }
 }

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Management.Automation;
+using System.Text.Json.Nodes;
 using ConsulPets.Completion;
 using ConsulPets.Engine.Agents;
 using ConsulPets.Engine.Creation;
@@ -162,10 +163,11 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
 
     private async Task CreateAsync()
     {
-        Name = IsBound(nameof(Name))
-            ? Name
-            : Row?.Name
+        if (!IsBound(nameof(Name)))
+        {
+            Name = Row?.Name
                 ?? throw ErrorRecords.InvalidArgument("No name is specified.", "Specify -Name or -Manifest.", "Name");
+        }
         if (MyInvocation.ExpectingInput && Row is null && WasSpecified(nameof(Name)))
         {
             await WarnAsync(
@@ -174,17 +176,17 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             );
         }
 
-        GivenSettings given = await GivenAsync();
-        Validate(Name, given.Replicas ?? Replicas);
+        GivenSettings settings = await ReadSettingsAsync();
+        Validate(Name, settings.Replicas ?? Replicas);
         ClusterConnection cluster = await OpenAsync();
         string namespaceName = NamespaceOf(cluster, Namespace is null ? Row : null);
-        given = NewServerConfiguration.WithoutParameters(given) with
+        settings = NewServerConfiguration.WithoutParameters(settings) with
         {
             License = LicenseSecret is null
                 ? null
                 : await ServerLicense.FindAsync(cluster.Api, namespaceName, LicenseSecret, StopToken),
         };
-        PetSetSpecification specification = given.Over(
+        PetSetSpecification specification = settings.Over(
             new PetSetSpecification { Name = Name, Namespace = namespaceName }
         );
         if (ServerStart.RunsScripts(specification.ServerConfigJson))
@@ -199,57 +201,57 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             await WarnAsync(warning);
         }
 
-        foreach (string remark in remarks.Concat(PodSettingParameters.Notes(given.Template)))
+        foreach (string remark in remarks.Concat(PodSettingParameters.Notes(settings.Template)))
         {
             Remark(remark);
         }
 
         await CreateAsync(cluster, specification, (creator, choices) =>
-            creator.PlanAsync(specification, given, choices, StopToken)
+            creator.PlanAsync(specification, settings, choices, StopToken)
         );
     }
 
     private async Task CreateFromManifestAsync()
     {
         ClusterConnection cluster = await OpenAsync();
-        ConsulPetManifest[] converted =
-        [
-            .. (await ManifestParameter.ConvertAsync(this, manifests, nameof(Manifest))).Select(static item =>
-                item.Manifest
-            ),
-        ];
-        var supplied = PreparedManifest.Prepare(
-            [.. converted.Select(static manifest => ManifestParameter.Json(manifest, nameof(Manifest)))],
-            new ManifestOverrides(
-                IsBound(nameof(Name)) ? Name : null,
-                IsBound(nameof(Replicas)) ? Replicas : null,
-                IsBound(nameof(Image)) ? Image : null,
-                Namespace ?? CurrentSession()?.Namespace,
-                StorageClass,
-                IsBound(nameof(StorageSize)) ? StorageSize : null
-            ),
-            cluster.Api.Connection.Namespace
+        IReadOnlyList<(ConsulPetManifest Manifest, JsonObject?)> conversions = await ManifestParameter.ConvertAsync(
+            this,
+            manifests,
+            nameof(Manifest)
         );
-        Validate(supplied.Specification.Name, supplied.Specification.Replicas);
-        foreach (
-            ConsulPetManifestChange change in converted
-                .SelectMany(static manifest => manifest.Changes)
-                .Concat(supplied.Changes)
-        )
+        ConsulPetManifest[] convertedManifests = [.. conversions.Select(static conversion => conversion.Manifest)];
+        JsonObject[] objects =
+        [
+            .. convertedManifests.Select(static manifest => ManifestParameter.Json(manifest, nameof(Manifest))),
+        ];
+        var overrides = new ManifestOverrides(
+            IsBound(nameof(Name)) ? Name : null,
+            IsBound(nameof(Replicas)) ? Replicas : null,
+            IsBound(nameof(Image)) ? Image : null,
+            Namespace ?? CurrentSession()?.Namespace,
+            StorageClass,
+            IsBound(nameof(StorageSize)) ? StorageSize : null
+        );
+        var preparedManifest = PreparedManifest.Prepare(objects, overrides, cluster.Api.Connection.Namespace);
+        Validate(preparedManifest.Specification.Name, preparedManifest.Specification.Replicas);
+        IEnumerable<ConsulPetManifestChange> changes = convertedManifests
+            .SelectMany(static manifest => manifest.Changes)
+            .Concat(preparedManifest.Changes);
+        foreach (ConsulPetManifestChange change in changes)
         {
             // A note about the image of the manifest does not apply to -Image.
-            if (
-                change.Action != ManifestAction.Noted
-                || !IsBound(nameof(Image))
-                || !change.Path.EndsWith(".image", StringComparison.Ordinal)
-            )
+            bool isAboutReplacedImage =
+                change.Action == ManifestAction.Noted
+                && IsBound(nameof(Image))
+                && change.Path.EndsWith(".image", StringComparison.Ordinal);
+            if (!isAboutReplacedImage)
             {
                 await ManifestParameter.ReportAsync(this, change);
             }
         }
 
-        await CreateAsync(cluster, supplied.Specification, (creator, choices) =>
-            creator.PlanAsync(supplied, choices, StopToken)
+        await CreateAsync(cluster, preparedManifest.Specification, (creator, choices) =>
+            creator.PlanAsync(preparedManifest, choices, StopToken)
         );
     }
 
@@ -273,55 +275,50 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             IsPreview = await OnPipelineThreadAsync(IsWhatIf),
         };
         CreationPlan plan = await planAsync(creator, choices);
-        if (plan is { Running: { } running, Steps.Count: 0 })
+        if (plan is { Running: { } existingSet, Steps.Count: 0 })
         {
             Detail($"{target} exists, and has the specified values.");
-            await ReturnAsync(cluster, running);
+            await WaitAndWriteSetAsync(cluster, existingSet);
             return;
         }
 
         specification = plan.Specification;
-        string description = TableText.Plan(
-            plan.Running is null
-                ? $"{target}, {Phrases.Count(specification.Replicas, "server")}, {specification.Image}"
-                : $"{target} exists, "
-                    + $"but {(plan.Correction is null ? "some of its objects are missing" : "has no Pods")}",
-            plan.Steps
-        );
+        string description = TableText.Plan(CreateHeadline(target, plan), plan.Steps);
         string question = $"Create pet set '{specification.Name}' {LocationOf(cluster, specification.Namespace)}?";
-        string data = PurgeVolumes && plan.LeftoverClaims.Count > 0 ? DescribeLoss(plan) : string.Empty;
-        if (
-            !await ConfirmAsync(
-                description,
-                $"{question}{data}",
-                plan.Notes.Append(plan.Rejection).OfType<string>(),
-                plan.Risks
-            )
-        )
+        string dataLossWarning = PurgeVolumes && plan.LeftoverClaims.Count > 0 ? DescribeDataLoss(plan) : string.Empty;
+        IEnumerable<string> notes = plan.Notes.Append(plan.Rejection).OfType<string>();
+        if (!await ConfirmAsync(description, question + dataLossWarning, notes, plan.Risks))
         {
             return;
         }
 
         // PowerShell does not ask before it creates a pet set by default, but it must ask before it deletes data.
-        bool isConfirmed = data.Length == 0 || Force || IsBound("Confirm");
-        if (
-            !isConfirmed
-            && !await PromptAsync(() => ShouldContinue(PlainText.Of(question + data), MyInvocation.MyCommand.Name))
-        )
+        bool isConfirmed = dataLossWarning.Length == 0 || Force || IsBound("Confirm");
+        if (!isConfirmed)
+        {
+            isConfirmed = await PromptAsync(() =>
+                ShouldContinue(PlainText.Of(question + dataLossWarning), MyInvocation.MyCommand.Name)
+            );
+        }
+
+        if (!isConfirmed)
         {
             return;
         }
 
-        ObservedWorkload? created = null;
+        ObservedWorkload? createdSet = null;
         await this.RecordAsync(cluster, specification.Namespace, specification.Name, async () =>
-            created = await creator.CreateAsync(plan, choices, StopToken)
+            createdSet = await creator.CreateAsync(plan, choices, StopToken)
         );
         if (plan.Running is null && manifests.Count == 0)
         {
-            await NotifyAsync(string.Join('\n', AccessNotes.Of(specification, created!)));
+            await NotifyAsync(string.Join('\n', AccessNotes.Of(specification, createdSet!)));
         }
 
-        await (plan.Rejection is null ? Task.CompletedTask : NotifyAsync(plan.Rejection));
+        if (plan.Rejection is not null)
+        {
+            await NotifyAsync(plan.Rejection);
+        }
         if (AdoptVolumes && !Wait && plan.LeftoverClaims.Count > 0)
         {
             await NotifyAsync(
@@ -329,10 +326,10 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             );
         }
 
-        await ReturnAsync(cluster, created!);
+        await WaitAndWriteSetAsync(cluster, createdSet!);
     }
 
-    private async Task ReturnAsync(ClusterConnection cluster, ObservedWorkload set)
+    private async Task WaitAndWriteSetAsync(ClusterConnection cluster, ObservedWorkload set)
     {
         bool isSuspended = set is { Kind: PetSetKind.StatefulSet, Replicas: 0 };
         if (isSuspended)
@@ -342,27 +339,40 @@ public sealed partial class NewConsulPetSetCommand : ClusterCmdlet
             );
         }
 
-        PetSetObservation observation =
-            Wait && !isSuspended
-                ? await WaitConsulPetSetCommand.WaitAsync(this, cluster, set, WaitCondition.Stable, TimeoutSeconds)
-                : await cluster.Observer.ObserveAsync(set, default, StopToken);
-        if (AdoptVolumes && Wait && !isSuspended && !await OnPipelineThreadAsync(IsWhatIf))
+        bool shouldWait = Wait && !isSuspended;
+        PetSetObservation observation = shouldWait
+            ? await WaitConsulPetSetCommand.WaitAsync(this, cluster, set, WaitCondition.Stable, TimeoutSeconds)
+            : await cluster.Observer.ObserveAsync(set, default, StopToken);
+        if (AdoptVolumes && shouldWait && !await OnPipelineThreadAsync(IsWhatIf))
         {
-            var agents = new AgentReconnector(Show(cluster, $"Creating {set.FullName}"), set, before: null);
-            await agents.RunAsync(StopToken);
-            agents.Report();
+            var reconnector = new AgentReconnector(Show(cluster, $"Creating {set.FullName}"), set, before: null);
+            await reconnector.RunAsync(StopToken);
+            reconnector.Report();
         }
 
         await WriteAsync(observation.ToPetSet());
     }
 
-    private static string DescribeLoss(CreationPlan plan) =>
+    private static string CreateHeadline(string target, CreationPlan plan)
+    {
+        if (plan.Running is null)
+        {
+            string servers = Phrases.Count(plan.Specification.Replicas, "server");
+            return $"{target}, {servers}, {plan.Specification.Image}";
+        }
+
+        string problem = plan.Correction is null ? "some of its objects are missing" : "has no Pods";
+        return $"{target} exists, but {problem}";
+    }
+
+    private static string DescribeDataLoss(CreationPlan plan) =>
         $" This deletes all data of an earlier pet set in {string.Join(", ", plan.LeftoverClaims)}. "
         + "It cannot be undone.";
 
     private void Validate(string name, int replicas)
     {
-        if ((PetSetSpecificationRules.NameRefusal(name) ?? SizeRules.ReplicasRefusal(replicas, Force)) is { } refusal)
+        PlanRefusal? refusal = PetSetSpecificationRules.NameRefusal(name) ?? SizeRules.ReplicasRefusal(replicas, Force);
+        if (refusal is not null)
         {
             throw refusal.ToException(refusal.ErrorId == ErrorId.NameInvalid ? name : replicas);
         }

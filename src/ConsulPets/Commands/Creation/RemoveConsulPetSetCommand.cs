@@ -11,7 +11,7 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(void))]
 public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
 {
-    private PetSetReference? current;
+    private PetSetReference? currentSet;
 
     [Parameter(Position = 0, ValueFromPipeline = true)]
     [Alias("Name")]
@@ -36,7 +36,7 @@ public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
     [ValidateRange(1, int.MaxValue)]
     public int TimeoutSeconds { get; set; } = 300;
 
-    protected override object? ErrorTarget => current;
+    protected override object? ErrorTarget => currentSet;
 
     protected override async Task ProcessAsync()
     {
@@ -52,7 +52,7 @@ public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
         (string? context, string? kubeConfig) = (Context, KubeConfig);
         foreach (PetSetReference? petSet in PetSet ?? [null])
         {
-            current = petSet;
+            currentSet = petSet;
             CheckInput(petSet);
 
             // Each object brings its own cluster, unless the user specifies one.
@@ -81,25 +81,22 @@ public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
         var remover = new PetSetRemover(
             cluster with
             {
-                OnWaiting = remaining => ShowProgress($"Removing {target}", $"waiting for {remaining}"),
+                OnWaiting = remainingObjects => ShowProgress($"Removing {target}", $"waiting for {remainingObjects}"),
             }
         );
         RemovalPlan plan = await remover.PlanAsync(namespaceName, petSet.Name, KeepPets, PurgeVolumes, StopToken);
-        string[] reverted = plan.Workload is { } set
+        string[] gitOpsWarnings = plan.Workload is { } set
             ? await CheckControllerAsync(cluster, set, [GitOpsRules.Removal], Force)
             : [];
-        string data = plan.Consequence is { } consequence ? $"{consequence} {DescribeData(plan)}" : DescribeData(plan);
-        string servers = KeepPets ? "Its Pods continue to run." : "This stops its servers.";
-        string question = $"Delete pet set '{petSet.Name}' {LocationOf(cluster, namespaceName)}? {servers} {data}";
+        string dataNote = plan.Consequence is { } consequence
+            ? $"{consequence} {DescribeData(plan)}"
+            : DescribeData(plan);
+        string serverNote = KeepPets ? "Its Pods continue to run." : "This stops its servers.";
+        string question =
+            $"Delete pet set '{petSet.Name}' {LocationOf(cluster, namespaceName)}? {serverNote} {dataNote}";
         string backups = PurgeVolumes ? await DescribeBackupsAsync(cluster, namespaceName, petSet.Name) : string.Empty;
-        if (
-            !await ConfirmAsync(
-                $"{TableText.Plan(target, plan.Steps)}\n  {data}{backups}",
-                question,
-                [.. plan.Copies, .. plan.Notes],
-                reverted
-            )
-        )
+        string description = $"{TableText.Plan(target, plan.Steps)}\n  {dataNote}{backups}";
+        if (!await ConfirmAsync(description, question, [.. plan.Copies, .. plan.Notes], gitOpsWarnings))
         {
             return;
         }
@@ -107,14 +104,14 @@ public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
         await this.RecordAsync(cluster, namespaceName, petSet.Name, () =>
             remover.RemoveAsync(plan, Wait, TimeSpan.FromSeconds(TimeoutSeconds), StopToken)
         );
-        string removed = (PurgeVolumes.IsPresent, plan.Copies) switch
+        string removedObjects = (PurgeVolumes.IsPresent, plan.Copies) switch
         {
             (true, []) => $"{target} and its data",
             (true, _) => $"{target} and the volumes of its servers",
             _ => target,
         };
-        string[] remains = PurgeVolumes || plan.Claims.Count == 0 ? [.. plan.Copies] : [DescribeData(plan)];
-        await NotifyAsync(string.Join(' ', [$"Removed {removed}.", .. remains]));
+        string[] remainingDataNotes = PurgeVolumes || plan.Claims.Count == 0 ? [.. plan.Copies] : [DescribeData(plan)];
+        await NotifyAsync(string.Join(' ', [$"Removed {removedObjects}.", .. remainingDataNotes]));
     }
 
     private string DescribeData(RemovalPlan plan)
@@ -129,12 +126,13 @@ public sealed class RemoveConsulPetSetCommand : PetSetCmdlet
             return $"This deletes all data in {string.Join(", ", plan.Claims)}. It cannot be undone.";
         }
 
-        string[] kept = [.. plan.Claims.Except(plan.LostClaims)];
-        string remains = kept.Length == 0 ? string.Empty : $"The data in {string.Join(", ", kept)} remains.";
-        string lost =
+        string[] keptClaims = [.. plan.Claims.Except(plan.LostClaims)];
+        string keptNote =
+            keptClaims.Length == 0 ? string.Empty : $"The data in {string.Join(", ", keptClaims)} remains.";
+        string lostNote =
             plan.LostClaims.Count == 0
                 ? string.Empty
                 : $"Already marked for deletion: {string.Join(", ", plan.LostClaims)}.";
-        return $"{remains} {lost}".Trim();
+        return $"{keptNote} {lostNote}".Trim();
     }
 }
