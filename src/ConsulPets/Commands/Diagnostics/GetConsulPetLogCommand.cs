@@ -61,7 +61,7 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
             );
         }
 
-        if (Since < TimeSpan.FromSeconds(1))
+        if (Since is not null && Since.Value < TimeSpan.FromSeconds(1))
         {
             throw ErrorRecords.InvalidArgument(
                 "-Since is less than one second.",
@@ -78,8 +78,9 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
         PetSetReference? reference = InputObject is null ? PetSet : new PetSetReference(InputObject.PetSet);
         CheckInput(reference);
         ClusterConnection cluster = await OpenAsync();
-        (ObservedWorkload set, string? server) = await FindAsync(cluster, reference);
-        var names = new NamePatterns((InputObject?.Name ?? server) is { } only ? [only] : Pet);
+        (ObservedWorkload set, string? server) = await ResolveSetOrServerAsync(cluster, reference);
+        string? serverName = InputObject?.Name ?? server;
+        var names = new NamePatterns(serverName is null ? Pet : [serverName]);
         if (Pet is not null && !await CheckNamesAsync(cluster, set, names))
         {
             return;
@@ -99,22 +100,22 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
     protected override async Task EndAsync()
     {
         List<ConsulPetLogEntry> entries = [];
-        List<PetSetLog> readable = [];
+        List<PetSetLog> readableLogs = [];
         foreach (PetSetLog log in logs)
         {
             await ReportErrorsAsync(async () =>
             {
                 entries.AddRange(await log.ReadAsync(StopToken));
-                readable.Add(log);
+                readableLogs.Add(log);
             });
         }
 
         await WriteAllAsync(LogMerger.Sort(entries));
-        if (Follow && readable.Count > 0)
+        if (Follow && readableLogs.Count > 0)
         {
-            await LogMerger.FollowAsync(readable, WriteAllAsync, StopToken);
+            await LogMerger.FollowAsync(readableLogs, WriteAllAsync, StopToken);
         }
-        else if (Level < ConsulLogLevel.Info && entries.Count > 0 && entries.All(entry => entry.Severity > Level))
+        else if (Level is { } level && IsVerboseLevelMissing(level, entries))
         {
             await WarnAsync(
                 $"The stored logs have no lines of the level {Level}. "
@@ -123,8 +124,14 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
         }
     }
 
-    // A name that no pet set has can be that of a server.
-    private async Task<(ObservedWorkload Set, string? Server)> FindAsync(
+    private static bool IsVerboseLevelMissing(ConsulLogLevel level, List<ConsulPetLogEntry> entries) =>
+        level < ConsulLogLevel.Info && entries.Count > 0 && entries.All(entry => entry.Severity > level);
+
+    private static bool IsExpectedServer(string name, ObservedWorkload set) =>
+        Kubernetes.PetName.Ordinal(name, set.Name) is { } ordinal && set.Wants(ordinal);
+
+    // If no pet set has the name, the user might mean a server.
+    private async Task<(ObservedWorkload Set, string? Server)> ResolveSetOrServerAsync(
         ClusterConnection cluster,
         PetSetReference? reference
     )
@@ -150,17 +157,14 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
         }
     }
 
-    // Returns whether any name remains. A server whose Pod is being replaced still counts.
+    // Writes an error for each unknown name, and returns whether any name is valid. A server whose Pod is being
+    // replaced still counts.
     private async Task<bool> CheckNamesAsync(ClusterConnection cluster, ObservedWorkload set, NamePatterns names)
     {
-        string[] pods = [.. (await cluster.Observer.PodsAsync(set, StopToken)).Select(static pod => pod.Name)];
-        string[] unknown =
-        [
-            .. names
-                .Missing(pods)
-                .Where(name => Kubernetes.PetName.Ordinal(name, set.Name) is not { } ordinal || !set.Wants(ordinal)),
-        ];
-        foreach (string name in unknown)
+        IEnumerable<ObservedPod> pods = await cluster.Observer.PodsAsync(set, StopToken);
+        string[] podNames = [.. pods.Select(static pod => pod.Name)];
+        string[] unknownNames = [.. names.Missing(podNames).Where(name => !IsExpectedServer(name, set))];
+        foreach (string name in unknownNames)
         {
             Advice action = Advice.Run("To list its servers", $"Get-ConsulPet -PetSet {set.Name}");
             await WriteErrorAsync(
@@ -168,6 +172,6 @@ public sealed class GetConsulPetLogCommand : PetSetCmdlet
             );
         }
 
-        return unknown.Length < Pet!.Length;
+        return unknownNames.Length < Pet!.Length;
     }
 }

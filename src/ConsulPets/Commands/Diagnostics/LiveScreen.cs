@@ -9,13 +9,13 @@ namespace ConsulPets.Commands;
 internal sealed class LiveScreen(PSHost host, bool isPlain)
 {
     // The alternate screen, no cursor, and no wrapping, because some characters need two columns.
-    private const string Enter = "\u001b[?1049h\u001b[?25l\u001b[?7l";
-    private const string Leave = "\u001b[?7h\u001b[?25h\u001b[?1049l";
+    private const string EnterScreen = "\u001b[?1049h\u001b[?25l\u001b[?7l";
+    private const string LeaveScreen = "\u001b[?7h\u001b[?25h\u001b[?1049l";
     private const string Bold = "\u001b[1m";
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan Outdated = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RedrawInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxStateAge = TimeSpan.FromSeconds(5);
 
-    private volatile ConsulPetSetState[] recent = [];
+    private volatile ConsulPetSetState[] recentStates = [];
 
     /// <summary>Why the latest attempt to read the set failed.</summary>
     public string? Problem { get; set; }
@@ -28,41 +28,47 @@ internal sealed class LiveScreen(PSHost host, bool isPlain)
         && !Console.IsOutputRedirected
         && Console.WindowWidth > 0;
 
-    public void Show(ConsulPetSetState state) => (recent, Problem) = ([.. recent.TakeLast(4), state], null);
+    public void Show(ConsulPetSetState state)
+    {
+        recentStates = [.. recentStates.TakeLast(4), state];
+        Problem = null;
+    }
 
     /// <summary>
     /// Draws until the task ends or the user presses Q. Then it prints the last state on the normal screen.
     /// </summary>
-    public async Task RunAsync(Task until)
+    public async Task RunAsync(Task watchTask)
     {
-        Console.Out.Write(Enter);
+        Console.Out.Write(EnterScreen);
         try
         {
-            (string Text, int Width, int Height) drawn = default;
-            while (!until.IsCompleted && !IsQuitPressed())
+            (string Text, int Width, int Height) lastFrame = default;
+            while (!watchTask.IsCompleted && !IsQuitPressed())
             {
                 (int width, int height) = (Console.WindowWidth - 1, Console.WindowHeight - 1);
                 string footer = WatchFrame.Fit($"  Press q to quit. {Goal}", width);
-                string text = string.Concat(Lines(recent, width, height).Select(static line => $"{line}\u001b[K\r\n"));
+                string text = string.Concat(
+                    RenderLines(recentStates, width, height).Select(static line => $"{line}\u001b[K\r\n")
+                );
                 text = FormattableString.Invariant($"\u001b[H{text}\u001b[J\u001b[{height + 1}H{footer}");
-                if (drawn != (text, width, height))
+                if (lastFrame != (text, width, height))
                 {
-                    drawn = (text, width, height);
+                    lastFrame = (text, width, height);
                     Console.Out.Write(text);
                 }
 
-                await Task.WhenAny(until, Task.Delay(Tick));
+                await Task.WhenAny(watchTask, Task.Delay(RedrawInterval));
             }
         }
         finally
         {
-            Console.Out.Write(Leave);
-            host.UI.WriteLine(
-                string.Join(
-                    Environment.NewLine,
-                    Lines([.. recent.TakeLast(1)], Console.WindowWidth - 1, Console.WindowHeight - 2)
-                )
+            Console.Out.Write(LeaveScreen);
+            IEnumerable<string> lines = RenderLines(
+                [.. recentStates.TakeLast(1)],
+                Console.WindowWidth - 1,
+                Console.WindowHeight - 2
             );
+            host.UI.WriteLine(string.Join(Environment.NewLine, lines));
         }
     }
 
@@ -79,20 +85,23 @@ internal sealed class LiveScreen(PSHost host, bool isPlain)
         return false;
     }
 
-    private IEnumerable<string> Lines(ConsulPetSetState[] states, int width, int height)
+    private IEnumerable<string> RenderLines(ConsulPetSetState[] states, int width, int height)
     {
-        if (states is not [.., var last])
+        if (states is not [.., var latestState])
         {
             return [WatchFrame.Fit($"  {Problem ?? "Waiting for the first response."}", width)];
         }
 
-        TimeSpan age = DateTime.UtcNow - last.Time.ToUniversalTime();
-        string? problem = Problem
-            ?? (age > Outdated ? FormattableString.Invariant($"No response for {age.TotalSeconds:0} seconds.") : null);
-        return new WatchFrame(states, problem).Lines(width, height).Select(Paint);
+        TimeSpan age = DateTime.UtcNow - latestState.Time.ToUniversalTime();
+        string? problem = Problem;
+        if (problem is null && age > MaxStateAge)
+        {
+            problem = FormattableString.Invariant($"No response for {age.TotalSeconds:0} seconds.");
+        }
+        return new WatchFrame(states, problem).Lines(width, height).Select(Colorize);
     }
 
-    private string Paint(FrameLine line)
+    private string Colorize(FrameLine line)
     {
         string color = line.Style switch
         {
@@ -102,6 +111,7 @@ internal sealed class LiveScreen(PSHost host, bool isPlain)
             LineStyle.Bad => "\u001b[91m",
             _ => string.Empty,
         };
-        return isPlain ? line.Text : $"{color}{(line.IsChanged ? Bold : null)}{line.Text}\u001b[0m";
+        string emphasis = line.IsChanged ? Bold : string.Empty;
+        return isPlain ? line.Text : $"{color}{emphasis}{line.Text}\u001b[0m";
     }
 }

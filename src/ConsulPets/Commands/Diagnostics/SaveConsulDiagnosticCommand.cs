@@ -32,8 +32,8 @@ public sealed class SaveConsulDiagnosticCommand : OnePetSetCmdlet
         if (await ConfirmAsync(action, $"{action}?"))
         {
             var saver = new DiagnosticSaver(Show(cluster, $"Saving the state of {set.FullName}"), set, StopToken);
-            ConsulDiagnostic saved = await saver.SaveAsync(path, Force, TokenText());
-            if (saved.Missing.Length > 0)
+            ConsulDiagnostic diagnostic = await saver.SaveAsync(path, Force, TokenText());
+            if (diagnostic.Missing.Length > 0)
             {
                 await WarnAsync(
                     "The file is incomplete. The property Missing, and summary.txt in the file, "
@@ -41,7 +41,7 @@ public sealed class SaveConsulDiagnosticCommand : OnePetSetCmdlet
                 );
             }
 
-            await WriteAsync(saved);
+            await WriteAsync(diagnostic);
         }
     }
 }

@@ -12,8 +12,8 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulPetSetCheck), typeof(bool))]
 public sealed class TestConsulPetSetCommand : PetSetCmdlet
 {
-    private int started;
-    private int healthy;
+    private int setCount;
+    private int healthyCount;
     private bool hasFailed;
 
     [Parameter(Position = 0, ValueFromPipeline = true)]
@@ -50,19 +50,19 @@ public sealed class TestConsulPetSetCommand : PetSetCmdlet
     {
         if (Quiet)
         {
-            await WriteAsync(!hasFailed && started > 0 && healthy == started);
+            await WriteAsync(!hasFailed && setCount > 0 && healthyCount == setCount);
         }
     }
 
     private async Task CheckAsync(ClusterConnection cluster, ObservedWorkload set)
     {
-        started++;
-        IReadOnlyList<ConsulPetSetCheck> checks = await new PetSetChecker(cluster)
+        setCount++;
+        var checker = new PetSetChecker(cluster) { ColdStart = ColdStart, Deep = Deep };
+        IReadOnlyList<ConsulPetSetCheck> checks = await checker.RunAsync(set, StopToken);
+        if (PetSetChecks.AllWell(checks))
         {
-            ColdStart = ColdStart,
-            Deep = Deep,
-        }.RunAsync(set, StopToken);
-        healthy += PetSetChecks.AllWell(checks) ? 1 : 0;
+            healthyCount++;
+        }
         if (!Quiet)
         {
             await InformAsync(new ReportedSet(set.FullName, checks, State: null).Verdict);

@@ -25,17 +25,24 @@ public sealed class TestConsulUpgradeCommand : OnePetSetCmdlet
         cluster = Show(cluster, $"Trying {Image} for {workload.FullName}");
         ConsulPetSetCheck[] checks = [];
         await new StepRunner(cluster, workload, "The test of an upgrade of").RunAsync(
-            async running =>
+            async cancellationToken =>
             {
-                PetSetObservation set = await cluster.Observer.ObserveAsync(workload, default, running);
-                UpgradeTrial trial = await new UpgradeTester(cluster, set, Image).TryAsync(running);
+                PetSetObservation set = await cluster.Observer.ObserveAsync(workload, default, cancellationToken);
+                UpgradeTrial dryRun = await new UpgradeTester(cluster, set, Image).TryAsync(cancellationToken);
                 checks =
                 [
-                    .. UpgradeChecks.Judge(trial).Select(check => PetSetChecks.Result(check.Name, check.Verdict, set)),
+                    .. UpgradeChecks.Judge(dryRun).Select(check => PetSetChecks.Result(check.Name, check.Verdict, set)),
                 ];
             },
             StopToken
         );
-        await (Quiet ? WriteAsync(PetSetChecks.AllWell(checks)) : WriteAllAsync(checks));
+        if (Quiet)
+        {
+            await WriteAsync(PetSetChecks.AllWell(checks));
+        }
+        else
+        {
+            await WriteAllAsync(checks);
+        }
     }
 }

@@ -10,9 +10,9 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulPetSetState))]
 public sealed class WatchConsulPetSetCommand : OnePetSetCmdlet
 {
-    private ConsulPetSetState? previous;
+    private ConsulPetSetState? previousState;
     private string? problem;
-    private string? missing;
+    private string? unmetCondition;
 
     [Parameter(Position = 1)]
     public WaitCondition For { get; set; }
@@ -28,68 +28,91 @@ public sealed class WatchConsulPetSetCommand : OnePetSetCmdlet
     protected override async Task ProcessAsync()
     {
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: true);
-        (previous, problem, missing) = (null, null, null);
+        previousState = null;
+        problem = null;
+        unmetCondition = null;
         bool isLive =
             !PassThru && MyInvocation.PipelinePosition == MyInvocation.PipelineLength && LiveScreen.IsAvailable(Host);
-        LiveScreen? screen = isLive ? new LiveScreen(Host, await OnPipelineThreadAsync(IsPlain)) : null;
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(StopToken);
+        LiveScreen? screen = null;
+        if (isLive)
+        {
+            bool isPlain = await OnPipelineThreadAsync(IsColorDisabled);
+            screen = new LiveScreen(Host, isPlain);
+        }
+        using var watchCancellation = CancellationTokenSource.CreateLinkedTokenSource(StopToken);
         if (IsBound(nameof(For)) || IsBound(nameof(TimeoutSeconds)))
         {
-            ending.CancelAfter((int)Math.Min(TimeoutSeconds * 1000L, int.MaxValue));
+            watchCancellation.CancelAfter((int)Math.Min(TimeoutSeconds * 1000L, int.MaxValue));
         }
 
-        Task watching = new PetSetWatcher(cluster, workload)
+        var watcher = new PetSetWatcher(cluster, workload)
         {
             OnState = (state, observation) => ShowAsync(screen, state, observation),
             OnProblem = text => ShowProblem(screen, text),
-        }.RunAsync(ending.Token);
+        };
+        Task watchTask = watcher.RunAsync(watchCancellation.Token);
         bool isTimedOut;
         try
         {
-            await (screen?.RunAsync(watching) ?? Task.WhenAny(watching));
-            isTimedOut = ending.IsCancellationRequested;
+            if (screen is null)
+            {
+                // WhenAny waits without throwing. The exception is handled below.
+                await Task.WhenAny(watchTask);
+            }
+            else
+            {
+                await screen.RunAsync(watchTask);
+            }
+            isTimedOut = watchCancellation.IsCancellationRequested;
         }
         finally
         {
-            await ending.CancelAsync();
+            await watchCancellation.CancelAsync();
         }
 
         try
         {
-            await watching;
+            await watchTask;
         }
         catch (OperationCanceledException) when (!StopToken.IsCancellationRequested)
         {
             // After Q, a script must not continue as if the condition were met.
             if (IsBound(nameof(For)))
             {
-                throw isTimedOut ? TimedOut(workload) : new PipelineStoppedException();
+                throw isTimedOut ? CreateTimeoutError(workload) : new PipelineStoppedException();
             }
         }
     }
 
-    private bool IsPlain() =>
-        Environment.GetEnvironmentVariable("NO_COLOR") is { Length: > 0 }
-        || (
-            GetVariableValue("PSStyle") is { } style
-            && PSObject.AsPSObject(style).Properties["OutputRendering"]?.Value.ToString() == "PlainText"
-        );
+    private bool IsColorDisabled()
+    {
+        if (!string.IsNullOrEmpty(Environment.GetEnvironmentVariable("NO_COLOR")))
+        {
+            return true;
+        }
+
+        object? style = GetVariableValue("PSStyle");
+        return style is not null
+            && PSObject.AsPSObject(style).Properties["OutputRendering"]?.Value.ToString() == "PlainText";
+    }
 
     private async Task<bool> ShowAsync(LiveScreen? screen, ConsulPetSetState state, PetSetObservation observation)
     {
         WaitVerdict? verdict = IsBound(nameof(For)) ? WaitRules.Judge(For, observation) : null;
-        bool isMet = verdict?.IsMet == true;
+        bool isMet = verdict is { IsMet: true };
         if (screen is not null)
         {
             screen.Goal = verdict is null ? null : $"Waiting for {For}: {verdict.Missing}";
             screen.Show(state);
         }
-        else if (isMet || problem is not null || state.DiffersFrom(previous))
+        else if (isMet || problem is not null || state.DiffersFrom(previousState))
         {
             await WriteAsync(state);
         }
 
-        (previous, problem, missing) = (state, null, verdict?.Missing);
+        previousState = state;
+        problem = null;
+        unmetCondition = verdict?.Missing;
         return isMet;
     }
 
@@ -107,11 +130,11 @@ public sealed class WatchConsulPetSetCommand : OnePetSetCmdlet
         problem = text;
     }
 
-    private ConsulPetsException TimedOut(ObservedWorkload workload) =>
+    private ConsulPetsException CreateTimeoutError(ObservedWorkload workload) =>
         new(
             ErrorId.WaitTimedOut,
             $"'{workload.FullName}' did not meet the condition {For} within {Phrases.Count(TimeoutSeconds, "second")}: "
-                + Phrases.Sentence(StateProjection.Printable(problem ?? missing ?? "there was no response")),
+                + Phrases.Sentence(StateProjection.Printable(problem ?? unmetCondition ?? "there was no response")),
             Advice.Run("To find the cause", $"Test-ConsulPetSet {workload.Name}"),
             workload.FullName
         );
