@@ -12,6 +12,11 @@ public sealed class GetConsulServerCertificateCommand : PetSetListCmdlet
     private protected override async Task ProcessAsync(ClusterConnection cluster, ObservedWorkload set)
     {
         var reader = new CertificateReader(cluster.Api, set);
-        await WriteAllAsync(await reader.ReadAllAsync(cluster, WriteErrorAsync, StopToken));
+        IEnumerable<ConsulServerCertificate> certificates = await reader.ReadAllAsync(
+            cluster,
+            WriteErrorAsync,
+            StopToken
+        );
+        await WriteAllAsync(certificates);
     }
 }

@@ -32,22 +32,16 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
         {
             TrustOnly = TrustOnly,
         };
-        (CAObservation observation, Decision<CAStep> first) = await rotator.PlanAsync(StopToken);
-        first.Refusal?.Throw(target);
+        (CAObservation observation, Decision<CAStep> decision) = await rotator.PlanAsync(StopToken);
+        decision.Refusal?.Throw(target);
         string[] notes =
-            first.IsDone && observation.Rotation is null ? [] : [.. ClientAgents.Notes(observation, TrustOnly)];
-        if (!first.IsDone)
+            decision.IsDone && observation.Rotation is null ? [] : [.. ClientAgents.Notes(observation, TrustOnly)];
+        if (!decision.IsDone)
         {
             string headline = observation.Rotation is null ? target : $"{target} (continuing the rotation)";
             string question = $"Rotate the CA of {Describe(cluster, workload)}? No server restarts.";
-            if (
-                !await ConfirmAsync(
-                    TableText.Plan(headline, CAOutline.Of(observation, TrustOnly)),
-                    question,
-                    [.. notes, .. MeshClients.Notes(observation)],
-                    []
-                )
-            )
+            string plan = TableText.Plan(headline, CAOutline.Of(observation, TrustOnly));
+            if (!await ConfirmAsync(plan, question, [.. notes, .. MeshClients.Notes(observation)], []))
             {
                 return;
             }
@@ -56,17 +50,19 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
         }
 
         notes = [.. notes, .. MeshClients.Notes(rotator.WithMesh ?? observation)];
-        await FinishAsync(Result(observation, isUnchanged: first.IsDone, notes), async () =>
-            await WriteAllAsync(
-                await new CertificateReader(cluster.Api, workload).ReadAllAsync(cluster, WriteErrorAsync, StopToken)
-            )
-        );
+        string result = DescribeResult(observation, isUnchanged: decision.IsDone, notes);
+        await FinishAsync(result, async () =>
+        {
+            var reader = new CertificateReader(cluster.Api, workload);
+            await WriteAllAsync(await reader.ReadAllAsync(cluster, WriteErrorAsync, StopToken));
+        });
     }
 
-    /// <param name="before">The observation before this run.</param>
-    private string Result(CAObservation before, bool isUnchanged, string[] notes)
+    /// <param name="observation">The observation before this run.</param>
+    private string DescribeResult(CAObservation observation, bool isUnchanged, string[] notes)
     {
-        (ObservedWorkload workload, CARotation? rotation) = (before.Set.Workload, before.Rotation);
+        ObservedWorkload workload = observation.Set.Workload;
+        CARotation? rotation = observation.Rotation;
         string target = workload.FullName;
         if (isUnchanged && rotation is null)
         {
@@ -78,20 +74,27 @@ public sealed class UpdateConsulCACommand : ChangeCmdlet
             return string.Join('\n', [$"Rotated the CA of {target}.", .. notes]);
         }
 
-        CredentialReference trusted = workload.Credentials.CACertificate!;
-        bool hasUnseenPods = workload.Credentials.IsCAOfChart && before.Mesh is not { Pods.Count: > 0 };
         string state = rotation is { IsPromoted: true }
             ? $"The new CA of {target} already issues certificates."
-            : $"All servers of {target} trust both CAs. Copy both certificates to the clients, "
-                + $"from the entry '{trusted.Key}' of the {trusted.Kind} '{trusted.Name}'."
-                + (
-                    hasUnseenPods
-                        ? " Restart the Deployments of the Helm release with 'kubectl rollout restart'."
-                        : string.Empty
-                );
-        return string.Join(
-            notes.Length == 0 ? ' ' : '\n',
-            [state, .. notes, Advice.Run("To continue", $"Update-ConsulCA {workload.Name}").In(Location)]
-        );
+            : DescribeClientSteps(observation);
+        string nextStep = Advice.Run("To continue", $"Update-ConsulCA {workload.Name}").In(Location);
+        char separator = notes.Length == 0 ? ' ' : '\n';
+        return string.Join(separator, [state, .. notes, nextStep]);
+    }
+
+    private static string DescribeClientSteps(CAObservation observation)
+    {
+        ObservedWorkload workload = observation.Set.Workload;
+        CredentialReference bundle = workload.Credentials.CACertificate!;
+        string text =
+            $"All servers of {workload.FullName} trust both CAs. Copy both certificates to the clients, "
+            + $"from the entry '{bundle.Key}' of the {bundle.Kind} '{bundle.Name}'.";
+        bool hasFoundMeshPods = observation.Mesh is { Pods.Count: > 0 };
+        if (workload.Credentials.IsCAOfChart && !hasFoundMeshPods)
+        {
+            text += " Restart the Deployments of the Helm release with 'kubectl rollout restart'.";
+        }
+
+        return text;
     }
 }

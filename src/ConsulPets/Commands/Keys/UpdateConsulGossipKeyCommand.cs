@@ -16,11 +16,11 @@ public sealed class UpdateConsulGossipKeyCommand() : ChangeCmdlet(timeoutSeconds
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         string target = workload.FullName;
         var rotator = new GossipKeyRotator(Show(cluster, $"Rotating the gossip key of {target}"), workload);
-        (GossipKeyObservation observation, Decision<GossipKeyStep> first) = await rotator.PlanAsync(StopToken);
-        first.Refusal?.Throw(target);
+        (GossipKeyObservation observation, Decision<GossipKeyStep> decision) = await rotator.PlanAsync(StopToken);
+        decision.Refusal?.Throw(target);
         bool isResumed = observation.Stored is { Next: not null } or { Previous: not null };
         string headline = isResumed ? $"{target} (resuming an interrupted rotation)" : target;
-        bool isCorrection = first.Step == GossipKeyStep.Correct;
+        bool isCorrection = decision.Step == GossipKeyStep.Correct;
         string action = isCorrection ? "Store the gossip key in use" : "Rotate the gossip key";
         string question = $"{action} of {Describe(cluster, workload)}?";
         IEnumerable<string> notes = isCorrection
@@ -32,13 +32,10 @@ public sealed class UpdateConsulGossipKeyCommand() : ChangeCmdlet(timeoutSeconds
         }
 
         await this.RecordAsync(cluster, workload, () => rotator.RunAsync(StepTimeout, StopToken));
-        await FinishAsync(
-            cluster,
-            workload,
-            isCorrection
-                ? $"The Secret of {target} had a different gossip key than the servers. "
-                    + "It now has the servers' key, which was not rotated."
-                : string.Join('\n', [$"Rotated the gossip key of {target}.", .. ClientAgents.Notes(observation)])
-        );
+        string result = isCorrection
+            ? $"The Secret of {target} had a different gossip key than the servers. "
+                + "It now has the servers' key, which was not rotated."
+            : string.Join('\n', [$"Rotated the gossip key of {target}.", .. ClientAgents.Notes(observation)]);
+        await FinishAsync(cluster, workload, result);
     }
 }

@@ -36,42 +36,33 @@ public sealed class UpdateConsulServerCertificateCommand : ChangeCmdlet
         );
         bool isResumed = await rotator.PlanAsync(StopToken);
         string headline = isResumed ? $"{target} (resuming an interrupted rotation)" : target;
-        string question =
-            $"{(rotator.OnlyReloads ? "Load the renewed" : "Rotate the")} server certificate of "
-            + $"{Describe(cluster, workload)}? No server restarts.";
-        if (
-            !await TryChangeAsync(
-                cluster,
-                workload,
-                TableText.Plan(headline, Steps(workload, isResumed || rotator.OnlyReloads)),
-                question,
-                () => rotator.RunAsync(StepTimeout, StopToken)
-            )
-        )
+        string action = rotator.OnlyReloads ? "Load the renewed" : "Rotate the";
+        string question = $"{action} server certificate of {Describe(cluster, workload)}? No server restarts.";
+        string plan = TableText.Plan(headline, CreateSteps(workload, isResumed || rotator.OnlyReloads));
+        if (!await TryChangeAsync(cluster, workload, plan, question, () => rotator.RunAsync(StepTimeout, StopToken)))
         {
             return;
         }
 
-        await FinishAsync(
-            $"{(rotator.OnlyReloads ? "Loaded the renewed" : "Rotated the")} server certificate of {target}.",
-            async () =>
-                await WriteAllAsync(
-                    await new CertificateReader(cluster.Api, workload).ReadAllAsync(cluster, WriteErrorAsync, StopToken)
-                )
-        );
+        string completedAction = rotator.OnlyReloads ? "Loaded the renewed" : "Rotated the";
+        await FinishAsync($"{completedAction} server certificate of {target}.", async () =>
+        {
+            var reader = new CertificateReader(cluster.Api, workload);
+            await WriteAllAsync(await reader.ReadAllAsync(cluster, WriteErrorAsync, StopToken));
+        });
     }
 
-    private static ConsulPetStep[] Steps(ObservedWorkload workload, bool isIssued)
+    private static ConsulPetStep[] CreateSteps(ObservedWorkload workload, bool isIssued)
     {
-        string source = workload.Credentials.IsIssuedByChart
+        string reason = workload.Credentials.IsIssuedByChart
             ? "as each 'helm upgrade' does"
             : "so all servers trust each other";
-        var issue = new ConsulPetStep(
+        var issueStep = new ConsulPetStep(
             "write a new certificate to Secret",
             workload.Credentials.ServerCertificate!.Name,
-            $"from the same CA, {source}"
+            $"from the same CA, {reason}"
         );
-        var load = new ConsulPetStep("load the certificate on all servers of", workload.Name, "without a restart");
-        return isIssued ? [load] : [issue, load];
+        var loadStep = new ConsulPetStep("load the certificate on all servers of", workload.Name, "without a restart");
+        return isIssued ? [loadStep] : [issueStep, loadStep];
     }
 }
