@@ -21,10 +21,18 @@ public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
 
     // No output means no difference, so a script must not continue after an error, unless it asks for that or looks for
     // the error.
-    private bool StopsScript =>
-        stopsScript ??= MyInvocation.BoundParameters.GetValueOrDefault("ErrorAction") is { } action
-            ? action is ActionPreference.Stop
-            : !CallingStatement.HandlesErrors(MyInvocation);
+    private bool ShouldStopScript()
+    {
+        if (stopsScript is null)
+        {
+            object? errorAction = MyInvocation.BoundParameters.GetValueOrDefault("ErrorAction");
+            stopsScript = errorAction is null
+                ? !CallingStatement.HandlesErrors(MyInvocation)
+                : errorAction is ActionPreference.Stop;
+        }
+
+        return stopsScript.Value;
+    }
 
     protected override async Task ProcessAsync()
     {
@@ -37,16 +45,15 @@ public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
         catch (Exception exception)
             when (exception is not PipelineStoppedException && !StopToken.IsCancellationRequested)
         {
-            if (!await OnPipelineThreadAsync(() => StopsScript))
+            if (!await OnPipelineThreadAsync(ShouldStopScript))
             {
                 throw;
             }
 
             ErrorRecord error = ErrorRecords.Of(exception, Location, ErrorTarget);
-            if (
-                error.Exception is not ConsulPetsException { EndsCommand: false }
-                || !(MyInvocation.ExpectingInput || IsBound("ErrorAction"))
-            )
+            bool isNonTerminating = error.Exception is ConsulPetsException { EndsCommand: false };
+            bool canDefer = MyInvocation.ExpectingInput || IsBound("ErrorAction");
+            if (!isNonTerminating || !canDefer)
             {
                 Terminate(error);
             }
@@ -76,7 +83,7 @@ public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
 
     private protected override void Terminate(ErrorRecord error)
     {
-        if (!StopsScript)
+        if (!ShouldStopScript())
         {
             base.Terminate(error);
         }
@@ -84,7 +91,7 @@ public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
         // PowerShell adds the command to the ID only if the error is not thrown.
         string id = $"{error.FullyQualifiedErrorId},{GetType().FullName}";
         throw ErrorRecords.Thrown(
-            new(error.Exception, id, error.CategoryInfo.Category, error.TargetObject)
+            new ErrorRecord(error.Exception, id, error.CategoryInfo.Category, error.TargetObject)
             {
                 ErrorDetails = error.ErrorDetails,
             }
@@ -94,14 +101,7 @@ public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
     private async Task<IReadOnlyList<ConsulPetSetDifference>> CompareAsync(Action<string> onWarning)
     {
         // A validation attribute would end only the statement, for example after 'helm template' has failed.
-        if (
-            IsBound(nameof(Manifest))
-            && (
-                Manifest is null
-                || Manifest.Contains(null)
-                || Manifest.All(static item => ManifestInput.Unwrap(item) is "")
-            )
-        )
+        if (IsBound(nameof(Manifest)) && IsManifestEmpty())
         {
             throw ErrorRecords.InvalidArgument(
                 "The value of -Manifest is empty.",
@@ -113,18 +113,25 @@ public sealed class CompareConsulPetSetCommand : OnePetSetCmdlet
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload set = await FindOnePetSetAsync(cluster, PetSet);
         var comparer = new PetSetComparer(cluster) { OnSkipped = onWarning };
-        return Manifest is null
-            ? await comparer.CompareWithDefaultsAsync(set, StopToken)
-            : await comparer.CompareWithManifestAsync(set, await ReadAsync(Manifest, onWarning), StopToken);
+        if (Manifest is null)
+        {
+            return await comparer.CompareWithDefaultsAsync(set, StopToken);
+        }
+
+        DesiredObject[] desiredObjects = await ReadManifestAsync(Manifest, onWarning);
+        return await comparer.CompareWithManifestAsync(set, desiredObjects, StopToken);
     }
 
-    private async Task<DesiredObject[]> ReadAsync(object[] manifest, Action<string> onWarning)
+    private bool IsManifestEmpty() =>
+        Manifest is null || Manifest.Contains(null) || Manifest.All(static item => ManifestInput.Unwrap(item) is "");
+
+    private async Task<DesiredObject[]> ReadManifestAsync(object[] manifest, Action<string> onWarning)
     {
-        IReadOnlyList<(ConsulPetManifest Manifest, JsonObject? Written)> converted =
+        IReadOnlyList<(ConsulPetManifest Manifest, JsonObject? Written)> conversions =
             await ManifestParameter.ConvertAsync(this, manifest, nameof(Manifest), onWarning);
         return
         [
-            .. converted.Select(static item => new DesiredObject(
+            .. conversions.Select(static item => new DesiredObject(
                 ManifestParameter.Json(item.Manifest, nameof(Manifest)),
                 item.Written
             )),

@@ -64,31 +64,30 @@ public sealed class ConvertFromPetSetManifestCommand : AsyncCmdlet
                     : [path];
                 foreach (string? file in files)
                 {
-                    await WriteManifestAsync(
-                        ManifestConverter.Convert(text ?? await ManifestFile.ReadAsync(file!, StopToken), file)
-                    );
+                    string content = text ?? await ManifestFile.ReadAsync(file!, StopToken);
+                    await WriteManifestAsync(ManifestConverter.Convert(content, file));
                 }
             });
         }
     }
 
-    private async Task WriteManifestAsync(ConvertedManifest converted)
+    private async Task WriteManifestAsync(ConvertedManifest conversion)
     {
         if (!AsYaml)
         {
-            await WriteAllAsync(converted.Manifests);
+            await WriteAllAsync(conversion.Manifests);
 
             return;
         }
 
-        foreach (ConsulPetManifestChange change in converted.Manifests.SelectMany(static manifest => manifest.Changes))
+        foreach (ConsulPetManifestChange change in conversion.Manifests.SelectMany(static manifest => manifest.Changes))
         {
             await ManifestParameter.ReportAsync(this, change);
         }
 
-        // All texts can go into one file.
-        bool needsSeparator = hasWritten && !converted.Text.StartsWith("---", StringComparison.Ordinal);
+        // The separator keeps the YAML valid if the user redirects all output to one file.
+        bool needsSeparator = hasWritten && !conversion.Text.StartsWith("---", StringComparison.Ordinal);
         hasWritten = true;
-        await WriteAsync(needsSeparator ? $"---\n{converted.Text}" : converted.Text);
+        await WriteAsync(needsSeparator ? $"---\n{conversion.Text}" : conversion.Text);
     }
 }

@@ -11,7 +11,7 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
 {
     private const string TextSet = "Text";
     private const string FileSet = "File";
-    private readonly List<(string Namespace, PetSetExport Set)> exported = [];
+    private readonly List<(string Namespace, PetSetExport Set)> exports = [];
     private bool hasWritten;
 
     [Parameter(Mandatory = true, Position = 1, ParameterSetName = FileSet)]
@@ -34,16 +34,27 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
     {
         PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(set, IncludeSecret, StopToken);
         var export = PetSetExport.Of(objects, IncludeSecret);
-        export = GitOps ? export.ForGitOps(set, objects, await cluster.Observer.PodsAsync(set, StopToken)) : export;
+        if (GitOps)
+        {
+            IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(set, StopToken);
+            export = export.ForGitOps(set, objects, pods);
+        }
         foreach (string note in export.PlainSecrets)
         {
             // A private export does no harm, so it must not stop a script. A line for the host would end up among the
             // manifests on the standard output.
-            Action<string> report =
-                GitOps ? Warn
-                : ParameterSetName == FileSet ? Notify
-                : Detail;
-            report(note);
+            if (GitOps)
+            {
+                Warn(note);
+            }
+            else if (ParameterSetName == FileSet)
+            {
+                Notify(note);
+            }
+            else
+            {
+                Detail(note);
+            }
         }
 
         foreach (string note in export.Warnings)
@@ -62,11 +73,11 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
 
         if (ParameterSetName == FileSet)
         {
-            exported.Add((set.Namespace, export));
+            exports.Add((set.Namespace, export));
             return;
         }
 
-        // All texts can go into one file.
+        // The separator keeps the YAML valid if the user redirects all output to one file.
         string text = ExportedFile.Of([export], ManifestLayout.File)[0].Text;
         await WriteAsync(hasWritten ? $"---\n{text}" : text);
         hasWritten = true;
@@ -74,12 +85,12 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
 
     protected override async Task EndAsync()
     {
-        if (exported.Count == 0)
+        if (exports.Count == 0)
         {
             return;
         }
 
-        string[] namespaces = [.. exported.Select(static item => item.Namespace).Distinct()];
+        string[] namespaces = [.. exports.Select(static item => item.Namespace).Distinct()];
         if (namespaces.Length > 1)
         {
             throw new ConsulPetsException(
@@ -92,23 +103,26 @@ public sealed class ExportConsulPetSetCommand : PetSetListCmdlet
         }
 
         string path = await ResolvePathAsync(Path);
-        (string Path, ExportedFile Content)[] files =
-        [
-            .. ExportedFile
-                .Of([.. exported.Select(static item => item.Set)], Layout)
-                .Select(file => (file.Name is null ? path : System.IO.Path.Combine(path, file.Name), file)),
-        ];
-        if (NoClobber && files.Select(static file => file.Path).FirstOrDefault(File.Exists) is { } existing)
+        PetSetExport[] sets = [.. exports.Select(static item => item.Set)];
+        List<(string Path, ExportedFile Content)> files = [];
+        foreach (ExportedFile file in ExportedFile.Of(sets, Layout))
+        {
+            string filePath = file.Name is null ? path : System.IO.Path.Combine(path, file.Name);
+            files.Add((filePath, file));
+        }
+
+        string[] paths = [.. files.Select(static file => file.Path)];
+        if (NoClobber && paths.FirstOrDefault(File.Exists) is { } existingPath)
         {
             throw new ConsulPetsException(
                 ErrorId.ManifestExists,
-                $"The file '{existing}' already exists.",
+                $"The file '{existingPath}' already exists.",
                 "Specify another path, or omit -NoClobber.",
-                existing
+                existingPath
             );
         }
 
-        string action = $"Write {string.Join(", ", files.Select(static file => file.Path))}";
+        string action = $"Write {string.Join(", ", paths)}";
         if (!await ConfirmAsync(action, $"{action}?"))
         {
             return;
