@@ -9,15 +9,16 @@ namespace ConsulPets.Commands;
 public sealed class GetConsulDatacenterCommand : AgentCmdlet
 {
     // Unrelated clusters often have the same name, so the IDs of its servers identify a datacenter.
-    private readonly List<(ConsulDatacenter Row, string?[] Servers)> found = [];
+    private readonly List<(ConsulDatacenter Row, string?[] Servers)> datacenters = [];
 
-    protected override Task EndAsync() =>
-        WriteAllAsync(
-            found
-                .Select(static one => one.Row)
-                .OrderByDescending(static row => row.IsPrimary)
-                .ThenBy(static row => row.Name, StringComparer.Ordinal)
-        );
+    protected override Task EndAsync()
+    {
+        IEnumerable<ConsulDatacenter> rows = datacenters
+            .Select(static entry => entry.Row)
+            .OrderBy(GetSortRank)
+            .ThenBy(static row => row.Name, StringComparer.Ordinal);
+        return WriteAllAsync(rows);
+    }
 
     private protected override async Task ProcessAsync(
         ConsulClient agent,
@@ -25,7 +26,7 @@ public sealed class GetConsulDatacenterCommand : AgentCmdlet
         PetSetObservation? observation
     )
     {
-        if (consul is not { Datacenter: { } own, IsDenied: false })
+        if (consul is not { Datacenter: { } localName, IsDenied: false })
         {
             throw new ConsulPetsException(
                 ErrorId.ConsulPermissionDenied,
@@ -35,43 +36,50 @@ public sealed class GetConsulDatacenterCommand : AgentCmdlet
             );
         }
 
-        ObservedWan wan = await agent.WanAsync(own, StopToken);
-        ConsulDatacenter row = wan.ToDatacenter(own, consul);
-        string?[] servers = ServersOf(own, consul.Members);
-        found.RemoveAll(other => other.Servers.Intersect(servers).Any());
-        found.Add(
-            (
-                observation is null
-                    ? row
-                    : row with
-                    {
-                        Leader = observation.LeaderName(),
-                        PetSet = observation.Workload.Name,
-                        Namespace = observation.Workload.Namespace,
-                        Context = observation.Context,
-                        KubeConfig = observation.KubeConfig,
-                    },
-                servers
-            )
-        );
+        ObservedWan wan = await agent.WanAsync(localName, StopToken);
+        ConsulDatacenter row = wan.ToDatacenter(localName, consul);
+        string?[] serverIds = GetServerIds(localName, consul.Members);
+        datacenters.RemoveAll(entry => entry.Servers.Intersect(serverIds).Any());
+        if (observation is not null)
+        {
+            row = row with
+            {
+                Leader = observation.LeaderName(),
+                PetSet = observation.Workload.Name,
+                Namespace = observation.Workload.Namespace,
+                Context = observation.Context,
+                KubeConfig = observation.KubeConfig,
+            };
+        }
+
+        datacenters.Add((row, serverIds));
         foreach (string name in wan.Others)
         {
-            string?[] remote = ServersOf(name, wan.Members);
-            if (!found.Any(other => other.Servers.Intersect(remote).Any()))
+            string?[] remoteServerIds = GetServerIds(name, wan.Members);
+            if (!datacenters.Any(entry => entry.Servers.Intersect(remoteServerIds).Any()))
             {
-                found.Add((wan.ToDatacenter(name, await AskAsync(agent, wan, name)), remote));
+                ObservedConsul? remoteConsul = await TryReadDatacenterAsync(agent, wan, name);
+                datacenters.Add((wan.ToDatacenter(name, remoteConsul), remoteServerIds));
             }
         }
     }
 
-    private static string?[] ServersOf(string datacenter, IEnumerable<ObservedMember> members) =>
+    private static int GetSortRank(ConsulDatacenter datacenter) =>
+        datacenter.IsPrimary switch
+        {
+            true => 0,
+            false => 1,
+            null => 2,
+        };
+
+    private static string?[] GetServerIds(string datacenter, IEnumerable<ObservedMember> members) =>
         [
             .. members
                 .Where(member => member.IsServer && member.Datacenter == datacenter)
                 .Select(static member => member.NodeId),
         ];
 
-    private async Task<ObservedConsul?> AskAsync(ConsulClient agent, ObservedWan wan, string name)
+    private async Task<ObservedConsul?> TryReadDatacenterAsync(ConsulClient agent, ObservedWan wan, string name)
     {
         try
         {

@@ -8,8 +8,8 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulMember))]
 public sealed class GetConsulMemberCommand : AgentCmdlet
 {
-    private readonly List<string> found = [];
-    private readonly List<string?> sets = [];
+    private readonly List<string> memberNames = [];
+    private readonly List<string?> setNames = [];
 
     [Parameter(Position = 0)]
     [SupportsWildcards]
@@ -39,31 +39,38 @@ public sealed class GetConsulMemberCommand : AgentCmdlet
             );
         }
 
-        foreach (
-            ConsulMember member in members.Where(member =>
-                names.Match(member.Name) && (Status is null || Status.Any(status => status.ToString() == member.Status))
-            )
-        )
+        foreach (ConsulMember member in members.Where(member => names.Match(member.Name) && HasSelectedStatus(member)))
         {
             await WriteAsync(member);
         }
 
-        sets.Add(observation?.Workload.Name);
-        found.AddRange(members.Select(static member => member.Name));
+        setNames.Add(observation?.Workload.Name);
+        memberNames.AddRange(members.Select(static member => member.Name));
     }
 
     protected override async Task EndAsync()
     {
         // Without any member, there was another error.
-        foreach (string missing in found.Count == 0 ? [] : new NamePatterns(Name).Missing(found))
+        if (memberNames.Count == 0)
         {
-            Advice action = Advice.Run(
-                "To list the members",
-                $"Get-ConsulMember{(sets.Contains(missing) ? missing : null):-PetSet}"
-            );
+            return;
+        }
+
+        foreach (string missingName in new NamePatterns(Name).Missing(memberNames))
+        {
+            string? setName = setNames.Contains(missingName) ? missingName : null;
+            Advice action = Advice.Run("To list the members", $"Get-ConsulMember{setName:-PetSet}");
             await WriteErrorAsync(
-                new ConsulPetsException(ErrorId.MemberNotFound, $"Consul has no member '{missing}'.", action, missing)
+                new ConsulPetsException(
+                    ErrorId.MemberNotFound,
+                    $"Consul has no member '{missingName}'.",
+                    action,
+                    missingName
+                )
             );
         }
     }
+
+    private bool HasSelectedStatus(ConsulMember member) =>
+        Status is null || Status.Any(status => status.ToString() == member.Status);
 }

@@ -9,8 +9,8 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulPet))]
 public sealed class GetConsulPetCommand : PetSetCmdlet
 {
-    private readonly List<string> servers = [];
-    private readonly List<(ObservedWorkload Set, ConsulPet[] Unlisted)> sets = [];
+    private readonly List<string> serverNames = [];
+    private readonly List<(ObservedWorkload Set, ConsulPet[] OmittedServers)> sets = [];
     private string? namespaceName;
 
     [Parameter(Position = 0)]
@@ -35,59 +35,72 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
     protected override async Task ProcessAsync()
     {
         ClusterConnection cluster = await OpenAsync();
-        await (
-            AllNamespaces && PetSet?.Namespace is null
-                ? WriteAllNamespacesAsync(cluster)
-                : ReadEachPetSetAsync(cluster, PetSet, set => WritePetsAsync(cluster, set))
-        );
+        if (AllNamespaces && PetSet?.Namespace is null)
+        {
+            await WriteAllNamespacesAsync(cluster);
+        }
+        else
+        {
+            await ReadEachPetSetAsync(cluster, PetSet, set => WriteServersAsync(cluster, set));
+        }
         namespaceName = NamespaceOf(cluster, PetSet);
     }
 
     protected override async Task EndAsync()
     {
         // Without a namespace, there was another error.
-        foreach (string missing in namespaceName is null ? [] : new NamePatterns(Name).Missing(servers))
+        if (namespaceName is null)
         {
-            // Only a name that no server has means a pet set.
-            var meant = sets.FindAll(item =>
-                missing.Equals(
-                    missing.Contains('/') ? item.Set.FullName : item.Set.Name,
-                    StringComparison.OrdinalIgnoreCase
-                )
-            );
-            await (
-                meant.Count > 0
-                    ? WriteAllAsync(meant.SelectMany(static item => item.Unlisted))
-                    : WriteErrorAsync(MissingPet.Error(missing, AllNamespaces ? null : namespaceName, [], servers))
-            );
+            return;
         }
+
+        foreach (string name in new NamePatterns(Name).Missing(serverNames))
+        {
+            // If no server has the name, the user might mean a pet set.
+            var matchingSets = sets.FindAll(item => HasName(item.Set, name));
+            if (matchingSets.Count > 0)
+            {
+                await WriteAllAsync(matchingSets.SelectMany(static item => item.OmittedServers));
+            }
+            else
+            {
+                await WriteErrorAsync(MissingPet.Error(name, AllNamespaces ? null : namespaceName, [], serverNames));
+            }
+        }
+    }
+
+    private static bool HasName(ObservedWorkload set, string name)
+    {
+        string setName = name.Contains('/') ? set.FullName : set.Name;
+        return name.Equals(setName, StringComparison.OrdinalIgnoreCase);
     }
 
     private async Task WriteAllNamespacesAsync(ClusterConnection cluster)
     {
         CheckInput(PetSet);
         var names = new NamePatterns(PetSet is null ? null : [PetSet.Name]);
-        IReadOnlyList<ObservedWorkload> all = await cluster.Observer.FindWorkloadsAsync(null, null, StopToken);
-        if (names.Missing([.. all.Select(static set => set.Name)]).FirstOrDefault() is { } missing)
+        IReadOnlyList<ObservedWorkload> workloads = await cluster.Observer.FindWorkloadsAsync(null, null, StopToken);
+        string[] setNames = [.. workloads.Select(static set => set.Name)];
+        if (names.Missing(setNames).FirstOrDefault() is { } missingName)
         {
-            throw await cluster.Observer.MissingAsync(null, missing, StopToken);
+            throw await cluster.Observer.MissingAsync(null, missingName, StopToken);
         }
 
-        if (PetSet is null && all.Count == 0)
+        if (PetSet is null && workloads.Count == 0)
         {
             await NotifyEmptyAsync(cluster, null);
         }
 
-        foreach (ObservedWorkload set in all.Where(set => names.Match(set.Name)))
+        foreach (ObservedWorkload set in workloads.Where(set => names.Match(set.Name)))
         {
-            await ReportErrorsAsync(() => WritePetsAsync(cluster, set));
+            await ReportErrorsAsync(() => WriteServersAsync(cluster, set));
         }
     }
 
-    private async Task WritePetsAsync(ClusterConnection cluster, ObservedWorkload set)
+    private async Task WriteServersAsync(ClusterConnection cluster, ObservedWorkload set)
     {
         var names = new NamePatterns(Name);
-        bool isOnlyFound = IsOnlyFound(cluster.Api.Connection, set.Namespace);
+        bool isDiscovered = IsOnlyFound(cluster.Api.Connection, set.Namespace);
         PetSetObservation observation = await cluster.Observer.ObserveAsync(set, default, StopToken);
         if (observation.Consul is null && observation.Pods.Any(static pod => pod.Ready))
         {
@@ -96,9 +109,9 @@ public sealed class GetConsulPetCommand : PetSetCmdlet
             );
         }
 
-        ConsulPet[] pets = [.. observation.ToPets().Select(pet => pet with { IsOnlyFound = isOnlyFound })];
-        sets.Add((set, [.. pets.Where(pet => !names.Match(pet.Name))]));
-        servers.AddRange(pets.Select(static pet => pet.Name));
-        await WriteAllAsync(pets.Where(pet => names.Match(pet.Name)));
+        ConsulPet[] setServers = [.. observation.ToPets().Select(server => server with { IsOnlyFound = isDiscovered })];
+        sets.Add((set, [.. setServers.Where(server => !names.Match(server.Name))]));
+        serverNames.AddRange(setServers.Select(static server => server.Name));
+        await WriteAllAsync(setServers.Where(server => names.Match(server.Name)));
     }
 }

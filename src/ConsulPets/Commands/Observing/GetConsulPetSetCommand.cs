@@ -27,23 +27,23 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
     {
         ClusterConnection cluster = await OpenAsync();
         var names = new NamePatterns(Name);
-        string? onlyName = Name is [{ } only] && !WildcardPattern.ContainsWildcardCharacters(only) ? only : null;
+        string? exactName = Name is [{ } name] && !WildcardPattern.ContainsWildcardCharacters(name) ? name : null;
         string? namespaceName = AllNamespaces ? null : NamespaceOf(cluster, null);
-        using ReadAhead? ahead =
-            AllNamespaces || onlyName is null
+        using ReadAhead? readAhead =
+            AllNamespaces || exactName is null
                 ? null
-                : new(MemoryOf(cluster, new PetSetReference(onlyName)).Reads, StopToken);
-        IReadOnlyList<ObservedWorkload> found = await cluster.Observer.FindWorkloadsAsync(
+                : new ReadAhead(MemoryOf(cluster, new PetSetReference(exactName)).Reads, StopToken);
+        IReadOnlyList<ObservedWorkload> workloads = await cluster.Observer.FindWorkloadsAsync(
             namespaceName,
-            onlyName,
+            exactName,
             StopToken
         );
-        ObservedWorkload[] sets = [.. found.Where(set => names.Match(set.Name))];
-        foreach (ObservedWorkload[] some in sets.Chunk(ParallelSets))
+        ObservedWorkload[] sets = [.. workloads.Where(set => names.Match(set.Name))];
+        foreach (ObservedWorkload[] batch in sets.Chunk(ParallelSets))
         {
             Task<PetSetObservation>[] observations =
             [
-                .. some.Select(set =>
+                .. batch.Select(set =>
                     cluster.Observer.ObserveAsync(set, new ConsulQuestions(ToleratesRefusal: true), StopToken)
                 ),
             ];
@@ -53,9 +53,11 @@ public sealed class GetConsulPetSetCommand : PetSetCmdlet
             }
         }
 
-        foreach (string missing in names.Missing([.. sets.Select(static set => set.Name)]))
+        string[] setNames = [.. sets.Select(static set => set.Name)];
+        foreach (string missingName in names.Missing(setNames))
         {
-            await WriteErrorAsync(await cluster.Observer.MissingAsync(namespaceName, missing, StopToken));
+            ConsulPetsException error = await cluster.Observer.MissingAsync(namespaceName, missingName, StopToken);
+            await WriteErrorAsync(error);
         }
 
         if (Name is null && sets.Length == 0)

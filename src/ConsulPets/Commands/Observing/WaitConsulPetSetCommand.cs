@@ -19,7 +19,8 @@ public sealed class WaitConsulPetSetCommand : OnePetSetCmdlet
     protected override async Task ProcessAsync()
     {
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: true);
-        await WriteAsync((await WaitAsync(this, cluster, workload, For, TimeoutSeconds)).ToPetSet());
+        PetSetObservation observation = await WaitAsync(this, cluster, workload, For, TimeoutSeconds);
+        await WriteAsync(observation.ToPetSet());
     }
 
     /// <summary>Waits with progress, and returns the observation that meets the condition.</summary>
@@ -42,11 +43,11 @@ public sealed class WaitConsulPetSetCommand : OnePetSetCmdlet
         bool isStarting = false;
         cluster = cluster with
         {
-            OnWaiting = missing => cmdlet.ShowProgress(activity, isStarting ? "the servers are starting" : missing),
+            OnWaiting = reason => cmdlet.ShowProgress(activity, isStarting ? "the servers are starting" : reason),
         };
         return new PetSetWaiter(cluster).WaitAsync(
             workload,
-            Judge,
+            Evaluate,
             problem,
             TimeSpan.FromSeconds(timeoutSeconds),
             cmdlet.StopToken,
@@ -54,7 +55,7 @@ public sealed class WaitConsulPetSetCommand : OnePetSetCmdlet
         );
 
         // A server that starts refuses connections for some seconds, which is not a problem to report.
-        WaitVerdict Judge(PetSetObservation observation)
+        WaitVerdict Evaluate(PetSetObservation observation)
         {
             isStarting =
                 observation is { Consul: null, Workload.Replicas: not 0 }
