@@ -9,11 +9,11 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulRevision))]
 public sealed class GetConsulRevisionCommand : PetSetListCmdlet
 {
-    private protected override async Task ProcessAsync(ClusterConnection cluster, ObservedWorkload set) =>
-        await WriteAllAsync(
-            await new RevisionReader(cluster, set).ListAsync(
-                await cluster.Observer.PodsAsync(set, StopToken),
-                StopToken
-            )
-        );
+    private protected override async Task ProcessAsync(ClusterConnection cluster, ObservedWorkload set)
+    {
+        var reader = new RevisionReader(cluster, set);
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(set, StopToken);
+        IReadOnlyList<ConsulRevision> revisions = await reader.ListAsync(pods, StopToken);
+        await WriteAllAsync(revisions);
+    }
 }

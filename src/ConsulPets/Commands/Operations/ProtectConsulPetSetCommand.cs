@@ -34,39 +34,35 @@ public sealed class ProtectConsulPetSetCommand : ChangeCmdlet
     {
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         string target = workload.FullName;
-        var request = new ProtectionRequest(Features(), Enforce)
+        var request = new ProtectionRequest(GetSelectedFeatures(), Enforce)
         {
-            HasToken =
-                Token is not null
-                || (
-                    CurrentSession() is { HasToken: true } session && $"{session.Namespace}/{session.PetSet}" == target
-                ),
+            HasToken = Token is not null || HasSessionToken(target),
         };
         string features = ProtectionStages.Describe(request.Features);
-        ClusterConnection shown = Show(cluster, $"Protecting {target}");
-        var protector = new PetSetProtector(shown, new RolloutPreparer(shown, Force), workload, request);
+        ClusterConnection clusterWithProgress = Show(cluster, $"Protecting {target}");
+        var protector = new PetSetProtector(
+            clusterWithProgress,
+            new RolloutPreparer(clusterWithProgress, Force),
+            workload,
+            request
+        );
         (ProtectionObservation observation, IReadOnlyList<ConsulPetStep> steps) = await protector.PlanAsync(StopToken);
         if (steps.Count > 0)
         {
-            RolloutFinding found = await protector.CheckAsync(observation, StopToken);
-            string[] reverted = await CheckControllerAsync(cluster, workload, [GitOpsRules.Template], Force);
+            RolloutFinding findings = await protector.CheckAsync(observation, StopToken);
+            string[] gitOpsWarnings = await CheckControllerAsync(cluster, workload, [GitOpsRules.Template], Force);
             string[] notes =
             [
                 .. await new PlainClientReader(cluster, observation.Set).DescribeAsync(StopToken),
-                .. found.Notes,
-                .. found.Risks,
+                .. findings.Notes,
+                .. findings.Risks,
                 ProtectionAdvice.IsFinal,
             ];
-            string question = $"{(Enforce ? "Require" : "Turn on")} {features} for {Describe(cluster, workload)}?";
-            string plan = TableText.Plan(target, [.. found.Steps.Select(static step => step.Shown), .. steps]);
-            if (
-                !await ConfirmAsync(
-                    plan,
-                    question,
-                    notes,
-                    [.. ProtectionAdvice.Warnings(request, observation.Stages), .. reverted]
-                )
-            )
+            string verb = Enforce ? "Require" : "Turn on";
+            string question = $"{verb} {features} for {Describe(cluster, workload)}?";
+            string plan = TableText.Plan(target, [.. findings.Steps.Select(static step => step.Shown), .. steps]);
+            string[] warnings = [.. ProtectionAdvice.Warnings(request, observation.Stages), .. gitOpsWarnings];
+            if (!await ConfirmAsync(plan, question, notes, warnings))
             {
                 return;
             }
@@ -77,17 +73,17 @@ public sealed class ProtectConsulPetSetCommand : ChangeCmdlet
         PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, default, StopToken);
         if (set.Workload.Protection is { } stages)
         {
-            string next = Advice
+            string nextStep = Advice
                 .Run("When all clients are ready", $"{stages.Command(workload.Name)} -Enforce")
                 .In(workload.Scope);
-            string clients = Indent([.. await new PlainClientReader(cluster, set).DescribeAsync(StopToken), next]);
-            await WarnAsync($"{target} does not enforce {ProtectionStages.Describe(stages.Pending)} yet.{clients}");
+            IEnumerable<string> clientNotes = await new PlainClientReader(cluster, set).DescribeAsync(StopToken);
+            string details = Indent([.. clientNotes, nextStep]);
+            await WarnAsync($"{target} does not enforce {ProtectionStages.Describe(stages.Pending)} yet.{details}");
         }
 
-        string result =
-            $"{target} "
-            + $"{(set.Workload.Protection?.Pending.Intersect(request.Features).Any() == true ? "accepts" : "requires")} "
-            + $"{features}.";
+        bool isPending =
+            set.Workload.Protection is { } protection && protection.Pending.Intersect(request.Features).Any();
+        string result = isPending ? $"{target} accepts {features}." : $"{target} requires {features}.";
         await FinishAsync(cluster, workload, steps.Count == 0 ? $"Nothing to do: {result}" : result);
 
         OperationRunner CreateRunner(PreparedRollout stage, string purpose) =>
@@ -98,22 +94,26 @@ public sealed class ProtectConsulPetSetCommand : ChangeCmdlet
         string.Concat(lines.Select(static line => $"\n  {line}"));
 
     // If no switch is on, the result contains all features except those that are off, as in -Acl:$false.
-    private SecurityFeature[] Features()
+    private SecurityFeature[] GetSelectedFeatures()
     {
-        bool[] selected = [Gossip, Tls, Acl];
-        SecurityFeature[] features =
-        [
-            .. ProtectionStages.Features.Where(feature =>
-                Gossip || Tls || Acl ? selected[(int)feature] : !IsBound($"{feature}")
-            ),
-        ];
-        return features.Length > 0
-            ? features
-            : throw new ConsulPetsException(
+        bool[] switches = [Gossip, Tls, Acl];
+        bool isAnySwitchOn = Gossip || Tls || Acl;
+        SecurityFeature[] features = [.. ProtectionStages.Features.Where(IsSelected)];
+        if (features.Length == 0)
+        {
+            throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
                 "No feature is selected.",
                 "Specify -Gossip, -Tls, or -Acl.",
                 PetSet
             );
+        }
+
+        return features;
+
+        bool IsSelected(SecurityFeature feature) => isAnySwitchOn ? switches[(int)feature] : !IsBound($"{feature}");
     }
+
+    private bool HasSessionToken(string target) =>
+        CurrentSession() is { HasToken: true } session && $"{session.Namespace}/{session.PetSet}" == target;
 }

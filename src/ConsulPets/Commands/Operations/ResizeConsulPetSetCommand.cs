@@ -42,22 +42,14 @@ public sealed class ResizeConsulPetSetCommand : OperationCmdlet
 
         // The command deletes no other volumes, even if the pet set changes after the question.
         IReadOnlyList<string> claims = ResizeGoal.ClaimsToDelete(rollout.Operation, rollout.Observation);
-        string question =
-            $"Resize {Describe(cluster, workload)} from {Phrases.Count(rollout.Workload.Replicas, "server")} to "
-            + $"{Replicas}?"
-            + (
-                claims.Count == 0
-                    ? string.Empty
-                    : $" This deletes the data in {string.Join(", ", claims)}. It cannot be undone."
-            );
-        await RunAsync(
-            cluster,
-            rollout with
-            {
-                Operation = rollout.Operation with { ConfirmedClaims = claims },
-            },
-            Terms,
-            question
-        );
+        string currentSize = Phrases.Count(rollout.Workload.Replicas, "server");
+        string question = $"Resize {Describe(cluster, workload)} from {currentSize} to {Replicas}?";
+        if (claims.Count > 0)
+        {
+            question += $" This deletes the data in {string.Join(", ", claims)}. It cannot be undone.";
+        }
+
+        rollout = rollout with { Operation = rollout.Operation with { ConfirmedClaims = claims } };
+        await RunAsync(cluster, rollout, Terms, question);
     }
 }

@@ -51,30 +51,32 @@ public sealed class UndoConsulPetSetCommand : OperationCmdlet
     }
 
     /// <summary>
-    /// Rolls back to the revisions from the pipeline. All revisions of a pet set, one after another, are never what the
-    /// user meant.
+    /// Rolls back to the revisions from the pipeline. Several revisions of one pet set are an error, because the user
+    /// never means to apply them one after another.
     /// </summary>
     protected override async Task EndAsync()
     {
-        foreach (
-            IGrouping<string, PetSetReference> set in revisions.GroupBy(static reference =>
-                $"{reference.KubeConfig} {reference.Context} {reference}"
-            )
-        )
+        ILookup<string, PetSetReference> revisionsBySet = revisions.ToLookup(static reference =>
+            $"{reference.KubeConfig} {reference.Context} {reference}"
+        );
+        foreach (IGrouping<string, PetSetReference> setRevisions in revisionsBySet)
         {
             await ReportErrorsAsync(() =>
             {
-                PetSet = set.First();
+                PetSet = setRevisions.First();
                 UseLocationOf(PetSet.Revision!);
-                return set.Count() == 1
-                    ? UndoAsync(ToRevision ?? PetSet.Revision!.Revision)
-                    : throw new ConsulPetsException(
-                        ErrorId.InvalidArgument,
-                        $"The pipeline has {Phrases.Count(set.Count(), "revision")} of '{PetSet}', "
-                            + "and a pet set can return to only one.",
-                        "Select one with Where-Object, or specify -ToRevision.",
-                        PetSet
-                    );
+                if (setRevisions.Count() == 1)
+                {
+                    return UndoAsync(ToRevision ?? PetSet.Revision!.Revision);
+                }
+
+                throw new ConsulPetsException(
+                    ErrorId.InvalidArgument,
+                    $"The pipeline has {Phrases.Count(setRevisions.Count(), "revision")} of '{PetSet}', "
+                        + "and a pet set can return to only one.",
+                    "Select one with Where-Object, or specify -ToRevision.",
+                    PetSet
+                );
             });
         }
     }
@@ -92,15 +94,15 @@ public sealed class UndoConsulPetSetCommand : OperationCmdlet
         };
         RolloutPreparer preparer = await PreparerAsync(cluster, workload, Terms, SnapshotPath, SkipSnapshot);
         PreparedRollout rollout = await preparer.UndoAsync(workload, request, revision, StopToken);
-        string to = rollout.Template!.Revision is { } number
+        string revisionText = rollout.Template!.Revision is { } number
             ? FormattableString.Invariant($" to revision {number}")
             : string.Empty;
-        string upgrade = rollout.Change.Version is { IsUpgrade: true } ? " This is an upgrade." : string.Empty;
+        string upgradeNote = rollout.Change.Version is { IsUpgrade: true } ? " This is an upgrade." : string.Empty;
         await RunAsync(
             cluster,
             rollout,
             Terms,
-            $"Roll back {Describe(cluster, workload)}{to}, one server at a time?{upgrade}",
+            $"Roll back {Describe(cluster, workload)}{revisionText}, one server at a time?{upgradeNote}",
             showsBackups: true
         );
     }

@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using System.Text.Json;
 using ConsulPets.Engine.Manifests;
 using ConsulPets.Operations;
 
@@ -16,8 +17,10 @@ public sealed partial class UpdateConsulPetSetCommand
 
     private async Task WriteGuardPatchAsync(ClusterConnection cluster, ObservedWorkload workload)
     {
-        string container = ConsulContainer.Find((await cluster.GetAsync(workload, StopToken)).PodSpec()).Text("name");
-        await WriteAsync(ManifestWriter.Write(Engine.Manifests.StartGuard.Patch(workload, container)));
+        JsonElement manifest = await cluster.GetAsync(workload, StopToken);
+        string container = ConsulContainer.Find(manifest.PodSpec()).Text("name");
+        string patch = ManifestWriter.Write(Engine.Manifests.StartGuard.Patch(workload, container));
+        await WriteAsync(patch);
         await WarnAsync(
             $"{workload.FullName} has no start guard yet, because another tool applies it. "
                 + "Add this patch to its source, then run Update-ConsulPetSet."

@@ -44,15 +44,17 @@ public sealed partial class UpdateConsulPetSetCommand
         string target = $"{namespaceName}/{workload.Name}";
         string activity = $"Changing the volumes of {target}";
         var updater = new StorageUpdater(Show(cluster, activity), workload, StorageSize, StorageClass);
-        (StorageSettings wanted, StorageObservation storage, ManagingTool? tool) = await updater.PlanAsync(StopToken);
-        OperationRequest needed = VolumeReplacement.For(
-            new() { Kind = OperationKind.Reset },
+        (StorageSettings desiredStorage, StorageObservation storage, ManagingTool? tool) = await updater.PlanAsync(
+            StopToken
+        );
+        OperationRequest resetRequest = VolumeReplacement.For(
+            new OperationRequest { Kind = OperationKind.Reset },
             StopAfter,
-            StoragePlanner.ToReplace(wanted, storage.Volumes)
+            StoragePlanner.ToReplace(desiredStorage, storage.Volumes)
         );
         RolloutPreparer preparer = Preparer(cluster, workload, Terms);
-        PreparedRollout rollout = await preparer.PrepareAsync(workload, needed, null, StopToken);
-        var plan = VolumeReplacement.Plan(rollout.Operation, StopAfter, wanted, storage, rollout.Observation);
+        PreparedRollout rollout = await preparer.PrepareAsync(workload, resetRequest, null, StopToken);
+        var plan = VolumeReplacement.Plan(rollout.Operation, StopAfter, desiredStorage, storage, rollout.Observation);
         plan.Refusal?.Throw(target);
         if (plan.IsDone)
         {
@@ -61,10 +63,11 @@ public sealed partial class UpdateConsulPetSetCommand
         }
 
         // A new StatefulSet does not know the previous revision, so any server can get a waiting change.
-        RolloutChange carried = plan.Busy is null ? rollout.Change : RolloutChange.None;
-        carried.Refusal(rollout.View)?.Throw(target);
-        string[] writes = storage.Template?.Meets(wanted) == false ? ["the volume claim template"] : [];
-        string[] reverted = await CheckControllerAsync(cluster, workload, writes, rollout.Waivers.Controller);
+        RolloutChange pendingChange = plan.Busy is null ? rollout.Change : RolloutChange.None;
+        pendingChange.Refusal(rollout.View)?.Throw(target);
+        bool changesTemplate = storage.Template is { } template && !template.Meets(desiredStorage);
+        string[] writes = changesTemplate ? ["the volume claim template"] : [];
+        string[] gitOpsWarnings = await CheckControllerAsync(cluster, workload, writes, rollout.Waivers.Controller);
         if (tool is not null && workload.Controller is null)
         {
             await WarnAsync(
@@ -73,73 +76,76 @@ public sealed partial class UpdateConsulPetSetCommand
             );
         }
 
-        string question =
-            $"Change the volumes of {Describe(cluster, workload)}?"
-            + (
-                plan.Servers.Count == 0
-                    ? string.Empty
-                    : $" These servers restart with an empty volume, one at a time: {string.Join(", ", plan.Servers)}."
-            );
-        ConsulPetPlan? resets = plan.Preview is { } preview
-            ? preview with
-            {
-                Steps = [.. rollout.FirstSteps, .. preview.Steps],
-            }
-            : null;
-        string steps = TableText.Plan(target, StorageOutline.Of(workload.Name, wanted, storage, resets, plan.Later));
-        string[] risks = [.. carried.Warnings(rollout.View), .. rollout.Findings.Risks, .. reverted];
-        if (!await ConfirmAsync(steps, question, [.. carried.Describe(), .. rollout.Findings.Notes], risks))
+        string question = $"Change the volumes of {Describe(cluster, workload)}?";
+        if (plan.Servers.Count > 0)
+        {
+            string servers = string.Join(", ", plan.Servers);
+            question += $" These servers restart with an empty volume, one at a time: {servers}.";
+        }
+
+        ConsulPetPlan? resetPlan = plan.Preview;
+        if (resetPlan is not null)
+        {
+            resetPlan = resetPlan with { Steps = [.. rollout.FirstSteps, .. resetPlan.Steps] };
+        }
+        string steps = TableText.Plan(
+            target,
+            StorageOutline.Of(workload.Name, desiredStorage, storage, resetPlan, plan.Later)
+        );
+        string[] risks = [.. pendingChange.Warnings(rollout.View), .. rollout.Findings.Risks, .. gitOpsWarnings];
+        if (!await ConfirmAsync(steps, question, [.. pendingChange.Describe(), .. rollout.Findings.Notes], risks))
         {
             return;
         }
 
         await this.RecordAsync(cluster, namespaceName, workload.Name, ChangeAsync);
         await new StoredManifest(cluster, workload).RefreshAsync(StopToken);
-        if (plan.Busy is { } busy)
+        if (plan.Busy is { } conflict)
         {
             await WarnAsync(
                 $"New volumes of {target} still get the previous size. "
-                    + $"Run this command again after the other operation. {busy.RecommendedAction}"
+                    + $"Run this command again after the other operation. {conflict.RecommendedAction}"
             );
         }
 
         string result = $"Changed the volumes of {target}.";
-        await FinishAsync(
-            cluster,
-            workload,
-            plan.Servers.Count == 0 ? result : CatalogRules.WithLostTokens(result, rollout.Observation.Set)
-        );
+        if (plan.Servers.Count > 0)
+        {
+            result = CatalogRules.WithLostTokens(result, rollout.Observation.Set);
+        }
+
+        await FinishAsync(cluster, workload, result);
 
         async Task ChangeAsync()
         {
-            PreparedRollout confirmed = await rollout.ConfirmAsync(StopToken);
-            if (plan.Busy is null && confirmed.Change.Refusal(confirmed.View) is { } appeared)
+            PreparedRollout confirmedRollout = await rollout.ConfirmAsync(StopToken);
+            if (plan.Busy is null && confirmedRollout.Change.Refusal(confirmedRollout.View) is { } newRefusal)
             {
-                throw appeared.ToException(target);
+                throw newRefusal.ToException(target);
             }
 
             await updater.RunAsync(StepTimeout, StopToken);
-            await ReplaceAsync(plan.First);
+            await ReplaceVolumesAsync(plan.First);
             if (plan.ChecksAgain)
             {
-                (StorageSettings settings, StorageObservation now, _) = await updater.PlanAsync(StopToken);
-                (OperationRequest remaining, PlanRefusal? unconfirmed) = plan.Remaining(settings, now);
-                await ReplaceAsync(remaining);
-                unconfirmed?.Throw(target);
+                (StorageSettings settings, StorageObservation currentStorage, _) = await updater.PlanAsync(StopToken);
+                (OperationRequest remainingResets, PlanRefusal? refusal) = plan.Remaining(settings, currentStorage);
+                await ReplaceVolumesAsync(remainingResets);
+                refusal?.Throw(target);
             }
         }
 
-        async Task ReplaceAsync(OperationRequest request)
+        async Task ReplaceVolumesAsync(OperationRequest request)
         {
             if (request.Pets!.Count > 0)
             {
                 // The StatefulSet can have been replaced.
-                ObservedWorkload current = await cluster.Observer.GetWorkloadAsync(
+                ObservedWorkload currentWorkload = await cluster.Observer.GetWorkloadAsync(
                     namespaceName,
                     workload.Name,
                     StopToken
                 );
-                PreparedRollout reset = await preparer.PrepareAsync(current, request, null, StopToken);
+                PreparedRollout reset = await preparer.PrepareAsync(currentWorkload, request, null, StopToken);
                 await new OperationProgress(this, activity, reset.Plan)
                     .CreateRunner(cluster)
                     .RunAsync(reset, StepTimeout, StopToken);
@@ -152,10 +158,12 @@ public sealed partial class UpdateConsulPetSetCommand
     private async Task<bool> CreateMissingStatefulSetAsync(ClusterConnection cluster, string namespaceName, string name)
     {
         var copy = new StatefulSetCopy(cluster, namespaceName, name);
-        if (
-            (await cluster.Observer.FindWorkloadsAsync(namespaceName, name, StopToken)).Count > 0
-            || await copy.FindAsync(StopToken) is null
-        )
+        IReadOnlyList<ObservedWorkload> workloads = await cluster.Observer.FindWorkloadsAsync(
+            namespaceName,
+            name,
+            StopToken
+        );
+        if (workloads.Count > 0 || await copy.FindAsync(StopToken) is null)
         {
             return true;
         }

@@ -103,14 +103,12 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         }
 
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
+        bool changesGuard = IsBound(nameof(StartGuard)) && !NeedsGuardPatch(workload);
         TemplateChange change = PodSettingParameters.ForUpdate(this) with
         {
             ServerConfigJson = await ServerConfigParameter.ReadAsync(this, ServerConfig),
             ReadyWhenVoting = ReadyWhenVoting && workload.Tool is null,
-            HasGuard =
-                MyInvocation.BoundParameters.ContainsKey(nameof(StartGuard)) && !NeedsGuardPatch(workload)
-                    ? StartGuard.IsPresent
-                    : null,
+            HasGuard = changesGuard ? StartGuard.IsPresent : null,
             IsGuardRequested = StartGuard,
         };
         bool hasPatch = ReadyWhenVoting && await TryWriteProbePatchAsync(cluster, workload);
@@ -130,25 +128,14 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             Remark(note);
         }
 
-        foreach (
-            string warning in change.ServerConfigJson is { } settings
-                ? ServerConfiguration.Check(settings, Image ?? workload.Image)
-                : []
-        )
+        if (change.ServerConfigJson is not null)
         {
-            await WarnAsync(warning);
-        }
-
-        if (change.ServerConfigJson is { } json && ServerConfiguration.SecretsIn(json) is [var secret, ..])
-        {
-            Remark(
-                $"-ServerConfig contains {secret}. Everyone who can read the ConfigMaps of the namespace can read it."
-            );
+            await CheckServerConfigAsync(change.ServerConfigJson, Image ?? workload.Image);
         }
 
         if (change is { Values.Count: 0, ServerConfigJson: null })
         {
-            workload = await HandOverAsync(cluster, workload);
+            workload = await TransferFieldOwnershipAsync(cluster, workload);
         }
 
         var request = new OperationRequest
@@ -174,7 +161,7 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             rollout,
             Terms,
             $"{verb} {Describe(cluster, workload)}, one server at a time?",
-            Image is not null || rollout.Change.Version is not null
+            showsBackups: Image is not null || rollout.Change.Version is not null
         );
         if (StartGuard)
         {
@@ -182,23 +169,42 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         }
     }
 
-    // Returns the set as it is afterwards. What the handover deletes is then a part of the update.
-    private async Task<ObservedWorkload> HandOverAsync(ClusterConnection cluster, ObservedWorkload workload)
+    private async Task CheckServerConfigAsync(string json, string image)
+    {
+        foreach (string warning in ServerConfiguration.Check(json, image))
+        {
+            await WarnAsync(warning);
+        }
+
+        if (ServerConfiguration.SecretsIn(json) is [var secret, ..])
+        {
+            Remark(
+                $"-ServerConfig contains {secret}. Everyone who can read the ConfigMaps of the namespace can read it."
+            );
+        }
+    }
+
+    // Makes the GitOps tool the only owner of the set's fields, and returns the changed set. If this deletes fields,
+    // the update rolls out that change too.
+    private async Task<ObservedWorkload> TransferFieldOwnershipAsync(
+        ClusterConnection cluster,
+        ObservedWorkload workload
+    )
     {
         var handover = new Handover(cluster, workload);
-        if (
-            await cluster.TryAsync("cannot check who owns the fields", () => handover.PlanAsync(StopToken))
-            is not { } deleted
-        )
+        IReadOnlyList<string>? deletedFields = await cluster.TryAsync("cannot check who owns the fields", () =>
+            handover.PlanAsync(StopToken)
+        );
+        if (deletedFields is null)
         {
             return workload;
         }
 
         string effect =
-            deleted.Count == 0
+            deletedFields.Count == 0
                 ? "This does not change any server."
                 : "This deletes these fields from the Pod template, because they are not in Git: "
-                    + $"{Phrases.List(deleted)}.";
+                    + $"{Phrases.List(deletedFields)}.";
         string target = workload.FullName;
         if (
             !await ConfirmAsync(
@@ -211,11 +217,10 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
         }
 
         await this.RecordAsync(cluster, workload, () => handover.RunAsync(StopToken));
-        await NotifyAsync(
-            $"Only {workload.Tool} owns the fields of {target} "
-                + $"now.{(deleted.Count == 0 ? null : $" Deleted: {Phrases.List(deleted)}.")}"
-        );
-        return (await new PetSetWaiter(cluster).WaitForControllerAsync(workload, StopToken)).Workload;
+        string deletionNote = deletedFields.Count == 0 ? string.Empty : $" Deleted: {Phrases.List(deletedFields)}.";
+        await NotifyAsync($"Only {workload.Tool} owns the fields of {target} now.{deletionNote}");
+        PetSetObservation observation = await new PetSetWaiter(cluster).WaitForControllerAsync(workload, StopToken);
+        return observation.Workload;
     }
 
     // Returns whether the set needs a patch, because another tool applies it.
@@ -232,24 +237,25 @@ public sealed partial class UpdateConsulPetSetCommand : OperationCmdlet
             await WarnAsync(BudgetChecks.MissingToken);
         }
 
-        if (workload.Tool is null || await probe.PatchAsync(StopToken) is not { } patch)
+        string? patch = workload.Tool is null ? null : await probe.PatchAsync(StopToken);
+        if (patch is null)
         {
             return false;
         }
 
-        string apply = workload.Scope.Locate(
+        string applyCommand = workload.Scope.Locate(
             $"kubectl patch {KubernetesResource.Of(workload.Kind).Plural} {workload.Name} --patch-file probe.yaml"
         );
-        string next = workload.Controller is null
-            ? $"To apply it, run: {apply}"
+        string nextStep = workload.Controller is null
+            ? $"To apply it, run: {applyCommand}"
             : "Add the file to the patches in Git.";
-        string rollout =
+        string rolloutNote =
             "With the patch, Kubernetes replaces each Pod as soon as the previous server is a voter again. "
             + "If the rollout pauses, run Update-ConsulPetSet.";
         await WriteAsync(patch);
         await WarnAsync(
             $"{workload.FullName} is unchanged, because {workload.Tool} applies it. "
-                + $"Save this patch as probe.yaml. {rollout} {next}"
+                + $"Save this patch as probe.yaml. {rolloutNote} {nextStep}"
         );
         return true;
     }
