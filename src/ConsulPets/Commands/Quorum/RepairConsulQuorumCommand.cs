@@ -28,24 +28,26 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
     {
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: false);
         string target = workload.FullName;
-        var repairer = new QuorumRepairer(Show(cluster, $"Repairing {target}"), workload, await ResolvePathAsync(Path))
+        string fullPath = await ResolvePathAsync(Path);
+        var repairer = new QuorumRepairer(Show(cluster, $"Repairing {target}"), workload, fullPath)
         {
             LostServers = LostServer,
             OnSaved = path =>
                 NotifyAsync($"Saved '{path}'. Delete it when you no longer need it, because it can contain secrets."),
         };
-        (QuorumRepairObservation observation, Decision<QuorumRepairStep> first) = await repairer.PlanAsync(
+        (QuorumRepairObservation observation, Decision<QuorumRepairStep> decision) = await repairer.PlanAsync(
             StepTimeout,
             StopToken
         );
         string result = $"Nothing to do: {target} has a leader.";
-        if (!first.IsDone)
+        if (!decision.IsDone)
         {
             var outline = new QuorumRepairOutline(observation);
             string headline = observation.Repaired is null ? target : $"{target} (resuming an interrupted repair)";
             string description = TableText.Plan(string.Join("\n  ", outline.Data.Prepend(headline)), outline.Steps);
             string question = $"Repair {Describe(cluster, workload)}? {outline.Loss}";
-            if (!await ConfirmAsync(description, question, await WaitingChangeAsync(cluster, observation.Set), []))
+            string[] notes = await DescribePendingChangeAsync(cluster, observation.Set);
+            if (!await ConfirmAsync(description, question, notes, []))
             {
                 return;
             }
@@ -66,14 +68,15 @@ public sealed class RepairConsulQuorumCommand() : ChangeCmdlet(timeoutSeconds: 6
         await FinishAsync(cluster, workload, result);
     }
 
-    // Without a leader, no rollout can complete first. So the change is named, and not refused.
-    private async Task<string[]> WaitingChangeAsync(ClusterConnection cluster, PetSetObservation set)
+    // Without a leader, no rollout can complete first. So a pending change is only a note, and does not prevent the
+    // repair.
+    private async Task<string[]> DescribePendingChangeAsync(ClusterConnection cluster, PetSetObservation set)
     {
-        RolloutChange? waiting = await cluster.TryAsync("cannot read the revisions", () =>
+        RolloutChange? pendingChange = await cluster.TryAsync("cannot read the revisions", () =>
             new RevisionReader(cluster, set.Workload).ChangeAsync(set, null, StopToken)
         );
-        return waiting is { Summary.Length: > 0 }
-            ? [$"A server that restarts can get a change that is not rolled out yet: {waiting.Summary}."]
+        return pendingChange is { Summary.Length: > 0 }
+            ? [$"A server that restarts can get a change that is not rolled out yet: {pendingChange.Summary}."]
             : [];
     }
 }

@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using System.Text.Json;
 using ConsulPets.Completion;
 using ConsulPets.Hosting;
 
@@ -36,7 +37,7 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
     protected override async Task ProcessAsync()
     {
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenPetSetAsync(isReading: true);
-        string[] nodes = ParameterSetName == ByZone ? await NodesOfZonesAsync(cluster) : Node;
+        string[] nodes = ParameterSetName == ByZone ? await ListNodesInZonesAsync(cluster) : Node;
 
         // One Consul cluster can have a set for each zone.
         IReadOnlyList<ObservedNeighbor> neighbors =
@@ -44,21 +45,12 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
         (PetSetObservation set, ConsulQuorumTest test) = await cluster.Observer.CheckWithRetryAsync(
             workload,
             default,
-            observation =>
-                ConsulQuorumTest.Of(
-                    observation,
-                    nodes.Length > 0 ? ServersOn(nodes, observation with { Neighbors = neighbors }) : Without,
-                    Graceful
-                ),
+            TestQuorum,
             static (test, observation) => test.Answer != QuorumAnswer.Yes && WaitRules.CanRecoverSoon(observation),
             StopToken
         );
-        foreach (
-            string node in Node.Except(
-                set.Pods.Select(static pod => pod.Node).OfType<string>(),
-                StringComparer.OrdinalIgnoreCase
-            )
-        )
+        IEnumerable<string> nodesWithServers = set.Pods.Select(static pod => pod.Node).OfType<string>();
+        foreach (string node in Node.Except(nodesWithServers, StringComparer.OrdinalIgnoreCase))
         {
             await CheckNodeAsync(cluster, node);
         }
@@ -69,6 +61,13 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
         }
 
         await WriteAsync(Detailed ? test : test.Answer == QuorumAnswer.Yes);
+
+        ConsulQuorumTest TestQuorum(PetSetObservation observation)
+        {
+            string[] lostServers =
+                nodes.Length > 0 ? GetServersOnNodes(nodes, observation with { Neighbors = neighbors }) : Without;
+            return ConsulQuorumTest.Of(observation, lostServers, Graceful);
+        }
     }
 
     // A mistyped node has no servers, so the answer would be yes.
@@ -76,14 +75,7 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
     {
         try
         {
-            // The roles of the module can list nodes. Other roles can have only the verb get.
-            (KubernetesResource nodes, string name) = (KubernetesResource.Nodes, node.ToLowerInvariant());
-            int? listed = (
-                await cluster.TryAsync(node, () =>
-                    cluster.Api.ListAsync(nodes, null, null, $"metadata.name={name}", StopToken)
-                )
-            )?.Count;
-            if (listed == 0 || (listed is null && await cluster.Api.FindAsync(nodes, null, name, StopToken) is null))
+            if (!await NodeExistsAsync(cluster, node))
             {
                 throw new ConsulPetsException(
                     ErrorId.NodeNotFound,
@@ -99,26 +91,50 @@ public sealed class TestConsulQuorumCommand : OnePetSetCmdlet
         }
     }
 
-    private async Task<string[]> NodesOfZonesAsync(ClusterConnection cluster)
+    // The roles of the module can list nodes. Other roles can have only the verb get.
+    private async Task<bool> NodeExistsAsync(ClusterConnection cluster, string node)
     {
-        ILookup<string, string> zones = (
-            await cluster.Api.ListAsync(KubernetesResource.Nodes, null, null, null, StopToken)
-        ).ToLookup(
+        string name = node.ToLowerInvariant();
+        IReadOnlyList<JsonElement>? matches = await cluster.TryAsync(node, () =>
+            cluster.Api.ListAsync(KubernetesResource.Nodes, null, null, $"metadata.name={name}", StopToken)
+        );
+        if (matches is not null)
+        {
+            return matches.Count > 0;
+        }
+
+        return await cluster.Api.FindAsync(KubernetesResource.Nodes, null, name, StopToken) is not null;
+    }
+
+    private async Task<string[]> ListNodesInZonesAsync(ClusterConnection cluster)
+    {
+        IReadOnlyList<JsonElement> nodes = await cluster.Api.ListAsync(
+            KubernetesResource.Nodes,
+            null,
+            null,
+            null,
+            StopToken
+        );
+        ILookup<string, string> nodesByZone = nodes.ToLookup(
             static node => node.Text("metadata", "labels", PlacementRules.Zone),
             static node => node.Name(),
             StringComparer.OrdinalIgnoreCase
         );
-        return Zone.FirstOrDefault(zone => !zones.Contains(zone)) is { } unknown
-            ? throw new ConsulPetsException(
+        string? unknownZone = Zone.FirstOrDefault(zone => !nodesByZone.Contains(zone));
+        if (unknownZone is not null)
+        {
+            throw new ConsulPetsException(
                 ErrorId.NodeNotFound,
-                $"The cluster has no node in the zone '{unknown}'.",
+                $"The cluster has no node in the zone '{unknownZone}'.",
                 Advice.Run("To list the zones", $"kubectl get nodes --label-columns {PlacementRules.Zone}"),
-                unknown
-            )
-            : [.. Zone.SelectMany(zone => zones[zone])];
+                unknownZone
+            );
+        }
+
+        return [.. Zone.SelectMany(zone => nodesByZone[zone])];
     }
 
-    private static string[] ServersOn(string[] nodes, PetSetObservation observation) =>
+    private static string[] GetServersOnNodes(string[] nodes, PetSetObservation observation) =>
         [
             .. observation
                 .PodsWithNeighbors.Where(pod => nodes.Contains(pod.Node, StringComparer.OrdinalIgnoreCase))
