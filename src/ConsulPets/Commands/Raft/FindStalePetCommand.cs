@@ -13,7 +13,7 @@ public sealed class FindStalePetCommand : PetSetListCmdlet
 {
     private const string All = nameof(All);
 
-    private static readonly string[] OfServers =
+    private static readonly string[] ServerKinds =
     [
         StalePetKind.Member,
         StalePetKind.RaftPeer,
@@ -35,7 +35,7 @@ public sealed class FindStalePetCommand : PetSetListCmdlet
         All
     )]
     [ValidateNotNullOrEmpty]
-    public string[] Kind { get; set; } = OfServers;
+    public string[] Kind { get; set; } = ServerKinds;
 
     [Parameter]
     public SwitchParameter SingleCluster { get; set; }
@@ -48,40 +48,38 @@ public sealed class FindStalePetCommand : PetSetListCmdlet
     {
         string activity = $"Finding stale items of {set.FullName}";
         var interval = TimeSpan.FromSeconds(IntervalSeconds);
-        var found = new List<StalePet>();
-        if (OfServers.Any(IsWanted))
+        var staleItems = new List<StalePet>();
+        if (ServerKinds.Any(IsSelected))
         {
             ShowProgress(activity, $"checking twice within {IntervalSeconds} seconds");
-            found.AddRange(
-                (await new StaleRemover(cluster).FindAsync(set, interval, StopToken)).Where(stale =>
-                    IsWanted(stale.Kind)
-                )
-            );
-            await WriteAllAsync(found);
+            IEnumerable<StalePet> serverItems = await new StaleRemover(cluster).FindAsync(set, interval, StopToken);
+            staleItems.AddRange(serverItems.Where(item => IsSelected(item.Kind)));
+            await WriteAllAsync(staleItems);
         }
 
-        string[] searched = [.. OfServers.Concat(LeftoverRules.Kinds).Where(IsWanted)];
-        if (LeftoverRules.Kinds.Where(IsWanted).ToArray() is [_, ..] kinds)
+        string[] searchedKinds = [.. ServerKinds.Concat(LeftoverRules.Kinds).Where(IsSelected)];
+        string[] leftoverKinds = [.. LeftoverRules.Kinds.Where(IsSelected)];
+        if (leftoverKinds.Length > 0)
         {
-            var finder = new LeftoverFinder(Show(cluster, activity), kinds, SingleCluster);
+            var finder = new LeftoverFinder(Show(cluster, activity), leftoverKinds, SingleCluster);
             IReadOnlyList<StalePet> leftovers = await finder.FindAsync(set, interval, StopToken);
-            found.AddRange(leftovers);
+            staleItems.AddRange(leftovers);
             await WriteAllAsync(leftovers);
             if (finder.TokenFailure is { } failure)
             {
-                searched = [.. searched.Except([StalePetKind.Token])];
+                searchedKinds = [.. searchedKinds.Except([StalePetKind.Token])];
                 await WriteErrorAsync(failure);
             }
         }
 
-        if (searched.Length > 0)
+        if (searchedKinds.Length > 0)
         {
-            string result = found.Count == 0 ? "nothing stale" : Phrases.Count(found.Count, "stale item");
-            string? more = IsBound(nameof(Kind))
+            string result = staleItems.Count == 0 ? "nothing stale" : Phrases.Count(staleItems.Count, "stale item");
+            string? hint = IsBound(nameof(Kind))
                 ? null
                 : "\nTo also find what application Pods have left in Consul, add -Kind All.";
             await InformAsync(
-                $"Searched {set.FullName} for {string.Join(", ", searched)}, and found {result}.{more}",
+                $"Searched {set.FullName} for {string.Join(", ", searchedKinds)}, and found {result}.{hint}",
                 isLogged: true
             );
         }
@@ -91,5 +89,5 @@ public sealed class FindStalePetCommand : PetSetListCmdlet
     private protected override bool WarnsAbout(string column) =>
         !column.Equals(nameof(Kind), StringComparison.OrdinalIgnoreCase) && base.WarnsAbout(column);
 
-    private bool IsWanted(string kind) => Kind.Intersect([kind, All], StringComparer.OrdinalIgnoreCase).Any();
+    private bool IsSelected(string kind) => Kind.Intersect([kind, All], StringComparer.OrdinalIgnoreCase).Any();
 }

@@ -16,10 +16,10 @@ public sealed class GetConsulRaftPeerCommand : AgentCmdlet
     {
         if (consul.Peers is null)
         {
+            string reason = consul.Problem?.TrimEnd('.') ?? "no reason given";
             throw new ConsulPetsException(
                 consul.IsDenied ? ErrorId.ConsulPermissionDenied : ErrorId.RaftPeersUnavailable,
-                $"'{consul.AnsweredBy}' did not return the Raft configuration: "
-                    + $"{consul.Problem?.TrimEnd('.') ?? "no reason given"}.",
+                $"'{consul.AnsweredBy}' did not return the Raft configuration: {reason}.",
                 "Use -Token with a token that has operator:read. If the error persists, check the server's log.",
                 consul.AnsweredBy
             );

@@ -23,48 +23,48 @@ public sealed class MoveConsulLeaderCommand() : ChangeCmdlet(timeoutSeconds: 30)
     {
         (ClusterConnection cluster, ObservedWorkload set) = await OpenSetOfLeaderAsync();
         var mover = new LeaderMover(Show(cluster, $"Transferring leadership of {set.FullName}"));
-        (PetSetObservation observation, LeaderTransfer move) = await mover.PlanAsync(set, To, StopToken);
-        move.Plan.Refusal?.Throw(To ?? set.Name);
+        (PetSetObservation observation, LeaderTransfer transfer) = await mover.PlanAsync(set, To, StopToken);
+        transfer.Plan.Refusal?.Throw(To ?? set.Name);
         await new MergeReader(cluster).RefuseAsync(observation, StopToken);
-        if (move.Warning is { } warning)
+        if (transfer.Warning is { } warning)
         {
             await WarnAsync(warning);
         }
 
-        if (move.Plan.Steps.Count == 0)
+        if (transfer.Plan.Steps.Count == 0)
         {
-            Detail($"'{To ?? move.To!.Name}' is already the leader.");
+            Detail($"'{To ?? transfer.To!.Name}' is already the leader.");
         }
         else
         {
-            string question = $"Transfer leadership of {Describe(cluster, set)} to {move.To!.Name}?";
-            if (
-                !await TryChangeAsync(
-                    cluster,
-                    set,
-                    TableText.Plan(move.Plan.Target, move.Plan.Steps),
-                    question,
-                    async () => observation = await mover.MoveAsync(set, To, StepTimeout, StopToken)
-                )
-            )
+            string question = $"Transfer leadership of {Describe(cluster, set)} to {transfer.To!.Name}?";
+            string plan = TableText.Plan(transfer.Plan.Target, transfer.Plan.Steps);
+            bool isTransferred = await TryChangeAsync(cluster, set, plan, question, async () =>
+                observation = await mover.MoveAsync(set, To, StepTimeout, StopToken)
+            );
+            if (!isTransferred)
             {
                 return;
             }
 
             // An election can choose another server.
-            if (
-                observation.Consul is { Leader: { } elected } consul
-                && LeaderTransferPlanner.VersionWarning(consul, elected) is { } late
-                && late != move.Warning
-            )
+            if (observation.Consul is { Leader: { } newLeader } consul)
             {
-                await WarnAsync(late);
+                string? versionWarning = LeaderTransferPlanner.VersionWarning(consul, newLeader);
+                if (versionWarning is not null && versionWarning != transfer.Warning)
+                {
+                    await WarnAsync(versionWarning);
+                }
             }
         }
 
-        if (
-            PassThru && observation.ToPets().FirstOrDefault(static pet => pet.RaftRole == RaftRole.Leader) is { } leader
-        )
+        if (!PassThru)
+        {
+            return;
+        }
+
+        ConsulPet? leader = observation.ToPets().FirstOrDefault(static server => server.RaftRole == RaftRole.Leader);
+        if (leader is not null)
         {
             await WriteAsync(leader);
         }
@@ -78,11 +78,9 @@ public sealed class MoveConsulLeaderCommand() : ChangeCmdlet(timeoutSeconds: 30)
             return await OpenPetSetAsync(isReading: true);
         }
         catch (ConsulPetsException exception)
-            when (exception.ErrorId == ErrorId.PetSetNotFound
-                && PetSet is { IsPath: false, Name: var name }
-                && To is null
-            )
+            when (exception.ErrorId == ErrorId.PetSetNotFound && PetSet is { IsPath: false } && To is null)
         {
+            string name = PetSet.Name;
             ClusterConnection cluster = await OpenAsync();
             IReadOnlyList<ObservedWorkload> sets = await cluster.Observer.FindWorkloadsAsync(
                 NamespaceOf(cluster, PetSet),

@@ -42,7 +42,7 @@ public sealed class RemoveConsulRaftPeerCommand : PetSetCmdlet
 
     protected override async Task ProcessAsync()
     {
-        PetSetReference? reference = ParameterSetName == ByObject ? SetOf(InputObject) : PetSet;
+        PetSetReference? reference = ParameterSetName == ByObject ? GetPetSet(InputObject) : PetSet;
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload set = await FindOnePetSetAsync(cluster, reference);
         foreach (string id in ParameterSetName == ByObject ? [InputObject.NodeId] : NodeId)
@@ -51,27 +51,34 @@ public sealed class RemoveConsulRaftPeerCommand : PetSetCmdlet
         }
     }
 
-    private static PetSetReference SetOf(ConsulRaftPeer peer) =>
-        peer.PetSet is { } set
-            ? new PetSetReference(peer.Namespace is null ? set : $"{peer.Namespace}/{set}")
-            : throw new ConsulPetsException(
-                ErrorId.RaftPeerHasNoPetSet,
-                $"Raft peer {peer.NodeId} was read with -Address instead of from a pet set, "
-                    + "so the command cannot check whether its Pod exists.",
-                "Read the peer from its pet set, for example with: Get-ConsulRaftPeer -PetSet consul",
-                peer
-            );
+    private static PetSetReference GetPetSet(ConsulRaftPeer peer)
+    {
+        if (peer.PetSet is { } set)
+        {
+            return new PetSetReference(peer.Namespace is null ? set : $"{peer.Namespace}/{set}");
+        }
+
+        throw new ConsulPetsException(
+            ErrorId.RaftPeerHasNoPetSet,
+            $"Raft peer {peer.NodeId} was read with -Address instead of from a pet set, "
+                + "so the command cannot check whether its Pod exists.",
+            "Read the peer from its pet set, for example with: Get-ConsulRaftPeer -PetSet consul",
+            peer
+        );
+    }
 
     private async Task RemoveAsync(ClusterConnection cluster, ObservedWorkload set, string id)
     {
         var remover = new StaleRemover(cluster);
         (PetSetObservation observation, ConsulPetPlan plan) = await remover.PlanAsync(set, id, StopToken);
-        if (
-            observation.ToRaftPeers().Where(candidate => candidate.Name == id && candidate.NodeId != id).ToArray()
-            is [var named]
-        )
+        // The user can specify the name of a peer instead of its ID.
+        ConsulRaftPeer[] peersWithName =
+        [
+            .. observation.ToRaftPeers().Where(candidate => candidate.Name == id && candidate.NodeId != id),
+        ];
+        if (peersWithName.Length == 1)
         {
-            id = named.NodeId;
+            id = peersWithName[0].NodeId;
             (observation, plan) = await remover.PlanAsync(set, id, StopToken);
         }
 

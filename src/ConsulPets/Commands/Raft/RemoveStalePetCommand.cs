@@ -13,8 +13,8 @@ namespace ConsulPets.Commands;
 public sealed class RemoveStalePetCommand : ClusterCmdlet
 {
     private readonly List<StalePet> leftovers = [];
-    private readonly List<StalePet> removed = [];
-    private int gone;
+    private readonly List<StalePet> removedItems = [];
+    private int alreadyRemovedCount;
 
     [Parameter(Mandatory = true, Position = 0, ValueFromPipeline = true)]
     [ValidateNotNullOrEmpty]
@@ -31,10 +31,10 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
 
     protected override async Task ProcessAsync()
     {
-        leftovers.AddRange(InputObject.Where(static stale => LeftoverRules.Kinds.Contains(stale.Kind)));
-        foreach (StalePet stale in InputObject.Where(static stale => !LeftoverRules.Kinds.Contains(stale.Kind)))
+        leftovers.AddRange(InputObject.Where(static item => LeftoverRules.Kinds.Contains(item.Kind)));
+        foreach (StalePet item in InputObject.Where(static item => !LeftoverRules.Kinds.Contains(item.Kind)))
         {
-            await ReportErrorsAsync(() => RemoveAsync(stale));
+            await ReportErrorsAsync(() => RemoveAsync(item));
         }
     }
 
@@ -44,29 +44,36 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
     /// </summary>
     protected override async Task EndAsync()
     {
-        foreach (
-            IGrouping<object, StalePet> set in leftovers.GroupBy(static stale =>
-                (object)(stale.KubeConfig, stale.Context, stale.Namespace, stale.PetSet)
-            )
-        )
+        var leftoversBySet = leftovers.GroupBy(static item =>
+            (item.KubeConfig, item.Context, item.Namespace, item.PetSet)
+        );
+        foreach (IEnumerable<StalePet> items in leftoversBySet)
         {
-            await ReportErrorsAsync(() =>
-                RemoveLeftoversAsync([.. set.OrderBy(static stale => stale.Kind != StalePetKind.Service)])
-            );
+            IEnumerable<StalePet> services = items.Where(static item => item.Kind == StalePetKind.Service);
+            IEnumerable<StalePet> otherItems = items.Where(static item => item.Kind != StalePetKind.Service);
+            await ReportErrorsAsync(() => RemoveLeftoversAsync([.. services, .. otherItems]));
         }
 
-        if (removed.Count + gone > 0 && !PassThru)
+        if (removedItems.Count + alreadyRemovedCount > 0 && !PassThru)
         {
-            string kinds = string.Join(
-                ", ",
-                removed.GroupBy(static stale => stale.Kind).Select(static kind => $"{kind.Key}: {kind.Count()}")
-            );
-            string? already = gone == 0 ? null : $" Already gone: {Phrases.Count(gone, "item")}.";
-            await NotifyAsync(
-                "Removed "
-                    + $"{(removed.Count == 0 ? "nothing" : $"{Phrases.Count(removed.Count, "stale item")} ({kinds})")}.{already}"
-            );
+            await NotifyAsync(DescribeResult());
         }
+    }
+
+    private string DescribeResult()
+    {
+        string result = "Removed nothing.";
+        if (removedItems.Count > 0)
+        {
+            IEnumerable<string> counts = removedItems
+                .GroupBy(static item => item.Kind)
+                .Select(static kind => $"{kind.Key}: {kind.Count()}");
+            result = $"Removed {Phrases.Count(removedItems.Count, "stale item")} ({string.Join(", ", counts)}).";
+        }
+
+        return alreadyRemovedCount == 0
+            ? result
+            : $"{result} Already gone: {Phrases.Count(alreadyRemovedCount, "item")}.";
     }
 
     private async Task RemoveLeftoversAsync(StalePet[] items)
@@ -78,136 +85,152 @@ public sealed class RemoveStalePetCommand : ClusterCmdlet
             items[0].PetSet,
             StopToken
         );
-        var confirmed = new List<StalePet>();
-        foreach (
-            StalePet stale in await OnPipelineThreadAsync(IsWhatIf)
-                ? await StillStaleAsync(cluster, workload, items)
-                : items
-        )
+        if (await OnPipelineThreadAsync(IsWhatIf))
         {
-            string action = $"{stale.Kind} {stale.Name} from Consul";
+            items = await FilterStillStaleAsync(cluster, workload, items);
+        }
+
+        var confirmedItems = new List<StalePet>();
+        foreach (StalePet item in items)
+        {
+            string action = $"{item.Kind} {item.Name} from Consul";
             if (
                 await ConfirmAsync(
-                    $"{workload.FullName}: remove the {action}: {stale.Reason}",
-                    $"Remove stale {action} of {Describe(cluster, workload)}? Reason: {stale.Reason}."
+                    $"{workload.FullName}: remove the {action}: {item.Reason}",
+                    $"Remove stale {action} of {Describe(cluster, workload)}? Reason: {item.Reason}."
                 )
             )
             {
-                confirmed.Add(stale);
+                confirmedItems.Add(item);
             }
         }
 
-        await (
-            confirmed.Count == 0
-                ? Task.CompletedTask
-                : this.RecordAsync(cluster, workload, RemoveAllAsync, Phrases.Count(confirmed.Count, "item"))
-        );
+        if (confirmedItems.Count > 0)
+        {
+            await this.RecordAsync(cluster, workload, RemoveAllAsync, Phrases.Count(confirmedItems.Count, "item"));
+        }
 
         async Task RemoveAllAsync()
         {
-            var remover = new LeftoverRemover(cluster, await LeftoverFinder.ObserveAsync(cluster, workload, StopToken));
-            for (int done = 0; done < confirmed.Count; done++)
+            PetSetObservation observation = await LeftoverFinder.ObserveAsync(cluster, workload, StopToken);
+            var remover = new LeftoverRemover(cluster, observation);
+            for (int index = 0; index < confirmedItems.Count; index++)
             {
-                StalePet stale = confirmed[done];
+                StalePet item = confirmedItems[index];
                 ShowProgress(
                     $"Removing stale items of {workload.FullName}",
-                    $"{stale.Kind} {stale.Name}",
-                    done,
-                    confirmed.Count
+                    $"{item.Kind} {item.Name}",
+                    index,
+                    confirmedItems.Count
                 );
                 await ReportErrorsAsync(async () =>
-                    await CountAsync(stale, await remover.RemoveAsync(stale, StopToken))
-                );
+                {
+                    bool isRemoved = await remover.RemoveAsync(item, StopToken);
+                    await TrackResultAsync(item, isRemoved);
+                });
             }
         }
     }
 
     // A removal checks each item just before it. -WhatIf removes nothing, so it checks them here.
-    private async Task<StalePet[]> StillStaleAsync(
+    private async Task<StalePet[]> FilterStillStaleAsync(
         ClusterConnection cluster,
         ObservedWorkload workload,
         StalePet[] items
     )
     {
-        var remover = new LeftoverRemover(cluster, await LeftoverFinder.ObserveAsync(cluster, workload, StopToken));
-        var still = new List<StalePet>();
-        foreach (StalePet stale in items)
+        PetSetObservation observation = await LeftoverFinder.ObserveAsync(cluster, workload, StopToken);
+        var remover = new LeftoverRemover(cluster, observation);
+        var staleItems = new List<StalePet>();
+        foreach (StalePet item in items)
         {
             await ReportErrorsAsync(async () =>
             {
-                bool exists = await remover.CheckAsync(stale, StopToken);
-                still.AddRange(exists ? [stale] : []);
-                gone += exists ? 0 : 1;
+                bool exists = await remover.CheckAsync(item, StopToken);
+                if (exists)
+                {
+                    staleItems.Add(item);
+                }
+                else
+                {
+                    alreadyRemovedCount++;
+                }
             });
         }
 
-        return [.. still];
+        return [.. staleItems];
     }
 
-    private async Task CountAsync(StalePet stale, bool isRemoved)
+    private async Task TrackResultAsync(StalePet item, bool isRemoved)
     {
         if (!isRemoved)
         {
-            Detail($"'{stale.Name}' is already removed.");
-            gone++;
+            Detail($"'{item.Name}' is already removed.");
+            alreadyRemovedCount++;
             return;
         }
 
-        removed.Add(stale);
+        removedItems.Add(item);
         if (PassThru)
         {
-            await WriteAsync(stale);
+            await WriteAsync(item);
         }
     }
 
-    private async Task RemoveAsync(StalePet stale)
+    private async Task RemoveAsync(StalePet item)
     {
-        UseLocationOf(stale);
-        if (stale.Kind == StalePetKind.Volume && !IncludeVolume)
+        UseLocationOf(item);
+        if (item.Kind == StalePetKind.Volume && !IncludeVolume)
         {
-            await WarnAsync($"Volume '{stale.Name}' and its data remain. To delete them, use -IncludeVolume.");
+            await WarnAsync($"Volume '{item.Name}' and its data remain. To delete them, use -IncludeVolume.");
             return;
         }
 
         ClusterConnection cluster = await OpenAsync();
         var remover = new StaleRemover(cluster);
-        string namespaceName = stale.Namespace ?? NamespaceOf(cluster, null);
-        (PetSetObservation observation, ConsulPetPlan plan) = await remover.PlanAsync(stale, namespaceName, StopToken);
-        plan.Refusal?.Throw(stale);
+        string namespaceName = item.Namespace ?? NamespaceOf(cluster, null);
+        (PetSetObservation observation, ConsulPetPlan plan) = await remover.PlanAsync(item, namespaceName, StopToken);
+        plan.Refusal?.Throw(item);
         if (plan.Steps.Count == 0)
         {
-            await CountAsync(stale, isRemoved: false);
+            await TrackResultAsync(item, isRemoved: false);
             return;
         }
 
         string question =
-            $"Remove stale {stale.Kind} {stale.Name} of pet set '{stale.PetSet}' {LocationOf(cluster, namespaceName)}?";
+            $"Remove stale {item.Kind} {item.Name} of pet set '{item.PetSet}' {LocationOf(cluster, namespaceName)}?";
         if (!await ConfirmAsync(TableText.Plan(plan.Target, plan.Steps), question))
         {
             return;
         }
 
-        ShowProgress($"Removing stale {stale.Kind} {stale.Name}", "waiting until gossip and Raft agree");
+        ShowProgress($"Removing stale {item.Kind} {item.Name}", "waiting until gossip and Raft agree");
         await this.RecordAsync(
             cluster,
             observation.Workload,
-            () => remover.RemoveAsync(stale, observation.Workload, StopToken),
-            $"{stale.Kind} {stale.Name}"
+            () => remover.RemoveAsync(item, observation.Workload, StopToken),
+            $"{item.Kind} {item.Name}"
         );
-        await CountAsync(stale, isRemoved: true);
+        await TrackResultAsync(item, isRemoved: true);
     }
 
     // PowerShell would report only that it cannot convert the text.
     private sealed class NotTextAttribute : ArgumentTransformationAttribute
     {
-        public override object Transform(EngineIntrinsics engineIntrinsics, object inputData) =>
-            (inputData is PSObject wrapped ? wrapped.BaseObject : inputData) is string name
-                ? throw new ArgumentException(
-                    PlainText.Of(
-                        "Remove-StalePet needs objects from Find-StalePet, as in: "
-                            + $"Find-StalePet {name} | Remove-StalePet"
-                    )
+        public override object Transform(EngineIntrinsics engineIntrinsics, object inputData)
+        {
+            object value = inputData is PSObject wrapper ? wrapper.BaseObject : inputData;
+            if (value is not string name)
+            {
+                return inputData;
+            }
+
+            throw new ArgumentException(
+                PlainText.Of(
+                    "Remove-StalePet needs objects from Find-StalePet, as in: "
+                        + $"Find-StalePet {name} | Remove-StalePet"
                 )
-                : inputData;
+            );
+        }
     }
 }

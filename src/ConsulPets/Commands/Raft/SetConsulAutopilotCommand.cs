@@ -38,15 +38,20 @@ public sealed class SetConsulAutopilotCommand : AgentCmdlet
 
     private protected override void Validate()
     {
-        AutopilotPlanner.Refusal(Change())?.Throw(ErrorTarget);
+        AutopilotPlanner.Refusal(CreateChange())?.Throw(ErrorTarget);
     }
 
-    private protected override async Task ProcessSetsAsync(ClusterConnection cluster) =>
-        await ForEachPetSetAsync(
-            cluster,
-            PetSet ?? new PetSetReference((await FindOnePetSetAsync(cluster, null)).Name),
-            set => ProcessAsync(cluster, set)
-        );
+    private protected override async Task ProcessSetsAsync(ClusterConnection cluster)
+    {
+        PetSetReference? reference = PetSet;
+        if (reference is null)
+        {
+            ObservedWorkload defaultSet = await FindOnePetSetAsync(cluster, null);
+            reference = new PetSetReference(defaultSet.Name);
+        }
+
+        await ForEachPetSetAsync(cluster, reference, set => ProcessAsync(cluster, set));
+    }
 
     private protected override async Task ProcessAsync(
         ConsulClient agent,
@@ -55,29 +60,35 @@ public sealed class SetConsulAutopilotCommand : AgentCmdlet
     )
     {
         var configurator = new AutopilotConfigurator(agent, consul, observation);
-        AutopilotChange change = Change();
+        AutopilotChange change = CreateChange();
         (AutopilotConfiguration settings, ConsulPetPlan plan) = await configurator.PlanAsync(change, Force, StopToken);
         plan.Refusal?.Throw(configurator.Target);
-        await (
-            observation is null ? Task.CompletedTask : new MergeReader(Cluster!).RefuseAsync(observation, StopToken)
-        );
+        if (observation is not null)
+        {
+            await new MergeReader(Cluster!).RefuseAsync(observation, StopToken);
+        }
         if (plan.Steps.Count == 0)
         {
             Detail($"Autopilot of '{configurator.Target}' already has these settings.");
         }
-        else if (
-            !await ConfirmAsync(
-                TableText.Plan(plan.Target, plan.Steps),
-                $"Change the autopilot settings of {plan.Target}?"
-            )
-        )
-        {
-            return;
-        }
         else
         {
+            string description = TableText.Plan(plan.Target, plan.Steps);
+            if (!await ConfirmAsync(description, $"Change the autopilot settings of {plan.Target}?"))
+            {
+                return;
+            }
+
             Task ChangeAsync() => configurator.WriteAsync(change, settings, StopToken);
-            await (observation is null ? ChangeAsync() : this.RecordAsync(Cluster!, observation.Workload, ChangeAsync));
+
+            if (observation is null)
+            {
+                await ChangeAsync();
+            }
+            else
+            {
+                await this.RecordAsync(Cluster!, observation.Workload, ChangeAsync);
+            }
         }
 
         if (PassThru)
@@ -86,7 +97,7 @@ public sealed class SetConsulAutopilotCommand : AgentCmdlet
         }
     }
 
-    private AutopilotChange Change() =>
+    private AutopilotChange CreateChange() =>
         new()
         {
             CleanupDeadServers = IsBound(nameof(CleanupDeadServers)) ? (bool)CleanupDeadServers : null,
