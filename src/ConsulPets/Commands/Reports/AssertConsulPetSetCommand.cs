@@ -45,45 +45,53 @@ public sealed class AssertConsulPetSetCommand : ReportCmdlet
     private async Task CheckAsync()
     {
         // A wrong name ends the command before it waits for the cluster.
-        _ = Accepted();
+        _ = GetExemptChecks();
         await CheckAsync(Name, ReportPath, ColdStart, Deep);
     }
 
-    private string[] Accepted() =>
-        [
-            .. Except.Select(static name =>
-                CheckCompleter.Names.FirstOrDefault(known => known.Equals(name, StringComparison.OrdinalIgnoreCase))
-                ?? throw ErrorRecords.InvalidArgument(
-                    $"There is no check '{name}'.{Spelling.DidYouMean(name ?? string.Empty, CheckCompleter.Names)}",
-                    "To list the names of the checks, run Test-ConsulPetSet.",
-                    name
-                )
-            ),
-        ];
+    private string[] GetExemptChecks() => [.. Except.Select(ResolveCheckName)];
+
+    private static string ResolveCheckName(string? name)
+    {
+        foreach (string checkName in CheckCompleter.Names)
+        {
+            if (checkName.Equals(name, StringComparison.OrdinalIgnoreCase))
+            {
+                return checkName;
+            }
+        }
+
+        string? suggestion = Spelling.DidYouMean(name ?? string.Empty, CheckCompleter.Names);
+        throw ErrorRecords.InvalidArgument(
+            $"There is no check '{name}'.{suggestion}",
+            "To list the names of the checks, run Test-ConsulPetSet.",
+            name
+        );
+    }
 
     private async Task ReportAsync()
     {
-        Report report = (await CompleteAsync(WarningAsError)).Accept(Accepted());
-        foreach (
-            string line in JobLog
-                .Lines(report, CIJob.Current)
-                .Append(await CIJob.AddSummaryAsync(report, StopToken))
-                .OfType<string>()
-        )
+        Report report = await CompleteAsync(WarningAsError);
+        report = report.Accept(GetExemptChecks());
+        IEnumerable<string?> lines = JobLog.Lines(report, CIJob.Current);
+        string? summaryLine = await CIJob.AddSummaryAsync(report, StopToken);
+        foreach (string line in lines.Append(summaryLine).OfType<string>())
         {
             await TellRunnerAsync(line);
         }
 
         // A file that cannot be written does not prevent the others.
-        await Task.WhenAll(
-            ReportPath.Select(async path =>
-                await ReportFile.WriteAsync(await ResolvePathAsync(path), report, StopToken)
-            )
-        );
+        await Task.WhenAll(ReportPath.Select(path => WriteFileAsync(path, report)));
         if (report.Failure() is { } failure)
         {
             throw failure;
         }
+    }
+
+    private async Task WriteFileAsync(string path, Report report)
+    {
+        string fullPath = await ResolvePathAsync(path);
+        await ReportFile.WriteAsync(fullPath, report, StopToken);
     }
 
     private protected override void Terminate(ErrorRecord error) => throw ErrorRecords.Thrown(error);

@@ -37,13 +37,14 @@ public sealed class ExportConsulReportCommand : ReportCmdlet
             return;
         }
 
-        foreach (string path in await Task.WhenAll(Path.Select(ResolvePathAsync)))
+        string[] paths = await Task.WhenAll(Path.Select(ResolvePathAsync));
+        foreach (string path in paths)
         {
             string action = $"Write a report to '{path}'";
             if (NoClobber && File.Exists(path))
             {
                 await WriteErrorAsync(
-                    new(
+                    new ConsulPetsException(
                         ErrorId.ReportExists,
                         $"The file '{path}' already exists.",
                         "Specify another path, or omit -NoClobber.",
@@ -58,6 +59,13 @@ public sealed class ExportConsulReportCommand : ReportCmdlet
         }
     }
 
-    private protected override Task OnErrorAsync(ConsulPetsException exception) =>
-        exception.EndsCommand && !MyInvocation.ExpectingInput ? throw exception : WriteErrorAsync(exception);
+    private protected override Task OnErrorAsync(ConsulPetsException exception)
+    {
+        if (exception.EndsCommand && !MyInvocation.ExpectingInput)
+        {
+            throw exception;
+        }
+
+        return WriteErrorAsync(exception);
+    }
 }

@@ -11,7 +11,7 @@ namespace ConsulPets.Commands;
 public abstract class ReportCmdlet : PetSetCmdlet
 {
     private readonly List<ReportedSet> sets = [];
-    private readonly DateTimeOffset started = DateTimeOffset.UtcNow;
+    private readonly DateTimeOffset startedAt = DateTimeOffset.UtcNow;
     private readonly Stopwatch clock = Stopwatch.StartNew();
 
     /// <summary>Checks the sets that match. An error, or no match, becomes a failed check.</summary>
@@ -26,16 +26,18 @@ public abstract class ReportCmdlet : PetSetCmdlet
         Array.ForEach(paths, static path => ReportFile.FormatOf(path));
         await RecordErrorsAsync(reference?.ToString() ?? "*", async () =>
         {
-            int before = sets.Count;
+            int previousCount = sets.Count;
             ClusterConnection cluster = await OpenAsync() with { OnWarning = text => Warn(ReportText.Line(text)) };
             var checker = new PetSetChecker(cluster) { ColdStart = coldStart, Deep = deep };
             await ForEachPetSetAsync(cluster, reference, set =>
                 RecordErrorsAsync(set.FullName, () => AddAsync(checker, set))
             );
-            if (sets.Count == before)
+            if (sets.Count == previousCount)
             {
                 string pattern = reference is null ? string.Empty : $" that matches '{reference.Name}'";
-                throw NotFound($"There is no pet set{pattern} {LocationOf(cluster, NamespaceOf(cluster, reference))}.");
+                throw CreateNotFoundError(
+                    $"There is no pet set{pattern} {LocationOf(cluster, NamespaceOf(cluster, reference))}."
+                );
             }
         });
     }
@@ -44,10 +46,12 @@ public abstract class ReportCmdlet : PetSetCmdlet
     {
         if (sets.Count == 0)
         {
-            await RecordErrorsAsync("*", () => throw NotFound("The command received no pet set from the pipeline."));
+            await RecordErrorsAsync("*", () =>
+                throw CreateNotFoundError("The command received no pet set from the pipeline.")
+            );
         }
 
-        return new Report(ReportedSet.Distinguish(sets), started, clock.Elapsed, warningAsError);
+        return new Report(ReportedSet.Distinguish(sets), startedAt, clock.Elapsed, warningAsError);
     }
 
     /// <summary>Receives the error of a set that cannot be checked.</summary>
@@ -74,7 +78,7 @@ public abstract class ReportCmdlet : PetSetCmdlet
         }
     }
 
-    private ConsulPetsException NotFound(string message) =>
+    private ConsulPetsException CreateNotFoundError(string message) =>
         new(
             ErrorId.PetSetNotFound,
             message,
