@@ -14,8 +14,8 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulPetSetCheck), typeof(bool))]
 public sealed class TestConsulServiceCommand : PetSetCmdlet
 {
-    private int started;
-    private int healthy;
+    private int serviceCount;
+    private int healthyCount;
 
     // The values are checked later. If PowerShell refused one from the pipeline, -Quiet would not count it.
     [Parameter(
@@ -50,11 +50,11 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
 
     protected override async Task ProcessAsync()
     {
-        started++;
-        string? name = ParameterSetName == nameof(Pod) ? null : CheckName();
+        serviceCount++;
+        string? name = ParameterSetName == nameof(Pod) ? null : RequireServiceName();
         ServiceSource? source = ParseSource();
         ClusterConnection cluster = await OpenAsync();
-        using var ahead = new ReadAhead(
+        using var readAhead = new ReadAhead(
             CommandMemory.Of((MemoryOf(cluster, PetSet), Name, Pod, From)).Reads,
             StopToken
         );
@@ -67,16 +67,20 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
             source,
             StopToken
         );
-        healthy += PetSetChecks.AllWell(checks) ? 1 : 0;
+        if (PetSetChecks.AllWell(checks))
+        {
+            healthyCount++;
+        }
         if (!Quiet)
         {
-            await WriteAllAsync(checks.Select(check => Mark(check, name ?? pod!.FullName, source)));
+            await WriteAllAsync(checks.Select(check => WithServiceColumns(check, name ?? pod!.FullName, source)));
         }
     }
 
-    protected override Task EndAsync() => Quiet ? WriteAsync(started > 0 && healthy == started) : Task.CompletedTask;
+    protected override Task EndAsync() =>
+        Quiet ? WriteAsync(serviceCount > 0 && healthyCount == serviceCount) : Task.CompletedTask;
 
-    private static PSObject Mark(ConsulPetSetCheck check, string service, ServiceSource? source)
+    private static PSObject WithServiceColumns(ConsulPetSetCheck check, string service, ServiceSource? source)
     {
         var item = PSObject.AsPSObject(check);
         item.TypeNames.Insert(0, $"{typeof(ConsulPetSetCheck).FullName}#Service");
@@ -85,13 +89,13 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
         return item;
     }
 
-    private static bool IsService(string? name) =>
+    private static bool IsServiceName(string? name) =>
         !string.IsNullOrWhiteSpace(name?.Trim('.')) && !name.AsSpan().ContainsAny('/', '*');
 
-    private string CheckName() =>
-        IsService(Name)
+    private string RequireServiceName() =>
+        IsServiceName(Name)
             ? Name!
-            : throw Invalid(
+            : throw CreateInvalidValueError(
                 nameof(Name),
                 Name,
                 "Specify one service, without wildcards or a namespace. For a Pod, use -Pod."
@@ -103,18 +107,26 @@ public sealed class TestConsulServiceCommand : PetSetCmdlet
         From?.Split('/') switch
         {
             null or [""] when !WasSpecified(nameof(From)) => null,
-            [var name] when IsService(name) => new(name),
-            [var peer, var name] when IsService(peer) && IsService(name) => new(name, peer),
-            _ => throw Invalid(nameof(From), From, "Specify a service, or peer/service."),
+            [var name] when IsServiceName(name) => new ServiceSource(name),
+            [var peer, var name] when IsServiceName(peer) && IsServiceName(name) => new ServiceSource(name, peer),
+            _ => throw CreateInvalidValueError(nameof(From), From, "Specify a service, or peer/service."),
         };
 
-    private NamedPod ParsePod(string namespaceName) =>
-        (NamedPod.Parse(Pod, null) ?? NamedPod.Parse($"{namespaceName}/{Pod}", null)) is { } pod
-        && pod.Name.Split('.').Append(pod.Namespace).All(DiscoveryLink.IsDnsLabel)
-            ? pod
-            : throw Invalid(nameof(Pod), Pod, "Specify the Pod as namespace/name.");
+    private NamedPod ParsePod(string namespaceName)
+    {
+        NamedPod? pod = NamedPod.Parse(Pod, null) ?? NamedPod.Parse($"{namespaceName}/{Pod}", null);
+        if (pod is null || !HasValidName(pod))
+        {
+            throw CreateInvalidValueError(nameof(Pod), Pod, "Specify the Pod as namespace/name.");
+        }
 
-    private ConsulPetsException Invalid(string parameter, string? value, string action) =>
+        return pod;
+    }
+
+    private static bool HasValidName(NamedPod pod) =>
+        pod.Name.Split('.').Append(pod.Namespace).All(DiscoveryLink.IsDnsLabel);
+
+    private ConsulPetsException CreateInvalidValueError(string parameter, string? value, string action) =>
         ErrorRecords.InvalidArgument(
             $"'{value}' is not a valid value for -{parameter}.",
             action,
