@@ -45,11 +45,19 @@ internal static class ApiContent
             return body;
         }
 
+        if (isRaw)
+        {
+            return Encoding.UTF8.GetString(body);
+        }
+
+        if (body.Length == 0)
+        {
+            return null;
+        }
+
         try
         {
-            return isRaw ? Encoding.UTF8.GetString(body)
-                : body.Length == 0 ? null
-                : Value(JsonSerializer.Deserialize<JsonElement>(body));
+            return FromJson(JsonSerializer.Deserialize<JsonElement>(body));
         }
         catch (JsonException)
         {
@@ -58,35 +66,38 @@ internal static class ApiContent
     }
 
     /// <summary>
-    /// Returns a result with its exact values. If it has text that can act, it gets a view that neutralizes this text.
+    /// Returns a result with its exact values. If it has text that a terminal or a CI runner would interpret, it gets a
+    /// view that neutralizes this text.
     /// </summary>
     public static object ForOutput(object item)
     {
-        if (!CanAct(item))
+        if (!HasUnsafeText(item))
         {
             return item;
         }
 
-        var marked = PSObject.AsPSObject(item);
-        marked.TypeNames.Insert(0, "ConsulPets.ConsulApiResponse#Content");
-        return marked;
+        var wrapper = PSObject.AsPSObject(item);
+        wrapper.TypeNames.Insert(0, "ConsulPets.ConsulApiResponse#Content");
+        return wrapper;
     }
 
-    private static bool CanAct(object? value) =>
+    private static bool HasUnsafeText(object? value) =>
         value switch
         {
             string text => PlainText.CanAct(text),
-            object[] items => items.Any(CanAct),
-            PSObject item => item.Properties.Any(static property => CanAct(property.Name) || CanAct(property.Value)),
-            OrderedDictionary table => table.Keys.Cast<object>().Concat(table.Values.Cast<object>()).Any(CanAct),
+            object[] items => items.Any(HasUnsafeText),
+            PSObject item => item.Properties.Any(static property =>
+                HasUnsafeText(property.Name) || HasUnsafeText(property.Value)
+            ),
+            OrderedDictionary table => table.Keys.Cast<object>().Concat(table.Values.Cast<object>()).Any(HasUnsafeText),
             _ => false,
         };
 
-    private static object? Value(JsonElement json) =>
+    private static object? FromJson(JsonElement json) =>
         json.ValueKind switch
         {
-            JsonValueKind.Object => Fields(json),
-            JsonValueKind.Array => json.EnumerateArray().Select(Value).ToArray(),
+            JsonValueKind.Object => FromJsonObject(json),
+            JsonValueKind.Array => json.EnumerateArray().Select(FromJson).ToArray(),
             JsonValueKind.String => json.GetString(),
             JsonValueKind.Number when json.TryGetInt64(out long number) => number,
             JsonValueKind.Number when json.TryGetUInt64(out ulong number) => number,
@@ -96,19 +107,28 @@ internal static class ApiContent
         };
 
     // Names that cannot be properties, such as the services "web" and "Web", need a dictionary.
-    private static object Fields(JsonElement json)
+    private static object FromJsonObject(JsonElement json)
     {
         List<JsonProperty> fields = [.. json.EnumerateObject()];
         var names = new HashSet<string>(ReservedNames, StringComparer.OrdinalIgnoreCase);
-        if (fields.TrueForAll(field => names.Add(field.Name)))
+        bool canUseProperties = fields.TrueForAll(field => names.Add(field.Name));
+        if (canUseProperties)
         {
             var item = new PSObject();
-            fields.ForEach(field => item.Properties.Add(new PSNoteProperty(field.Name, Value(field.Value))));
+            foreach (JsonProperty field in fields)
+            {
+                item.Properties.Add(new PSNoteProperty(field.Name, FromJson(field.Value)));
+            }
+
             return item;
         }
 
         var table = new OrderedDictionary(StringComparer.Ordinal);
-        fields.ForEach(field => table[field.Name] = Value(field.Value));
+        foreach (JsonProperty field in fields)
+        {
+            table[field.Name] = FromJson(field.Value);
+        }
+
         return table;
     }
 }

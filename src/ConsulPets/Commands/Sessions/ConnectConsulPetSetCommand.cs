@@ -24,16 +24,16 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
     {
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload set = await FindOnePetSetAsync(cluster, PetSet);
-        ConsulTls tls = await TlsAsync();
-        bool isOnlyFound = IsOnlyFound(cluster.Api.Connection, set.Namespace);
+        ConsulTls tls = await ReadTlsSettingsAsync();
+        bool isDiscovered = IsOnlyFound(cluster.Api.Connection, set.Namespace);
         var request = new SessionRequest(
             cluster.Api.Connection,
             set,
             Via,
-            isOnlyFound ? SpecifiedToken() : TokenText(),
+            isDiscovered ? SpecifiedToken() : TokenText(),
             RunspaceId,
             tls,
-            isOnlyFound
+            isDiscovered
         );
         PetSetSession session = PetSetSessions.Prepare(request, TimeProvider.System);
         bool isOpen = false;
@@ -41,12 +41,12 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
         {
             // A session is open only after an agent answered through it. -SkipCertificateCheck applies to this request
             // alone.
-            var test = new ClusterConnection(cluster.Api)
+            var testConnection = new ClusterConnection(cluster.Api)
             {
                 OnDetail = Detail,
                 Route = new SessionRoute(cluster.Api, RunspaceId, session, null, null, SkipCertificateCheck),
             };
-            PetSetObservation observation = await test.Observer.ObserveAsync(set, default, StopToken);
+            PetSetObservation observation = await testConnection.Observer.ObserveAsync(set, default, StopToken);
             if (observation.Consul is null)
             {
                 throw ConsulPreconditions.Refusal(observation)!.ToException(set.Name);
@@ -66,7 +66,7 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
         }
     }
 
-    private async Task<ConsulTls> TlsAsync()
+    private async Task<ConsulTls> ReadTlsSettingsAsync()
     {
         ConsulTls tls = ConsulTls.FromEnvironment();
         if (CACertificate is not null)
@@ -74,12 +74,11 @@ public sealed class ConnectConsulPetSetCommand : OnePetSetCmdlet
             tls = tls with { CAFile = await ResolvePathAsync(CACertificate), CAFolder = null };
         }
 
-        return ClientCertificate is null
-            ? tls
-            : tls with
-            {
-                CertificateFile = await ResolvePathAsync(ClientCertificate),
-                KeyFile = null,
-            };
+        if (ClientCertificate is not null)
+        {
+            tls = tls with { CertificateFile = await ResolvePathAsync(ClientCertificate), KeyFile = null };
+        }
+
+        return tls;
     }
 }

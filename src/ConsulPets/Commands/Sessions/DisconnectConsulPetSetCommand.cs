@@ -12,7 +12,7 @@ public sealed class DisconnectConsulPetSetCommand : AsyncCmdlet
 {
     private const string BySession = "Session";
     private const string ByPetSet = "PetSet";
-    private const string Every = "All";
+    private const string AllSessions = "All";
 
     [Parameter(Position = 0, ParameterSetName = BySession, ValueFromPipeline = true)]
     [ValidateNotNullOrEmpty]
@@ -23,7 +23,7 @@ public sealed class DisconnectConsulPetSetCommand : AsyncCmdlet
     [PetSetRow]
     public PetSetReference? PetSet { get; set; }
 
-    [Parameter(Mandatory = true, ParameterSetName = Every)]
+    [Parameter(Mandatory = true, ParameterSetName = AllSessions)]
     public SwitchParameter All { get; set; }
 
     [Parameter]
@@ -33,16 +33,17 @@ public sealed class DisconnectConsulPetSetCommand : AsyncCmdlet
 
     protected override async Task ProcessAsync()
     {
-        foreach (int id in SessionIds())
+        foreach (int id in GetSessionIds())
         {
-            if (PetSetSessions.Close(id) is { } closed && PassThru)
+            PetSetSession? closedSession = PetSetSessions.Close(id);
+            if (closedSession is not null && PassThru)
             {
-                await WriteAsync(closed.ToSession());
+                await WriteAsync(closedSession.ToSession());
             }
         }
     }
 
-    private int[] SessionIds()
+    private int[] GetSessionIds()
     {
         if (All || PetSet is not null)
         {
@@ -54,15 +55,21 @@ public sealed class DisconnectConsulPetSetCommand : AsyncCmdlet
             return [.. Session.Select(static session => session.Id)];
         }
 
-        return PetSetSessions.Latest(RunspaceId) is { } latest ? [latest.Id] : [];
+        return PetSetSessions.Latest(RunspaceId) is { } latestSession ? [latestSession.Id] : [];
     }
 
-    private bool IsSelected(PetSetSession session) =>
-        PetSet is null
-        || (
-            session.PetSet == PetSet.Name
-            && (PetSet.Namespace ?? session.Namespace) == session.Namespace
-            && (PetSet.Context ?? session.Connection.Context) == session.Connection.Context
-            && (PetSet.KubeConfig ?? session.Connection.Choice.KubeConfig) == session.Connection.Choice.KubeConfig
-        );
+    private bool IsSelected(PetSetSession session)
+    {
+        if (PetSet is null)
+        {
+            return true;
+        }
+
+        return session.PetSet == PetSet.Name
+            && MatchesFilter(session.Namespace, PetSet.Namespace)
+            && MatchesFilter(session.Connection.Context, PetSet.Context)
+            && MatchesFilter(session.Connection.Choice.KubeConfig, PetSet.KubeConfig);
+    }
+
+    private static bool MatchesFilter(string? value, string? filter) => filter is null || value == filter;
 }

@@ -17,19 +17,23 @@ public sealed class GetConsulSessionCommand : AsyncCmdlet
 
     protected override async Task ProcessAsync()
     {
-        IReadOnlyList<PetSetSession> open = PetSetSessions.Of(RunspaceId);
-        await WriteAllAsync(
-            open.Where(session => Id is null || Id.Contains(session.Id)).Select(static session => session.ToSession())
-        );
+        IReadOnlyList<PetSetSession> sessions = PetSetSessions.Of(RunspaceId);
+        IEnumerable<PetSetSession> selectedSessions = sessions.Where(session => Id is null || Id.Contains(session.Id));
+        await WriteAllAsync(selectedSessions.Select(static session => session.ToSession()));
+        if (Id is null)
+        {
+            return;
+        }
 
-        foreach (int missing in (Id ?? []).Except(open.Select(static session => session.Id)))
+        IEnumerable<int> openIds = sessions.Select(static session => session.Id);
+        foreach (int missingId in Id.Except(openIds))
         {
             await WriteErrorAsync(
                 new ConsulPetsException(
                     ErrorId.SessionNotFound,
-                    FormattableString.Invariant($"Session {missing} is not open."),
+                    FormattableString.Invariant($"Session {missingId} is not open."),
                     Advice.Run("To list the open sessions", $"Get-ConsulSession"),
-                    missing
+                    missingId
                 )
             );
         }

@@ -53,57 +53,59 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
     {
         shortcut = null;
         request = new ApiRequest(Method, Path);
-        Refuse(
+        ThrowIf(
             Body is not null && InFile is not null,
             "-Body and -InFile cannot be used together.",
             "Omit one of them."
         );
-        Refuse(
-            !request.IsWrite && (Body ?? InFile) is not null,
+        ThrowIf(
+            !request.IsWrite && (Body is not null || InFile is not null),
             "A GET request cannot have a body.",
             "Specify a method, for example: -Method Put"
         );
-        Refuse(
+        ThrowIf(
             request.IsEndless && (FullResponse || OutFile is not null),
             $"The response to {request} never ends.",
             "Omit -OutFile and -FullResponse."
         );
-        Refuse(
+        ThrowIf(
             HasWildcards && (request.IsWrite || OutFile is not null),
             "-PetSet cannot contain wildcards if the command changes data or writes a file.",
             "Specify the name of one pet set."
         );
         body = Body is null ? null : ApiContent.Encode(Body);
-        RequireForce(body);
+        RequireForceToReplaceAll(body);
     }
 
     private protected override async Task ProcessSetsAsync(ClusterConnection cluster)
     {
-        CommandMemory memory = MemoryOf(cluster, PetSet);
-        bool isPlain =
-            (InFile ?? OutFile) is null
-            && !request.IsEndless
-            && !request.Address.StartsWith("v1/snapshot", StringComparison.Ordinal)
-            && !HasWildcards;
-        bool canStart =
-            !request.IsWrite
-            || (!request.ChangesSet && OrSession(PetSet) is not null && !await OnPipelineThreadAsync(ShowsAction));
-        Task<ConsulApiResponse> SendAsync(ConsulClient agent, CancellationToken token) =>
-            ReadAsync(agent, Call(Content(), null), token);
-        using ApiShortcut? used = shortcut =
-            isPlain && canStart ? new(memory, request, SendAsync, StopToken) { OnEarly = Detail } : null;
-        if (shortcut is not null && await shortcut.TryAsync() is { } response)
+        CommandMemory cache = MemoryOf(cluster, PetSet);
+        bool isSimpleRequest = IsSimpleRequest();
+        bool canSendEarly = await CanSendEarlyAsync();
+        using ApiShortcut? currentShortcut =
+            isSimpleRequest && canSendEarly
+                ? new ApiShortcut(cache, request, SendAsync, StopToken) { OnEarly = Detail }
+                : null;
+        shortcut = currentShortcut;
+        ConsulApiResponse? response = shortcut is null ? null : await shortcut.TryAsync();
+        if (response is not null)
         {
-            await ShowAsync(response);
+            await WriteResponseAsync(response);
             return;
         }
 
-        using var ahead = new ReadAhead(memory.Reads, StopToken);
-        await ForEachPetSetAsync(
-            cluster,
-            PetSet ?? new PetSetReference((await FindOnePetSetAsync(cluster, null)).Name),
-            set => ProcessAsync(cluster, set)
-        );
+        using var readAhead = new ReadAhead(cache.Reads, StopToken);
+        PetSetReference? reference = PetSet;
+        if (reference is null)
+        {
+            ObservedWorkload defaultSet = await FindOnePetSetAsync(cluster, null);
+            reference = new PetSetReference(defaultSet.Name);
+        }
+
+        await ForEachPetSetAsync(cluster, reference, set => ProcessAsync(cluster, set));
+
+        Task<ConsulApiResponse> SendAsync(ConsulClient agent, CancellationToken cancellationToken) =>
+            ReadAsync(agent, CreateCall(CreateContent(), null), cancellationToken);
     }
 
     private protected override async Task ProcessAsync(
@@ -112,12 +114,12 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
         PetSetObservation? observation
     )
     {
-        using HttpContent? content = InFile is null ? Content() : Open(await ResolvePathAsync(InFile));
+        using HttpContent? content = InFile is null ? CreateContent() : OpenFile(await ResolvePathAsync(InFile));
 
         // This buffers a file, so that the command sends what it has checked.
         byte[]? transaction =
             request.IsTransaction && content is not null ? await content.ReadAsByteArrayAsync(StopToken) : null;
-        RequireForce(transaction);
+        RequireForceToReplaceAll(transaction);
         string? file = OutFile is null ? null : await ResolvePathAsync(OutFile);
         if (Directory.Exists(file) || (File.Exists(file) && !Force))
         {
@@ -129,46 +131,89 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
             );
         }
 
-        string size = content?.Headers.ContentLength is { } length
+        string sizeNote = content?.Headers.ContentLength is { } length
             ? FormattableString.Invariant($" with a {length}-byte body")
             : string.Empty;
-        string saving = file is null ? string.Empty : $", and save the response to '{file}'";
-        string action = $"Send {request}{size} to {observation?.Workload.FullName ?? agent.Name}{saving}";
-        string? deleted =
-            request.DeletedPrefixes(transaction) is [_, ..] prefixes && await OnPipelineThreadAsync(ShowsAction)
-                ? $"\n{await agent.DescribeDeletedAsync(request, prefixes, StopToken)}"
-                : null;
-        if ((request.IsWrite || file is not null) && !await ConfirmAsync(action + deleted, $"{action}?{deleted}"))
+        string saveNote = file is null ? string.Empty : $", and save the response to '{file}'";
+        string action = $"Send {request}{sizeNote} to {observation?.Workload.FullName ?? agent.Name}{saveNote}";
+        string? deletedKeys = await DescribeDeletedKeysAsync(agent, transaction);
+        bool needsConfirmation = request.IsWrite || file is not null;
+        if (needsConfirmation && !await ConfirmAsync(action + deletedKeys, $"{action}?{deletedKeys}"))
         {
             return;
         }
 
-        ApiCall call = Call(content, file);
+        ApiCall call = CreateCall(content, file);
         ConsulApiResponse response = null!;
-        async Task SendAsync() =>
-            response = await (
-                shortcut?.SendAsync(agent)
-                ?? (file is null ? ReadAsync(agent, call, StopToken) : SaveAsync(agent, call, file))
-            );
-        await (
-            request.ChangesSet && observation is not null
-                ? this.RecordAsync(Cluster!, observation.Workload, SendAsync, $"{request}")
-                : SendAsync()
-        );
-        await ShowAsync(response);
+        if (request.ChangesSet && observation is not null)
+        {
+            await this.RecordAsync(Cluster!, observation.Workload, SendAsync, $"{request}");
+        }
+        else
+        {
+            await SendAsync();
+        }
+
+        await WriteResponseAsync(response);
+
+        async Task SendAsync()
+        {
+            Task<ConsulApiResponse>? responseTask = shortcut?.SendAsync(agent);
+            responseTask ??= file is null ? ReadAsync(agent, call, StopToken) : SaveAsync(agent, call, file);
+            response = await responseTask;
+        }
     }
 
-    private ByteArrayContent? Content() => body is null ? null : new ByteArrayContent(body);
+    private bool IsSimpleRequest()
+    {
+        bool usesFile = InFile is not null || OutFile is not null;
+        bool isStream = request.IsEndless || request.Address.StartsWith("v1/snapshot", StringComparison.Ordinal);
+        return !usesFile && !isStream && !HasWildcards;
+    }
 
-    private ApiCall Call(HttpContent? content, string? file)
+    // Returns whether the request can be sent before the command has observed the pet set.
+    private async Task<bool> CanSendEarlyAsync()
+    {
+        if (!request.IsWrite)
+        {
+            return true;
+        }
+
+        if (request.ChangesSet || OrSession(PetSet) is null)
+        {
+            return false;
+        }
+
+        return !await OnPipelineThreadAsync(IsWhatIfOrConfirm);
+    }
+
+    private async Task<string?> DescribeDeletedKeysAsync(ConsulClient agent, byte[]? transaction)
+    {
+        if (request.DeletedPrefixes(transaction) is not [_, ..] prefixes)
+        {
+            return null;
+        }
+
+        // A script that nobody watches does not wait for a list of keys.
+        if (!await OnPipelineThreadAsync(IsWhatIfOrConfirm))
+        {
+            return null;
+        }
+
+        return "\n" + await agent.DescribeDeletedAsync(request, prefixes, StopToken);
+    }
+
+    private ByteArrayContent? CreateContent() => body is null ? null : new ByteArrayContent(body);
+
+    private ApiCall CreateCall(HttpContent? content, string? file)
     {
         TimeSpan timeout = IsBound(nameof(TimeoutSeconds)) ? TimeSpan.FromSeconds(TimeoutSeconds) : request.Timeout;
-        return new(request, content, timeout, HideSecrets, AcceptsRefusal: FullResponse && file is null, line =>
+        return new ApiCall(request, content, timeout, HideSecrets, AcceptsRefusal: FullResponse && file is null, line =>
             WriteAsync(ApiContent.ForOutput(line))
         );
     }
 
-    private static StreamContent Open(string file)
+    private static StreamContent OpenFile(string file)
     {
         try
         {
@@ -186,11 +231,11 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
         CancellationToken cancellationToken
     )
     {
-        using var received = new MemoryStream();
-        ConsulApiResponse response = await agent.InvokeAsync(call, received, cancellationToken);
+        using var responseBody = new MemoryStream();
+        ConsulApiResponse response = await agent.InvokeAsync(call, responseBody, cancellationToken);
         return response with
         {
-            Content = ApiContent.Decode(received.ToArray(), request.IsRaw && response.StatusCode == 200),
+            Content = ApiContent.Decode(responseBody.ToArray(), request.IsRaw && response.StatusCode == 200),
         };
     }
 
@@ -199,16 +244,16 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
         UserFile.WriteAsync(
             file,
             Force,
-            async temporary =>
+            async temporaryPath =>
             {
-                using FileStream target = UserFile.CreateSecret(temporary);
+                using FileStream target = UserFile.CreateSecret(temporaryPath);
                 return await agent.InvokeAsync(call, target, StopToken);
             },
             ErrorId.OutFileUnwritable,
             "Specify a file in a folder that you can write to, on a disk with enough space."
         );
 
-    private async Task ShowAsync(ConsulApiResponse response)
+    private async Task WriteResponseAsync(ConsulApiResponse response)
     {
         if (FullResponse)
         {
@@ -233,29 +278,43 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
         if (response.Content is { } content)
         {
             // A raw value is the content of a file, which must arrive unchanged also through a redirection.
-            await WriteAllAsync(
-                request.IsRaw ? [content] : (content as object[] ?? [content]).Select(ApiContent.ForOutput)
-            );
+            if (request.IsRaw)
+            {
+                await WriteAllAsync([content]);
+                return;
+            }
+
+            object[] items = content as object[] ?? [content];
+            await WriteAllAsync(items.Select(ApiContent.ForOutput));
         }
     }
 
-    // A script that nobody watches does not wait for a list of keys.
-    private bool ShowsAction() =>
-        IsWhatIf()
-        || (
-            MyInvocation.BoundParameters.TryGetValue("Confirm", out object? confirm)
-                ? LanguagePrimitives.IsTrue(confirm)
-                : LanguagePrimitives.TryConvertTo(GetVariableValue("ConfirmPreference"), out ConfirmImpact impact)
-                    && impact is ConfirmImpact.Low or ConfirmImpact.Medium
-        );
+    // PowerShell asks by itself if $ConfirmPreference is at most this command's impact, which is Medium.
+    private bool IsWhatIfOrConfirm()
+    {
+        if (IsWhatIf())
+        {
+            return true;
+        }
 
-    private void RequireForce(byte[]? content) =>
-        Refuse(
+        if (MyInvocation.BoundParameters.TryGetValue("Confirm", out object? confirm))
+        {
+            return LanguagePrimitives.IsTrue(confirm);
+        }
+
+        bool isValid = LanguagePrimitives.TryConvertTo(GetVariableValue("ConfirmPreference"), out ConfirmImpact impact);
+        return isValid && impact is ConfirmImpact.Low or ConfirmImpact.Medium;
+    }
+
+    private void RequireForceToReplaceAll(byte[]? content)
+    {
+        string subject = request.IsTransaction ? "key of delete-tree" : "path";
+        ThrowIf(
             request.ReplacesAll(content) && !Force,
             $"{request} would delete or replace all keys.",
-            $"Check the {(request.IsTransaction ? "key of delete-tree" : "path")}. "
-                + "To send the request anyway, use -Force."
+            $"Check the {subject}. To send the request anyway, use -Force."
         );
+    }
 
     private string HideSecrets(string text)
     {
@@ -264,7 +323,7 @@ public sealed class InvokeConsulApiCommand : AgentCmdlet
         return filter.Clean(text);
     }
 
-    private void Refuse(bool isInvalid, string message, string action)
+    private void ThrowIf(bool isInvalid, string message, string action)
     {
         if (isInvalid)
         {
