@@ -30,26 +30,35 @@ public sealed class CompareConsulSnapshotCommand : SnapshotSourceCmdlet
 
     protected override async Task ProcessAsync()
     {
-        using SortedItems older = new(),
-            newer = new();
+        using SortedItems olderItems = new(),
+            newerItems = new();
         var backup = ManifestInput.Unwrap(Older) as ConsulBackup;
-        (string name, SnapshotContent before) = await ReadAsync(Older, forComparing: true, older);
-        var sources = new ComparedSources(name, backup, before.Index, backup is null ? null : (backup.PetSet, backup));
-        SnapshotContent after;
+        (string name, SnapshotContent olderSnapshot) = await ReadAsync(Older, forComparing: true, olderItems);
+        var sources = new ComparedSources(
+            name,
+            backup,
+            olderSnapshot.Index,
+            backup is null ? null : (backup.PetSet, backup)
+        );
+        SnapshotContent newerSnapshot;
         if (Newer is null)
         {
-            (ConsulSnapshot saved, after) = await ReadSetAsync(PetSet ?? backup?.Source, forComparing: true, newer);
-            sources = sources with { Set = (saved.PetSet!, saved) };
+            (ConsulSnapshot liveSnapshot, newerSnapshot) = await ReadSetAsync(
+                PetSet ?? backup?.Source,
+                forComparing: true,
+                newerItems
+            );
+            sources = sources with { Set = (liveSnapshot.PetSet!, liveSnapshot) };
         }
         else
         {
-            (_, after) = await ReadAsync(Newer, forComparing: true, newer);
+            (_, newerSnapshot) = await ReadAsync(Newer, forComparing: true, newerItems);
         }
 
-        await CheckOrderAsync(name, before, after);
+        await CheckOrderAsync(name, olderSnapshot, newerSnapshot);
         ShowProgress("Comparing the snapshots", "comparing the records");
         IEnumerable<ConsulSnapshotChange> changes =
-            from pair in SnapshotItem.Pair(older.Read(StopToken), newer.Read(StopToken))
+            from pair in SnapshotItem.Pair(olderItems.Read(StopToken), newerItems.Read(StopToken))
             where pair.Change is not null
             select new ConsulSnapshotChange(pair.Item, pair.Change!, sources);
         foreach (ConsulSnapshotChange[] batch in changes.Chunk(BatchSize))

@@ -1,6 +1,7 @@
 using System.Management.Automation;
 using ConsulPets.Engine.Snapshots;
 using ConsulPets.Hosting;
+using ConsulPets.Snapshots;
 
 namespace ConsulPets.Commands;
 
@@ -34,8 +35,8 @@ public sealed class GetConsulSnapshotCommand : AsyncCmdlet
         foreach (string path in isLiteral ? LiteralPath : Path)
         {
             bool isWildcard = !isLiteral && WildcardPattern.ContainsWildcardCharacters(path);
-            string[] found = await ResolvePathsAsync(path, isLiteral);
-            foreach (string file in found.Where(item => !isWildcard || !Directory.Exists(item)))
+            string[] matches = await ResolvePathsAsync(path, isLiteral);
+            foreach (string file in matches.Where(item => !isWildcard || !Directory.Exists(item)))
             {
                 await ReportErrorsAsync(async () => await WriteAsync(await ReadAsync(file)));
             }
@@ -45,6 +46,7 @@ public sealed class GetConsulSnapshotCommand : AsyncCmdlet
     private async Task<ConsulSnapshot> ReadAsync(string path)
     {
         using FileStream file = SnapshotFile.Open(path);
-        return (await SnapshotReader.ReadAsync(file, StopToken)).ToSnapshot(path, file.Length);
+        SnapshotContent content = await SnapshotReader.ReadAsync(file, StopToken);
+        return content.ToSnapshot(path, file.Length);
     }
 }

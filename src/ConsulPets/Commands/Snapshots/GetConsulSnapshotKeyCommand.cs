@@ -39,23 +39,22 @@ public sealed class GetConsulSnapshotKeyCommand : ClusterCmdlet
             return;
         }
 
-        await new StoredBackup(Show(await OpenAsync(), $"Reading {Backup.Name}"), Backup).UseAsync(
-            ListAsync,
-            StopToken
-        );
+        ClusterConnection cluster = await OpenAsync();
+        var storedBackup = new StoredBackup(Show(cluster, $"Reading {Backup.Name}"), Backup);
+        await storedBackup.UseAsync(ListAsync, StopToken);
     }
 
     private async Task ListAsync(string path)
     {
         using FileStream file = SnapshotFile.Open(path);
         var keys = new SnapshotKeys(file, Backup?.Name ?? path, Key);
-        (SnapshotContent snapshot, IReadOnlyList<KeyPattern> unmatched) = await keys.VerifyAsync(StopToken);
+        (SnapshotContent snapshot, IReadOnlyList<KeyPattern> unmatchedPatterns) = await keys.VerifyAsync(StopToken);
         var origin = new KeyOrigin(Backup?.Name ?? path, snapshot, Backup);
         await keys.ForEachBatchAsync(
             batch => WriteAllAsync(batch.Select(key => new ConsulSnapshotKey(key, origin))),
             StopToken
         );
-        foreach (KeyPattern pattern in unmatched.Where(static pattern => !pattern.HasWildcard))
+        foreach (KeyPattern pattern in unmatchedPatterns.Where(static pattern => !pattern.HasWildcard))
         {
             await WriteErrorAsync(keys.NotFound(pattern));
         }

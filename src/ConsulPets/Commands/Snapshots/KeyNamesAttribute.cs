@@ -12,12 +12,18 @@ public sealed class KeyNamesAttribute : ArgumentTransformationAttribute
 {
     public override object? Transform(EngineIntrinsics engineIntrinsics, object? inputData) =>
         LanguagePrimitives.GetEnumerable(inputData) is { } items
-            ? items.Cast<object?>().Select(Pattern).ToArray()
-            : Pattern(inputData);
+            ? items.Cast<object?>().Select(ToPattern).ToArray()
+            : ToPattern(inputData);
 
     // Objects from jobs and from Select-Object have other types.
-    private static object? Pattern(object? item) =>
-        item is not null && PSObject.AsPSObject(item).Properties[nameof(ConsulSnapshotKey.Key)]?.Value is string name
-            ? KeyPattern.Escape(name)
-            : item;
+    private static object? ToPattern(object? item)
+    {
+        if (item is null)
+        {
+            return null;
+        }
+
+        object? key = PSObject.AsPSObject(item).Properties[nameof(ConsulSnapshotKey.Key)]?.Value;
+        return key is string name ? KeyPattern.Escape(name) : item;
+    }
 }

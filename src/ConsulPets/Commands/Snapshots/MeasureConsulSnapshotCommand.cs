@@ -31,25 +31,30 @@ public sealed class MeasureConsulSnapshotCommand : SnapshotSourceCmdlet
 
     protected override async Task ProcessAsync()
     {
-        using SortedItems older = new(),
-            newer = new();
-        (string Name, SnapshotContent Content)? since = Since is null
+        using SortedItems olderItems = new(),
+            newerItems = new();
+        (string Name, SnapshotContent Content)? baseline = Since is null
             ? null
-            : await ReadAsync(Since, forComparing: false, older);
-        SnapshotContent content =
-            ParameterSetName == nameof(PetSet)
-                ? (await ReadSetAsync(PetSet, forComparing: false, newer)).Content
-                : (
-                    await ReadAsync(ParameterSetName == nameof(Path) ? Path! : Backup!, forComparing: false, newer)
-                ).Content;
-        if (since is var (name, before))
+            : await ReadAsync(Since, forComparing: false, olderItems);
+        SnapshotContent content;
+        if (ParameterSetName == nameof(PetSet))
         {
-            await CheckOrderAsync(name, before, content);
+            (_, content) = await ReadSetAsync(PetSet, forComparing: false, newerItems);
+        }
+        else
+        {
+            object source = ParameterSetName == nameof(Path) ? Path! : Backup!;
+            (_, content) = await ReadAsync(source, forComparing: false, newerItems);
+        }
+
+        if (baseline is not null)
+        {
+            await CheckOrderAsync(baseline.Value.Name, baseline.Value.Content, content);
         }
 
         ShowProgress("Measuring the snapshot", "grouping the records");
-        IEnumerable<ItemPair> items = SnapshotItem.Pair(older.Read(StopToken), newer.Read(StopToken));
-        await WriteAllAsync(SnapshotGrouper.Of(items, byGrowth: since is not null).Select(WithView));
+        IEnumerable<ItemPair> items = SnapshotItem.Pair(olderItems.Read(StopToken), newerItems.Read(StopToken));
+        await WriteAllAsync(SnapshotGrouper.Of(items, byGrowth: baseline is not null).Select(WithView));
     }
 
     private PSObject WithView(ConsulSnapshotGroup group)

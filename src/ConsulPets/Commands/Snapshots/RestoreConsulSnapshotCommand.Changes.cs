@@ -9,7 +9,7 @@ namespace ConsulPets.Commands;
 public sealed partial class RestoreConsulSnapshotCommand
 {
     private readonly List<ConsulSnapshotChange> changes = [];
-    private readonly List<(string Reason, ConsulSnapshotChange Change)> skipped = [];
+    private readonly List<(string Reason, ConsulSnapshotChange Change)> skippedChanges = [];
 
     [Parameter(Mandatory = true, ValueFromPipeline = true, ParameterSetName = nameof(Difference))]
     public ConsulSnapshotChange? Difference { get; set; }
@@ -17,11 +17,11 @@ public sealed partial class RestoreConsulSnapshotCommand
     [Parameter(ParameterSetName = nameof(Difference))]
     public SwitchParameter IncludeConfigEntry { get; set; }
 
-    private void Receive(ConsulSnapshotChange change)
+    private void CollectChange(ConsulSnapshotChange change)
     {
         if (ChangeSelection.SkipReason(change, IncludeConfigEntry) is { } reason)
         {
-            skipped.Add((reason, change));
+            skippedChanges.Add((reason, change));
         }
         else
         {
@@ -32,16 +32,19 @@ public sealed partial class RestoreConsulSnapshotCommand
     // The changes contain no values, so the older snapshot is read again.
     private async Task RestoreChangesAsync()
     {
-        if (skipped.Count > 0)
+        if (skippedChanges.Count > 0)
         {
-            skipped.ForEach(item => Detail($"Skipped: {ChangeSelection.NameOf(item.Change)}"));
-            await NotifyAsync(ChangeSelection.Describe(skipped));
+            skippedChanges.ForEach(item => Detail($"Skipped: {ChangeSelection.NameOf(item.Change)}"));
+            await NotifyAsync(ChangeSelection.Describe(skippedChanges));
         }
 
-        if (changes is not [{ Sources: var sources, Scope: var scope }, ..])
+        if (changes.Count == 0)
         {
             return;
         }
+
+        ComparedSources sources = changes[0].Sources;
+        KeyScope scope = changes[0].Scope;
 
         RefuseKeyParameters(sources.Path);
         if (changes.Any(change => change.Sources != sources || change.Scope != scope))
@@ -56,33 +59,40 @@ public sealed partial class RestoreConsulSnapshotCommand
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenTargetAsync(sources.Set);
         if (sources.Backup is null)
         {
-            await FromFileAsync(sources.Path);
+            await RestoreFromFileAsync(sources.Path);
         }
         else
         {
-            await new StoredBackup(cluster, sources.Backup).UseAsync(FromFileAsync, StopToken);
+            await new StoredBackup(cluster, sources.Backup).UseAsync(RestoreFromFileAsync, StopToken);
         }
 
-        async Task FromFileAsync(string path)
+        async Task RestoreFromFileAsync(string path)
         {
             using FileStream file = SnapshotFile.Open(path);
-            ILookup<bool, ConsulSnapshotChange> areKeys = changes.ToLookup(static change =>
-                change.Kind == SnapshotItem.Key
-            );
+            List<ConsulSnapshotChange> keyChanges = changes.FindAll(static change => change.Kind == SnapshotItem.Key);
+            List<ConsulSnapshotChange> entryChanges = changes.FindAll(static change => change.Kind != SnapshotItem.Key);
             var keys = new SnapshotKeys(file, sources.Path, [], scope)
             {
-                Names = areKeys[true].Select(static change => change.Name).ToHashSet(),
+                Names = keyChanges.Select(static change => change.Name).ToHashSet(),
             };
             (SnapshotContent snapshot, _) = await keys.VerifyAsync(StopToken);
-            (SnapshotContent again, SavedEntries entries) = areKeys.Contains(false)
-                ? await SnapshotEntries.ReadAsync(file, areKeys[false], scope, StopToken)
-                : (snapshot, SavedEntries.None);
-            if (again.Problem is not null || again.Checksum != snapshot.Checksum || snapshot.Index != sources.Index)
+            (SnapshotContent secondRead, SavedEntries entries) =
+                entryChanges.Count > 0
+                    ? await SnapshotEntries.ReadAsync(file, entryChanges, scope, StopToken)
+                    : (snapshot, SavedEntries.None);
+            if (
+                secondRead.Problem is not null
+                || secondRead.Checksum != snapshot.Checksum
+                || snapshot.Index != sources.Index
+            )
             {
-                throw keys.Invalid(again.Problem ?? "it was replaced after the comparison");
+                throw keys.Invalid(secondRead.Problem ?? "it was replaced after the comparison");
             }
 
-            keys = areKeys.Contains(true) ? keys : new SnapshotKeys(sources.Path, []);
+            if (keyChanges.Count == 0)
+            {
+                keys = new SnapshotKeys(sources.Path, []);
+            }
             await RestoreItemsAsync(
                 cluster,
                 workload,

@@ -8,7 +8,7 @@ namespace ConsulPets.Commands;
 
 public sealed partial class RestoreConsulSnapshotCommand
 {
-    private readonly List<ConsulSnapshotKey> received = [];
+    private readonly List<ConsulSnapshotKey> pipedKeys = [];
 
     [Parameter(Mandatory = true, ValueFromPipeline = true, ParameterSetName = nameof(InputObject))]
     public ConsulSnapshotKey? InputObject { get; set; }
@@ -42,53 +42,55 @@ public sealed partial class RestoreConsulSnapshotCommand
         }
 
         await RestoreChangesAsync();
-        if (received is not [{ Origin: var origin }, ..])
+        if (pipedKeys.Count == 0)
         {
             return;
         }
 
+        KeyOrigin origin = pipedKeys[0].Origin;
+
         RefuseKeyParameters(origin.Path);
-        var keys = new SnapshotKeys(origin.Path, KeyRestoreRules.Distinct(received));
+        var keys = new SnapshotKeys(origin.Path, KeyRestoreRules.Distinct(pipedKeys));
         (ClusterConnection cluster, ObservedWorkload workload) = await OpenTargetAsync(
             origin.Backup is { } backup ? (backup.PetSet, backup) : null
         );
-        await RestoreItemsAsync(cluster, workload, origin, keys, received[0].Entry.Scope, SavedEntries.None);
+        await RestoreItemsAsync(cluster, workload, origin, keys, pipedKeys[0].Entry.Scope, SavedEntries.None);
     }
 
     private void RefuseKeyParameters(string source)
     {
-        if (Array.Find([nameof(Key), nameof(ConsulNamespace), nameof(ConsulPartition)], WasSpecified) is { } other)
+        if (Array.Find([nameof(Key), nameof(ConsulNamespace), nameof(ConsulPartition)], WasSpecified) is { } parameter)
         {
             throw ErrorRecords.InvalidArgument(
-                $"-{other} cannot be used with keys from the pipeline.",
+                $"-{parameter} cannot be used with keys from the pipeline.",
                 "Select the keys with Where-Object.",
                 source
             );
         }
     }
 
-    // As for a backup from the pipeline, the keys are for their own set by default. A session and a pet set object have
-    // their own location.
+    // As for a backup from the pipeline, the default target is the set that the keys came from. A session and a pet set
+    // object have their own location.
     private async Task<(ClusterConnection Cluster, ObservedWorkload Workload)> OpenTargetAsync(
-        (string Name, ClusterObject Place)? own
+        (string Name, ClusterObject Location)? sourceSet
     )
     {
-        if (
-            own is { Place: var place }
-            && Session is null
-            && PetSet is null or { Text: not null, Context: null, KubeConfig: null }
-        )
+        PetSetReference? reference = PetSet;
+        if (sourceSet is not null && Session is null)
         {
-            (Namespace, Context, KubeConfig) = (
-                Namespace ?? place.Namespace,
-                Context ?? place.Context,
-                KubeConfig ?? place.KubeConfig
-            );
+            (string name, ClusterObject location) = sourceSet.Value;
+            bool lacksLocation = PetSet is null or { Text: not null, Context: null, KubeConfig: null };
+            if (lacksLocation)
+            {
+                Namespace ??= location.Namespace;
+                Context ??= location.Context;
+                KubeConfig ??= location.KubeConfig;
+            }
+
+            reference ??= new PetSetReference(name);
         }
 
-        PetSetReference petSet = RequirePetSet(
-            PetSet ?? (Session is null && own is { Name: var name } ? new PetSetReference(name) : null)
-        );
+        PetSetReference petSet = RequirePetSet(reference);
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, petSet);
         return (Show(cluster, $"Restoring into {workload.FullName}"), workload);
@@ -120,7 +122,7 @@ public sealed partial class RestoreConsulSnapshotCommand
         cluster = Show(cluster, $"Restoring into {workload.FullName}");
         if (Backup is null)
         {
-            await CompareKeysAsync(cluster, workload, path);
+            await RestoreKeysFromFileAsync(cluster, workload, path);
         }
         else if (await OnPipelineThreadAsync(IsWhatIf))
         {
@@ -134,21 +136,21 @@ public sealed partial class RestoreConsulSnapshotCommand
         else
         {
             await new StoredBackup(cluster, Backup).UseAsync(
-                copy => CompareKeysAsync(cluster, workload, copy),
+                localPath => RestoreKeysFromFileAsync(cluster, workload, localPath),
                 StopToken
             );
         }
     }
 
-    private async Task CompareKeysAsync(ClusterConnection cluster, ObservedWorkload workload, string path)
+    private async Task RestoreKeysFromFileAsync(ClusterConnection cluster, ObservedWorkload workload, string path)
     {
         using FileStream file = SnapshotFile.Open(path);
         var scope = new KeyScope(ConsulPartition, ConsulNamespace);
         var keys = new SnapshotKeys(file, Backup?.Name ?? path, Key!, scope);
-        (SnapshotContent snapshot, IReadOnlyList<KeyPattern> unmatched) = await keys.VerifyAsync(StopToken);
-        if (unmatched.Count > 0)
+        (SnapshotContent snapshot, IReadOnlyList<KeyPattern> unmatchedPatterns) = await keys.VerifyAsync(StopToken);
+        if (unmatchedPatterns.Count > 0)
         {
-            throw keys.NotFound(unmatched[0]);
+            throw keys.NotFound(unmatchedPatterns[0]);
         }
 
         await RestoreItemsAsync(
@@ -170,13 +172,8 @@ public sealed partial class RestoreConsulSnapshotCommand
         SavedEntries savedEntries
     )
     {
-        var request = new RestoreRequest(
-            origin.Path,
-            origin.Snapshot,
-            await PreviousFileAsync(workload),
-            Force,
-            SkipTest
-        );
+        string previousPath = await ResolvePreviousPathAsync(workload);
+        var request = new RestoreRequest(origin.Path, origin.Snapshot, previousPath, Force, SkipTest);
         var target = new RestoreTarget(cluster, workload, request, scope, TimeSpan.FromSeconds(TimeoutSeconds));
         var keys = new KeyRestorer(target, savedKeys);
         var entries = new EntryRestorer(target, savedEntries);
@@ -193,32 +190,30 @@ public sealed partial class RestoreConsulSnapshotCommand
             .. tallies.Where(static tally => !tally.IsEmpty).Select(static tally => tally.ToString()),
             .. entries.Notes,
         ];
-        await NotifyAsync(
-            $"{(savedEntries.Selected.Count == 0 ? "Keys" : "Items")} in {source}, "
-                + $"compared with {workload.FullName}:\n{string.Join('\n', lines)}"
-        );
-        (string missing, string changed) = (
-            KeyTally.CountOf(KeyState.New, tallies),
-            KeyTally.CountOf(KeyState.Changed, tallies)
-        );
-        if (changed.Length > 0)
+        string subject = savedEntries.Selected.Count == 0 ? "Keys" : "Items";
+        await NotifyAsync($"{subject} in {source}, compared with {workload.FullName}:\n{string.Join('\n', lines)}");
+        string missingItems = KeyTally.CountOf(KeyState.New, tallies);
+        string changedItems = KeyTally.CountOf(KeyState.Changed, tallies);
+        if (changedItems.Length > 0)
         {
             RequireNewFile(request.PreviousPath);
         }
 
         // Items from the pipeline are already the user's selection, so one question is enough.
-        bool asksOnce = received.Count + changes.Count > 0 && missing.Length > 0 && changed.Length > 0;
-        bool creates = await AskAsync(
-            asksOnce ? $"Save the current data, then overwrite {changed} and create" : "Create",
-            missing
+        bool asksOnce = pipedKeys.Count + changes.Count > 0 && missingItems.Length > 0 && changedItems.Length > 0;
+        bool shouldCreate = await AskAsync(
+            asksOnce ? $"Save the current data, then overwrite {changedItems} and create" : "Create",
+            missingItems
         );
-        bool overwrites = asksOnce ? creates : await AskAsync("Save the current data, then overwrite", changed);
-        if (creates || overwrites)
+        bool shouldOverwrite = asksOnce
+            ? shouldCreate
+            : await AskAsync("Save the current data, then overwrite", changedItems);
+        if (shouldCreate || shouldOverwrite)
         {
-            await WriteItemsAsync(target, tallies, overwrites, async running =>
+            await WriteItemsAsync(target, tallies, shouldOverwrite, async cancellationToken =>
             {
-                await keys.WriteAsync(creates, overwrites, running);
-                await entries.WriteAsync(running);
+                await keys.WriteAsync(shouldCreate, shouldOverwrite, cancellationToken);
+                await entries.WriteAsync(cancellationToken);
             });
         }
 
@@ -227,11 +222,17 @@ public sealed partial class RestoreConsulSnapshotCommand
             await NotifyAsync(line);
         }
 
-        foreach (
-            ConsulPetsException error in KeyRestoreRules.Errors(keys.Tally, workload.FullName).Concat(entries.Errors)
-        )
+        IEnumerable<ConsulPetsException> keyErrors = KeyRestoreRules.Errors(keys.Tally, workload.FullName);
+        foreach (ConsulPetsException error in keyErrors.Concat(entries.Errors))
         {
-            await (await OnPipelineThreadAsync(IsWhatIf) ? WarnAsync(error.Message) : WriteErrorAsync(error));
+            if (await OnPipelineThreadAsync(IsWhatIf))
+            {
+                await WarnAsync(error.Message);
+            }
+            else
+            {
+                await WriteErrorAsync(error);
+            }
         }
 
         async Task<bool> AskAsync(string verb, string items)
@@ -244,32 +245,35 @@ public sealed partial class RestoreConsulSnapshotCommand
     private async Task WriteItemsAsync(
         RestoreTarget target,
         KeyTally[] tallies,
-        bool overwrites,
+        bool shouldOverwrite,
         Func<CancellationToken, Task> write
     )
     {
-        DescribeStop = () => $"{Result()}\nThe command was stopped. To restore the rest, run it again.";
+        DescribeStop = () => $"{DescribeResult()}\nThe command was stopped. To restore the rest, run it again.";
         try
         {
             await this.RecordAsync(target.Cluster, target.Workload, () =>
-                target.RunAsync(overwrites, write, StopToken)
+                target.RunAsync(shouldOverwrite, write, StopToken)
             );
         }
         finally
         {
-            Notify(Result());
+            Notify(DescribeResult());
         }
 
-        if (PassThru && target.Previous is { } data)
+        if (PassThru && target.Previous is { } previousSnapshot)
         {
-            await WriteAsync(data);
+            await WriteAsync(previousSnapshot);
         }
 
-        string Result()
+        string DescribeResult()
         {
-            string? previous = target.Previous is { } saved ? $" The previous data is in {saved.Path}" : null;
-            string restored = KeyTally.CountOf(KeyState.Restored, tallies) is [_, ..] counts ? counts : "nothing";
-            return $"Restored {restored} into {target.Workload.FullName}.{previous}";
+            string? previousDataNote = target.Previous is { } snapshot
+                ? $" The previous data is in {snapshot.Path}"
+                : null;
+            string counts = KeyTally.CountOf(KeyState.Restored, tallies);
+            string restoredItems = counts.Length > 0 ? counts : "nothing";
+            return $"Restored {restoredItems} into {target.Workload.FullName}.{previousDataNote}";
         }
     }
 }

@@ -17,7 +17,7 @@ namespace ConsulPets.Commands;
 [OutputType(typeof(ConsulSnapshot))]
 public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
 {
-    // The sessions at the prompt.
+    // The Consul sessions that existed when the command asked for confirmation.
     private IReadOnlyList<ObservedSession> sessions = [];
     private RestoredMesh? mesh;
 
@@ -57,23 +57,23 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
     [Parameter]
     public SwitchParameter PassThru { get; set; }
 
-    protected override object? ErrorTarget => (object?)Backup ?? received.FirstOrDefault()?.Origin.Path ?? Path;
+    protected override object? ErrorTarget => (object?)Backup ?? pipedKeys.FirstOrDefault()?.Origin.Path ?? Path;
 
     protected override async Task ProcessAsync()
     {
         if (InputObject is not null)
         {
-            received.Add(InputObject);
+            pipedKeys.Add(InputObject);
             return;
         }
 
         if (Difference is not null)
         {
-            Receive(Difference);
+            CollectChange(Difference);
             return;
         }
 
-        await OrderArgumentsAsync();
+        await FixSwappedArgumentsAsync();
         PetSetReference petSet = RequirePetSet(PetSet ?? Backup?.Source);
         string path = Backup?.Name ?? await ResolvePathAsync(Path);
         if (Key is not null || IsBound(nameof(ConsulNamespace)) || IsBound(nameof(ConsulPartition)))
@@ -88,64 +88,71 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
             : new SnapshotContent { Time = Backup.Time };
         ClusterConnection cluster = await OpenAsync();
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, petSet);
-        string previous = await PreviousFileAsync(workload);
-        var request = new RestoreRequest(path, snapshot, previous, Force, SkipTest);
+        string previousPath = await ResolvePreviousPathAsync(workload);
+        var request = new RestoreRequest(path, snapshot, previousPath, Force, SkipTest);
         string target = workload.FullName;
-        (PetSetObservation set, RestoreState? unfinished) = await new SnapshotRestorer(
-            cluster,
-            workload,
-            request
-        ).PlanAsync(StopToken);
-        bool continues =
-            unfinished is not null && (Backup is null ? unfinished.IsOf(snapshot) : unfinished.File == Backup.Name);
-        if (!await ConfirmRestoreAsync(cluster, set, request, unfinished, continues))
+        var restorer = new SnapshotRestorer(cluster, workload, request);
+        (PetSetObservation set, RestoreState? interruptedRestore) = await restorer.PlanAsync(StopToken);
+        bool isResuming = false;
+        if (interruptedRestore is not null)
+        {
+            isResuming = Backup is null ? interruptedRestore.IsOf(snapshot) : interruptedRestore.File == Backup.Name;
+        }
+        if (!await ConfirmRestoreAsync(cluster, set, request, interruptedRestore, isResuming))
         {
             return;
         }
 
         DescribeStop = () =>
-            $"Restoring {target}: stopped. {new RestoreProgress { Known = continues ? unfinished : null }.Outcome}";
+        {
+            var progress = new RestoreProgress { Known = isResuming ? interruptedRestore : null };
+            return $"Restoring {target}: stopped. {progress.Outcome}";
+        };
         if (Backup is null)
         {
-            await RestoreAsync(cluster, set, request, unfinished);
+            await RestoreAsync(cluster, set, request, interruptedRestore);
             return;
         }
 
-        var stored = new StoredBackup(Show(cluster, $"Restoring {target}"), Backup);
-        await stored.UseAsync(
-            async copy =>
+        var storedBackup = new StoredBackup(Show(cluster, $"Restoring {target}"), Backup);
+        await storedBackup.UseAsync(
+            async localPath =>
             {
-                RestoreRequest read = request with
+                RestoreRequest localRequest = request with
                 {
-                    Path = copy,
-                    Snapshot = await SnapshotFile.ReadAsync(copy, StopToken),
+                    Path = localPath,
+                    Snapshot = await SnapshotFile.ReadAsync(localPath, StopToken),
                 };
 
                 // The prompt knew only the name of the backup. If the content leads to another plan, the user must
                 // agree to that plan.
-                bool isSame = unfinished?.IsOf(read.Snapshot) == true;
-                if (isSame == continues || await ConfirmRestoreAsync(cluster, set, read, unfinished, isSame))
+                bool isSameSnapshot = interruptedRestore is not null && interruptedRestore.IsOf(localRequest.Snapshot);
+                if (
+                    isSameSnapshot == isResuming
+                    || await ConfirmRestoreAsync(cluster, set, localRequest, interruptedRestore, isSameSnapshot)
+                )
                 {
-                    await RestoreAsync(cluster, set, read, unfinished);
+                    await RestoreAsync(cluster, set, localRequest, interruptedRestore);
                 }
             },
             StopToken
         );
     }
 
-    /// <param name="continues">Whether the interrupted restore is that of this snapshot.</param>
+    /// <param name="isResuming">Whether the interrupted restore is that of this snapshot.</param>
     private async Task<bool> ConfirmRestoreAsync(
         ClusterConnection cluster,
         PetSetObservation set,
         RestoreRequest request,
-        RestoreState? unfinished,
-        bool continues
+        RestoreState? interruptedRestore,
+        bool isResuming
     )
     {
         ObservedWorkload workload = set.Workload;
-        string headline = $"{workload.FullName} (finishing the interrupted restore of {unfinished?.File})";
-        string question = $"Finish the interrupted restore of '{unfinished?.File}' into {Describe(cluster, workload)}?";
-        if (!continues)
+        string headline = $"{workload.FullName} (finishing the interrupted restore of {interruptedRestore?.File})";
+        string question =
+            $"Finish the interrupted restore of '{interruptedRestore?.File}' into {Describe(cluster, workload)}?";
+        if (!isResuming)
         {
             RequireNewFile(request.PreviousPath);
             headline = workload.FullName;
@@ -158,33 +165,36 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
 
         string plan = TableText.Plan(
             headline,
-            RestoreOutline.Of(set, request.File, request.PreviousPath, SkipTest, unfinished, continues)
+            RestoreOutline.Of(set, request.File, request.PreviousPath, SkipTest, interruptedRestore, isResuming)
         );
-        plan += Backup?.Series is { } series ? $"\n  The backup is from the series {series}." : null;
+        if (Backup?.Series is { } series)
+        {
+            plan += $"\n  The backup is from the series {series}.";
+        }
         plan += await DescribeBackupsAsync(cluster, workload.Namespace, workload.Name);
-        sessions = continues ? [] : await cluster.SessionsAsync(set, StopToken) ?? [];
+        sessions = isResuming ? [] : await cluster.SessionsAsync(set, StopToken) ?? [];
         mesh = new RestoredMesh(cluster, set);
-        IReadOnlyList<string> dependents = continues ? [] : await mesh.PlanAsync(request, StopToken);
+        IReadOnlyList<string> meshNotes = isResuming ? [] : await mesh.PlanAsync(request, StopToken);
         string?[] notes =
         [
             RestoreRules.VersionNote(request.Snapshot, set),
             RestoreRules.SessionNote(sessions),
-            .. dependents,
+            .. meshNotes,
         ];
         return await ConfirmAsync(plan, question, notes.OfType<string>(), []);
     }
 
-    private async Task<string> PreviousFileAsync(ObservedWorkload workload) =>
+    private async Task<string> ResolvePreviousPathAsync(ObservedWorkload workload) =>
         SnapshotFile.PathFor(await ResolvePathAsync(PreviousPath), $"{workload.Name}-previous");
 
-    private static void RequireNewFile(string previous)
+    private static void RequireNewFile(string previousPath)
     {
-        if (File.Exists(previous))
+        if (File.Exists(previousPath))
         {
             throw ErrorRecords.InvalidArgument(
-                $"The file '{previous}' already exists.",
+                $"The file '{previousPath}' already exists.",
                 "Specify a new file or a folder with -PreviousPath.",
-                previous
+                previousPath
             );
         }
     }
@@ -194,50 +204,58 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
 
     // Save-ConsulSnapshot takes the pet set first. Parameter sets cannot offer that order too, because both arguments
     // are text.
-    private async Task OrderArgumentsAsync()
+    private async Task FixSwappedArgumentsAsync()
     {
-        if (
-            MyInvocation.ExpectingInput
-            || PetSet?.Text is not { } second
-            || !PetSetName().IsMatch(Path)
-            || PetSetName().IsMatch(second)
-        )
+        string? secondArgument = PetSet?.Text;
+        if (MyInvocation.ExpectingInput || secondArgument is null)
         {
             return;
         }
 
-        if (File.Exists(await ResolvePathAsync(second)) || !File.Exists(await ResolvePathAsync(Path)))
+        bool looksSwapped = PetSetName().IsMatch(Path) && !PetSetName().IsMatch(secondArgument);
+        if (!looksSwapped)
         {
-            (PetSet, Path) = (new PetSetReference(Path), second);
+            return;
+        }
+
+        if (await FileExistsAsync(secondArgument) || !await FileExistsAsync(Path))
+        {
+            PetSet = new PetSetReference(Path);
+            Path = secondArgument;
         }
     }
+
+    private async Task<bool> FileExistsAsync(string path) => File.Exists(await ResolvePathAsync(path));
 
     private async Task RestoreAsync(
         ClusterConnection cluster,
         PetSetObservation set,
         RestoreRequest request,
-        RestoreState? unfinished
+        RestoreState? interruptedRestore
     )
     {
         ObservedWorkload workload = set.Workload;
         string target = workload.FullName;
-        bool continues = unfinished?.IsOf(request.Snapshot) == true;
-        if (unfinished is not null && !continues)
+        bool isResuming = interruptedRestore is not null && interruptedRestore.IsOf(request.Snapshot);
+        if (interruptedRestore is not null && !isResuming)
         {
-            string earlier = unfinished.DescribePrevious(Environment.MachineName);
+            string earlierLocation = interruptedRestore.DescribePrevious(Environment.MachineName);
             await NotifyAsync(
-                $"The data of {target} from before the interrupted restore of '{unfinished.File}' is in {earlier}"
+                $"The data of {target} from before the interrupted restore of '{interruptedRestore.File}' is "
+                    + $"in {earlierLocation}"
             );
         }
 
-        var missing = new List<string>();
+        var missingRecords = new List<string>();
         var restorer = new SnapshotRestorer(Show(cluster, $"Restoring {target}"), workload, request)
         {
-            OnMissing = missing.Add,
+            OnMissing = missingRecords.Add,
         };
         DescribeStop = () =>
-            $"Restoring {target}: stopped. "
-            + $"{restorer.Outcome}{(restorer.Previous is { } file ? $" The previous data is in {file.Path}" : null)}";
+        {
+            string message = $"Restoring {target}: stopped. {restorer.Outcome}";
+            return restorer.Previous is { } file ? $"{message} The previous data is in {file.Path}" : message;
+        };
         try
         {
             await this.RecordAsync(cluster, workload, () =>
@@ -247,14 +265,16 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         finally
         {
             // Also after an error, the user must know where the data is.
-            string? saved = continues ? unfinished!.DescribePrevious(Environment.MachineName) : restorer.Previous?.Path;
-            if (saved is not null && !StopToken.IsCancellationRequested)
+            string? previousLocation = isResuming
+                ? interruptedRestore!.DescribePrevious(Environment.MachineName)
+                : restorer.Previous?.Path;
+            if (previousLocation is not null && !StopToken.IsCancellationRequested)
             {
-                await NotifyAsync($"The previous data of {target} is in {saved}");
+                await NotifyAsync($"The previous data of {target} is in {previousLocation}");
             }
         }
 
-        foreach (string records in missing)
+        foreach (string records in missingRecords)
         {
             await WarnAsync(
                 $"{target} has fewer records than '{request.File}': {records}. "
@@ -263,20 +283,25 @@ public sealed partial class RestoreConsulSnapshotCommand : PetSetCmdlet
         }
 
         DescribeStop = null;
-        string? version = continues ? null : RestoreRules.VersionNote(request.Snapshot, set);
-        string? ended =
-            sessions.Count == 0 ? null : ObservedSession.Ended(sessions, await cluster.SessionsAsync(set, StopToken));
-        await NotifyAsync(
-            string.Join(' ', new[] { $"Restored '{request.File}' into {target}.", version, ended }.OfType<string>())
-        );
-        foreach (string line in restorer.TokenNotes.Concat(await mesh!.ResultAsync(restorer.Restored!, StopToken)))
+        string? versionNote = isResuming ? null : RestoreRules.VersionNote(request.Snapshot, set);
+        string? sessionNote = null;
+        if (sessions.Count > 0)
+        {
+            IReadOnlyList<ObservedSession>? currentSessions = await cluster.SessionsAsync(set, StopToken);
+            sessionNote = ObservedSession.Ended(sessions, currentSessions);
+        }
+
+        string?[] sentences = [$"Restored '{request.File}' into {target}.", versionNote, sessionNote];
+        await NotifyAsync(string.Join(' ', sentences.OfType<string>()));
+        IEnumerable<string> meshNotes = await mesh!.ResultAsync(restorer.Restored!, StopToken);
+        foreach (string line in restorer.TokenNotes.Concat(meshNotes))
         {
             await NotifyAsync(line);
         }
 
-        if (PassThru && restorer.Previous is { } data)
+        if (PassThru && restorer.Previous is { } previousSnapshot)
         {
-            await WriteAsync(data);
+            await WriteAsync(previousSnapshot);
         }
     }
 }

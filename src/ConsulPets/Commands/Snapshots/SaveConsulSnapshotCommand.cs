@@ -39,14 +39,11 @@ public sealed class SaveConsulSnapshotCommand : PetSetCmdlet
     protected override async Task ProcessAsync()
     {
         // Restore-ConsulSnapshot takes the file first. With one argument, the default pet set applies.
-        if (
-            PetSet is { IsPath: true } file
-            && WasSpecified(nameof(PetSet))
-            && !Path.EndsWith('/')
-            && !MyInvocation.ExpectingInput
-        )
+        bool canSwapArguments = WasSpecified(nameof(PetSet)) && !Path.EndsWith('/') && !MyInvocation.ExpectingInput;
+        if (canSwapArguments && PetSet is { IsPath: true } file)
         {
-            (PetSet, Path) = (IsBound(nameof(Path)) ? new PetSetReference(Path) : null, file.Name);
+            PetSet = IsBound(nameof(Path)) ? new PetSetReference(Path) : null;
+            Path = file.Name;
         }
 
         ClusterConnection cluster = await OpenAsync();
@@ -55,14 +52,14 @@ public sealed class SaveConsulSnapshotCommand : PetSetCmdlet
         // PowerShell converts a row with only a location to an empty backup.
         if (Backup is { Name: not null } backup)
         {
-            var stored = new StoredBackup(Show(cluster, $"Saving {backup.Name}"), backup);
+            var storedBackup = new StoredBackup(Show(cluster, $"Saving {backup.Name}"), backup);
             path = Directory.Exists(path) ? System.IO.Path.Combine(path, backup.Name) : path;
             await SaveAsync($"the backup {backup.Name}", path, async () =>
-                await stored.SaveAsync(path, Force, StopToken) with
-                {
-                    ManifestPath = await ManifestAsync(stored, path),
-                }
-            );
+            {
+                ConsulSnapshot snapshot = await storedBackup.SaveAsync(path, Force, StopToken);
+                string? manifestPath = await TrySaveManifestAsync(storedBackup, path);
+                return snapshot with { ManifestPath = manifestPath };
+            });
             return;
         }
 
@@ -73,12 +70,12 @@ public sealed class SaveConsulSnapshotCommand : PetSetCmdlet
         await SaveAsync($"a snapshot of {target}", path, () => saver.SaveAsync(path, Force, StopToken));
     }
 
-    // The data is worth more than the manifest.
-    private async Task<string?> ManifestAsync(StoredBackup stored, string path)
+    // A failure is only a warning, because the backup is useful without its manifest.
+    private async Task<string?> TrySaveManifestAsync(StoredBackup storedBackup, string path)
     {
         try
         {
-            return await stored.SaveManifestAsync(path, StopToken);
+            return await storedBackup.SaveManifestAsync(path, StopToken);
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
@@ -87,9 +84,9 @@ public sealed class SaveConsulSnapshotCommand : PetSetCmdlet
         }
     }
 
-    private async Task SaveAsync(string what, string path, Func<Task<ConsulSnapshot>> save)
+    private async Task SaveAsync(string description, string path, Func<Task<ConsulSnapshot>> save)
     {
-        string action = $"Save {what} to '{path}'";
+        string action = $"Save {description} to '{path}'";
         if (await ConfirmAsync(action, $"{action}?"))
         {
             await WriteAsync(await save());

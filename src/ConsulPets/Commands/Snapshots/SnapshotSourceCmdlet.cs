@@ -22,9 +22,10 @@ public abstract class SnapshotSourceCmdlet : PetSetCmdlet
         if (source is ConsulBackup backup)
         {
             SnapshotContent? content = null;
-            var stored = new StoredBackup(Show(await OpenAsync(), $"Reading {backup.Name}"), backup);
-            await stored.UseAsync(
-                async copy => content = await ReadFileAsync(copy, backup.Name, forComparing, items),
+            ClusterConnection cluster = await OpenAsync();
+            var storedBackup = new StoredBackup(Show(cluster, $"Reading {backup.Name}"), backup);
+            await storedBackup.UseAsync(
+                async localPath => content = await ReadFileAsync(localPath, backup.Name, forComparing, items),
                 StopToken
             );
             return (backup.Name, content!);
@@ -34,7 +35,7 @@ public abstract class SnapshotSourceCmdlet : PetSetCmdlet
         {
             string text => await ResolvePathAsync(text),
             FileInfo file => file.FullName,
-            PathInfo resolved => resolved.ProviderPath,
+            PathInfo pathInfo => pathInfo.ProviderPath,
             ConsulSnapshot snapshot => snapshot.Path,
             _ => throw ErrorRecords.InvalidArgument(
                 $"Cannot read a snapshot from a value of the type {source.GetType().Name}.",
@@ -62,7 +63,7 @@ public abstract class SnapshotSourceCmdlet : PetSetCmdlet
     }
 
     /// <summary>Reads the present state through a temporary file.</summary>
-    private protected async Task<(ConsulSnapshot Saved, SnapshotContent Content)> ReadSetAsync(
+    private protected async Task<(ConsulSnapshot Snapshot, SnapshotContent Content)> ReadSetAsync(
         PetSetReference? petSet,
         bool forComparing,
         SortedItems items
@@ -72,19 +73,24 @@ public abstract class SnapshotSourceCmdlet : PetSetCmdlet
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, petSet);
         using TemporaryPath folder = TemporaryPath.CreateFolder();
         var saver = new SnapshotSaver(Show(cluster, $"Reading {workload.FullName}"), workload, stale: false);
-        ConsulSnapshot saved = await saver.SaveAsync(
+        ConsulSnapshot snapshot = await saver.SaveAsync(
             Path.Combine(folder.FullName, "present.snap"),
             overwrites: false,
             StopToken
         );
-        return (saved, await ReadFileAsync(saved.Path, workload.FullName, forComparing, items));
+        return (snapshot, await ReadFileAsync(snapshot.Path, workload.FullName, forComparing, items));
     }
 
     /// <summary>Warns if the arguments seem to be swapped, because each result then means the opposite.</summary>
-    private protected Task CheckOrderAsync(string olderName, SnapshotContent older, SnapshotContent newer) =>
-        older.Time > newer.Time
-            ? WarnAsync($"'{olderName}' is specified as the older snapshot, but it is newer than the other one.")
-            : Task.CompletedTask;
+    private protected Task CheckOrderAsync(string olderName, SnapshotContent older, SnapshotContent newer)
+    {
+        if (older.Time is null || newer.Time is null || older.Time.Value <= newer.Time.Value)
+        {
+            return Task.CompletedTask;
+        }
+
+        return WarnAsync($"'{olderName}' is specified as the older snapshot, but it is newer than the other one.");
+    }
 
     private async Task<SnapshotContent> ReadFileAsync(string path, string name, bool forComparing, SortedItems items)
     {

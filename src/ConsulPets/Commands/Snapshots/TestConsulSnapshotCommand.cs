@@ -52,8 +52,8 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
             return;
         }
 
-        var stored = new StoredBackup(Show(cluster, $"Testing {Backup.Name}"), Backup);
-        await stored.UseAsync(copy => TestAsync(cluster, copy, Backup.Name), StopToken);
+        var storedBackup = new StoredBackup(Show(cluster, $"Testing {Backup.Name}"), Backup);
+        await storedBackup.UseAsync(localPath => TestAsync(cluster, localPath, Backup.Name), StopToken);
     }
 
     private async Task TestAsync(ClusterConnection cluster, string path, string name)
@@ -61,14 +61,15 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
         SnapshotContent snapshot = await SnapshotFile.ReadAsync(path, StopToken);
         ObservedWorkload workload = await FindOnePetSetAsync(cluster, PetSet ?? Backup?.Source);
         var test = new SnapshotTest(null, snapshot.Problem);
-        SnapshotContent? running = null;
+        SnapshotContent? liveData = null;
         if (test.Problem is null)
         {
-            ClusterConnection shown = Show(cluster, $"Testing {name}");
-            await new StepRunner(shown, workload, "The test of a snapshot of").RunAsync(
-                async running =>
+            ClusterConnection clusterWithProgress = Show(cluster, $"Testing {name}");
+            await new StepRunner(clusterWithProgress, workload, "The test of a snapshot of").RunAsync(
+                async cancellationToken =>
                 {
-                    test = await new SnapshotTester(shown, workload).TestAsync(path, snapshot, running);
+                    var tester = new SnapshotTester(clusterWithProgress, workload);
+                    test = await tester.TestAsync(path, snapshot, cancellationToken);
                     return StepResult.Done;
                 },
                 TimeSpan.FromSeconds(TimeoutSeconds),
@@ -79,20 +80,20 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
         if (ComparePetSet)
         {
             PetSetObservation set = await cluster.Observer.ObserveAsync(workload, default, StopToken);
-            running = await SnapshotTester.ReadAsync(cluster.Agent(set), StopToken);
+            liveData = await SnapshotTester.ReadAsync(cluster.Agent(set), StopToken);
         }
 
-        ConsulSnapshotTest result = ResultOf(name, cluster, workload, snapshot, test, running);
+        ConsulSnapshotTest result = CreateResult(name, cluster, workload, snapshot, test, liveData);
         await WriteAsync(Quiet ? result.IsValid : result);
     }
 
-    private static ConsulSnapshotTest ResultOf(
+    private static ConsulSnapshotTest CreateResult(
         string path,
         ClusterConnection cluster,
         ObservedWorkload workload,
         SnapshotContent snapshot,
         SnapshotTest test,
-        SnapshotContent? running
+        SnapshotContent? liveData
     ) =>
         new()
         {
@@ -107,17 +108,21 @@ public sealed class TestConsulSnapshotCommand : PetSetCmdlet
             Tokens = snapshot.Count(SnapshotRecordType.Token),
             IsValid = test.Problem is null,
             Problem = test.Problem,
-            Records =
-            [
-                .. snapshot
-                    .Records.Keys.Union(running?.Records.Keys ?? [])
-                    .Order()
-                    .Select(type => new ConsulRecordCount(
-                        SnapshotRecordType.NameOf(type),
-                        snapshot.Count(type),
-                        test.Restored?.Count(type),
-                        running?.Count(type)
-                    )),
-            ],
+            Records = [.. CountRecords(snapshot, test.Restored, liveData)],
         };
+
+    private static IEnumerable<ConsulRecordCount> CountRecords(
+        SnapshotContent snapshot,
+        SnapshotContent? restoredData,
+        SnapshotContent? liveData
+    )
+    {
+        var types = snapshot.Records.Keys.Union(liveData?.Records.Keys ?? []).Order();
+        return types.Select(type => new ConsulRecordCount(
+            SnapshotRecordType.NameOf(type),
+            snapshot.Count(type),
+            restoredData?.Count(type),
+            liveData?.Count(type)
+        ));
+    }
 }
