@@ -16,15 +16,15 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
 {
     private static readonly (string, string?) PreviousRun = ("previous", "true");
 
-    private readonly long started = cluster.Clock.GetTimestamp();
+    private readonly long startTimestamp = cluster.Clock.GetTimestamp();
     private LogPosition position;
-    private (string, int)? run;
+    private (string, int)? currentRun;
     private (string, int)? completeRun;
 
     /// <summary>Returns the lines that exist now.</summary>
     public async Task<IEnumerable<ConsulPetLogEntry>> ReadAsync(LogSource source, CancellationToken cancellationToken)
     {
-        run = source.Run;
+        currentRun = source.Run;
         var entries = new List<ConsulPetLogEntry>();
 
         // The node cannot count the lines of one level. At least one line is needed to know where the log ends.
@@ -33,9 +33,10 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
             : null;
         try
         {
+            (string, string?) runOption = query.Previous && source.IsRunning ? PreviousRun : default;
             await CopyAsync(
                 source,
-                [("tailLines", tail), query.Previous && source.IsRunning ? PreviousRun : default],
+                [("tailLines", tail), runOption],
                 entry =>
                 {
                     entries.Add(entry);
@@ -66,7 +67,7 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
             return;
         }
 
-        if (run != source.Run && source.Run.Restarts > 0)
+        if (currentRun != source.Run && source.Run.Restarts > 0)
         {
             try
             {
@@ -79,9 +80,9 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
             }
         }
 
-        run = source.Run;
+        currentRun = source.Run;
         await CopyAsync(source, [("follow", "true")], write, cancellationToken);
-        completeRun = source.IsRunning ? null : run;
+        completeRun = source.IsRunning ? null : currentRun;
     }
 
     /// <summary>Writes the lines below the server's own log level, which only its agent can send.</summary>
@@ -92,15 +93,15 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
     )
     {
         ConsulClient agent = cluster.Agent(set, source.Pod);
-        ConsulLogLevel logged = LogParser.LevelOf(await agent.LogLevelAsync(cancellationToken));
+        ConsulLogLevel serverLevel = LogParser.LevelOf(await agent.LogLevelAsync(cancellationToken));
         string level = query.Level == ConsulLogLevel.Trace ? "trace" : "debug";
-        ConsulPetLogEntry entry = Start(source);
+        ConsulPetLogEntry entry = CreateEmptyEntry(source);
         await foreach (
             string line in LogStreams.UntilSilentAsync(token => agent.MonitorAsync(level, token), cancellationToken)
         )
         {
             entry = LogParser.Parse(entry, line, null);
-            if (entry.Severity < logged && line.Length > 0)
+            if (entry.Severity < serverLevel && line.Length > 0)
             {
                 await write(entry);
             }
@@ -114,22 +115,9 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
         CancellationToken cancellationToken
     )
     {
-        // Neither parameter depends on the clock of this machine.
-        (string, string?) since =
-            position.Count > 0
-                ? (
-                    "sinceTime",
-                    position.Time.UtcDateTime.AddSeconds(-1).ToString("s", CultureInfo.InvariantCulture) + "Z"
-                )
-                : (
-                    "sinceSeconds",
-                    (query.Since?.TotalSeconds + cluster.Clock.GetElapsedTime(started).TotalSeconds)?.ToString(
-                        "0",
-                        CultureInfo.InvariantCulture
-                    )
-                );
-        LogPosition read = default;
-        ConsulPetLogEntry entry = Start(source);
+        (string, string?) since = CreateSinceOption();
+        LogPosition streamPosition = default;
+        ConsulPetLogEntry entry = CreateEmptyEntry(source);
         await foreach (
             (DateTimeOffset time, string text) in LogStreams.ReadAsync(
                 cluster.Api,
@@ -141,10 +129,10 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
         )
         {
             entry = LogParser.Parse(entry, text, time);
-            read = read.After(time);
-            if (read.IsAfter(position))
+            streamPosition = streamPosition.After(time);
+            if (streamPosition.IsAfter(position))
             {
-                position = read;
+                position = streamPosition;
                 if (entry.Severity >= query.Level.GetValueOrDefault())
                 {
                     await write(entry);
@@ -153,7 +141,20 @@ internal sealed class ContainerLog(ClusterConnection cluster, ObservedWorkload s
         }
     }
 
-    private ConsulPetLogEntry Start(LogSource source) =>
+    // Neither parameter depends on the clock of this machine.
+    private (string Name, string? Value) CreateSinceOption()
+    {
+        if (position.Count > 0)
+        {
+            DateTime time = position.Time.UtcDateTime.AddSeconds(-1);
+            return ("sinceTime", time.ToString("s", CultureInfo.InvariantCulture) + "Z");
+        }
+
+        double? seconds = query.Since?.TotalSeconds + cluster.Clock.GetElapsedTime(startTimestamp).TotalSeconds;
+        return ("sinceSeconds", seconds?.ToString("0", CultureInfo.InvariantCulture));
+    }
+
+    private ConsulPetLogEntry CreateEmptyEntry(LogSource source) =>
         new()
         {
             Namespace = set.Namespace,

@@ -13,12 +13,12 @@ namespace ConsulPets.Engine.Diagnostics;
 /// </summary>
 internal sealed class DiagnosticArchive
 {
-    private static readonly JsonSerializerOptions Indented = new(JsonObjects.Readable) { WriteIndented = true };
+    private static readonly JsonSerializerOptions IndentedJson = new(JsonObjects.Readable) { WriteIndented = true };
 
     private readonly ConcurrentDictionary<string, JsonNode?> objects = new();
     private readonly ConcurrentDictionary<string, string> texts = new();
     private readonly ConcurrentBag<string> secrets = [];
-    private readonly ConcurrentBag<string> missing = [];
+    private readonly ConcurrentBag<string> missingParts = [];
 
     /// <param name="file">A name that ends with .yaml or .json.</param>
     public void Add(string file, JsonElement content) => objects[file] = JsonNode.Parse(content.GetRawText());
@@ -29,7 +29,7 @@ internal sealed class DiagnosticArchive
     /// <summary>Adds a value that no file may contain.</summary>
     public void Hide(string secret) => secrets.Add(secret);
 
-    public void AddMissing(string part, string reason) => missing.Add($"{part}: {reason}");
+    public void AddMissing(string part, string reason) => missingParts.Add($"{part}: {reason}");
 
     /// <returns>The parts that are missing.</returns>
     public string[] Write(Stream target, string headline, CancellationToken cancellationToken)
@@ -37,7 +37,7 @@ internal sealed class DiagnosticArchive
         var filter = new SecretFilter();
         secrets.ToList().ForEach(filter.AddSecret);
         objects.Values.ToList().ForEach(filter.Learn);
-        string[] gaps = [.. missing.Order(StringComparer.Ordinal).Select(filter.Clean)];
+        string[] missingLines = [.. missingParts.Order(StringComparer.Ordinal).Select(filter.Clean)];
         const string Legend =
             $"Secrets are replaced by {SecretPatterns.Hidden}. UUIDs that could be ACL tokens are numbered, "
             + "for example [uuid-1].";
@@ -47,8 +47,8 @@ internal sealed class DiagnosticArchive
                 headline,
                 Legend,
                 string.Empty,
-                gaps.Length == 0 ? "Nothing is missing." : "These parts are missing:",
-                .. gaps,
+                missingLines.Length == 0 ? "Nothing is missing." : "These parts are missing:",
+                .. missingLines,
             ]
         );
 
@@ -57,18 +57,17 @@ internal sealed class DiagnosticArchive
         {
             cancellationToken.ThrowIfCancellationRequested();
             using var writer = new StreamWriter(zip.CreateEntry(file).Open());
-            writer.Write(
-                texts.TryGetValue(file, out string? text)
-                    ? filter.Clean(text)
-                    : Format(file, filter.Clean(objects[file]))
-            );
+            string content = texts.TryGetValue(file, out string? text)
+                ? filter.Clean(text)
+                : Format(file, filter.Clean(objects[file]));
+            writer.Write(content);
         }
 
-        return gaps;
+        return missingLines;
     }
 
     private static string Format(string file, JsonNode? content) =>
         content is JsonObject item && file.EndsWith(".yaml", StringComparison.Ordinal)
             ? ManifestWriter.Write(item)
-            : JsonSerializer.Serialize(content, Indented).Replace("\r\n", "\n", StringComparison.Ordinal);
+            : JsonSerializer.Serialize(content, IndentedJson).Replace("\r\n", "\n", StringComparison.Ordinal);
 }

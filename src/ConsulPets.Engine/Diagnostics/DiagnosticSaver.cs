@@ -32,12 +32,12 @@ internal sealed class DiagnosticSaver(
         string headline = FormattableString.Invariant(
             $"{set.Kind} {set.FullName}, saved at {cluster.Clock.GetUtcNow():u} by ConsulPets {version}."
         );
-        string[] missing = await UserFile.WriteAsync(
+        string[] missingParts = await UserFile.WriteAsync(
             path,
             overwrites,
-            async temporary =>
+            async temporaryPath =>
             {
-                using FileStream file = UserFile.CreateSecret(temporary);
+                using FileStream file = UserFile.CreateSecret(temporaryPath);
                 await CollectAsync();
                 cluster.OnWaiting?.Invoke("removing secrets");
                 return archive.Write(file, headline, cancellationToken);
@@ -53,7 +53,7 @@ internal sealed class DiagnosticSaver(
             PetSet = set.Name,
             Path = path,
             Size = new FileInfo(path).Length,
-            Missing = missing,
+            Missing = missingParts,
         };
     }
 
@@ -62,14 +62,17 @@ internal sealed class DiagnosticSaver(
         cluster.OnWaiting?.Invoke("reading objects, logs, and the state of each server");
         JsonElement workload = default;
         JsonElement[] pods = [];
-        await Task.WhenAll(
-            ObjectsAsync(KubernetesResource.Of(set.Kind), async () =>
-                [workload = await cluster.GetAsync(set, cancellationToken)]
-            ),
-            ObjectsAsync(KubernetesResource.Pods, async () =>
-                pods = [.. await LogSource.PodsAsync(api, set, cancellationToken)]
-            )
-        );
+        Task workloadTask = AddObjectsAsync(KubernetesResource.Of(set.Kind), async () =>
+        {
+            workload = await cluster.GetAsync(set, cancellationToken);
+            return [workload];
+        });
+        Task podsTask = AddObjectsAsync(KubernetesResource.Pods, async () =>
+        {
+            pods = [.. await LogSource.PodsAsync(api, set, cancellationToken)];
+            return pods;
+        });
+        await Task.WhenAll(workloadTask, podsTask);
         if (pods.Length < set.Replicas)
         {
             archive.AddMissing(
@@ -92,65 +95,84 @@ internal sealed class DiagnosticSaver(
             .Append(set.Credentials.Token?.Name)
             .OfType<string>();
         LogSource[] sources = [.. pods.SelectMany(LogSource.Of)];
-        bool belongs(JsonElement item, string field) =>
-            item.Text(field, "name") is var name
-            && (
-                name == set.Name
-                || sources.Any(source => source.Pod.Name == name || source.Pod.Claims.Contains(name))
-                || set.ClaimTemplates.Select(claim => $"{claim}-{set.Name}")
-                    .Append(set.Name)
-                    .Any(prefix => PetName.Ordinal(name, prefix) is not null)
-            );
+        IEnumerable<string> configMaps = references.SelectMany(static item => item.ConfigMaps);
+        IEnumerable<LogSource> startedContainers = sources.Where(static source => source.HasLog);
+        IEnumerable<LogSource> restartedContainers = sources.Where(static source =>
+            source.IsRunning && source.HasEndedRun
+        );
+        IEnumerable<LogSource> consulContainers = sources.Where(static source => source.IsConsul);
         await Task.WhenAll([
-            TryAsync("checks.txt", ChecksAsync),
-            TryAsync("events.txt", () => EventsAsync(item => belongs(item, "involvedObject"))),
-            ListAsync(KubernetesResource.Claims, claim => belongs(claim, "metadata")),
-            ListAsync(KubernetesResource.Services, template.IsServedBy),
-            TryAsync("kubernetes/poddisruptionbudgets", () => BudgetsAsync(template)),
-            .. references.SelectMany(static item => item.ConfigMaps).Distinct().Select(ConfigMapAsync),
-            .. secrets.Distinct().Select(HideAsync),
-            .. sources.Where(static source => source.HasLog).Select(source => LogAsync(source, isPrevious: false)),
-            .. sources
-                .Where(static source => source is { IsRunning: true, HasEndedRun: true })
-                .Select(source => LogAsync(source, isPrevious: true)),
-            .. sources
-                .Where(static source => source.IsConsul)
-                .Select(source => TryAsync($"servers/{source.Name}", () => ServerAsync(source.Pod))),
+            TryAddAsync("checks.txt", AddChecksAsync),
+            TryAddAsync("events.txt", () =>
+                AddEventsAsync(item => BelongsToSet(item.Text("involvedObject", "name"), sources))
+            ),
+            AddMatchingObjectsAsync(KubernetesResource.Claims, claim =>
+                BelongsToSet(claim.Text("metadata", "name"), sources)
+            ),
+            AddMatchingObjectsAsync(KubernetesResource.Services, template.IsServedBy),
+            TryAddAsync("kubernetes/poddisruptionbudgets", () => AddBudgetsAsync(template)),
+            .. configMaps.Distinct().Select(AddConfigMapAsync),
+            .. secrets.Distinct().Select(HideSecretAsync),
+            .. startedContainers.Select(source => AddLogAsync(source, isPrevious: false)),
+            .. restartedContainers.Select(source => AddLogAsync(source, isPrevious: true)),
+            .. consulContainers.Select(source =>
+                TryAddAsync($"servers/{source.Name}", () => AddServerStateAsync(source.Pod))
+            ),
         ]);
     }
 
-    private async Task ChecksAsync() =>
-        archive.Add(
-            "checks.txt",
-            (await new PetSetChecker(cluster).RunAsync(set, cancellationToken)).Select(static check =>
-                check.Fix is null ? $"{check}" : $"{check}\n  Fix: {check.Fix}"
-            )
-        );
+    private bool BelongsToSet(string name, LogSource[] sources)
+    {
+        if (name == set.Name || sources.Any(source => source.Pod.Name == name || source.Pod.Claims.Contains(name)))
+        {
+            return true;
+        }
 
-    private async Task EventsAsync(Func<JsonElement, bool> belongs) =>
-        archive.Add(
-            "events.txt",
-            from item in (
-                await api.ListAsync(KubernetesResource.Events, set.Namespace, null, null, cancellationToken)
-            ).Where(belongs)
-            let time = item.Time("lastTimestamp") ?? item.Time("eventTime") ?? item.Created()
-            let subject = $"{item.Text("type")} {item.Text("involvedObject", "name")} {item.Text("reason")}"
-            orderby time
-            select FormattableString.Invariant(
-                $"{time:u} {subject} (x{item.Number("count") ?? 1}): {item.Text("message")}"
-            )
-        );
+        IEnumerable<string> prefixes = set.ClaimTemplates.Select(claim => $"{claim}-{set.Name}").Append(set.Name);
+        return prefixes.Any(prefix => PetName.Ordinal(name, prefix) is not null);
+    }
 
-    private async Task BudgetsAsync(TemplateReferences template)
+    private async Task AddChecksAsync()
+    {
+        IReadOnlyList<ConsulPetSetCheck> checks = await new PetSetChecker(cluster).RunAsync(set, cancellationToken);
+        IEnumerable<string> lines = checks.Select(static check =>
+            check.Fix is null ? $"{check}" : $"{check}\n  Fix: {check.Fix}"
+        );
+        archive.Add("checks.txt", lines);
+    }
+
+    private async Task AddEventsAsync(Func<JsonElement, bool> belongsToSet)
+    {
+        IReadOnlyList<JsonElement> events = await api.ListAsync(
+            KubernetesResource.Events,
+            set.Namespace,
+            null,
+            null,
+            cancellationToken
+        );
+        archive.Add("events.txt", events.Where(belongsToSet).OrderBy(GetEventTime).Select(DescribeEvent));
+    }
+
+    private static DateTimeOffset? GetEventTime(JsonElement item) =>
+        item.Time("lastTimestamp") ?? item.Time("eventTime") ?? item.Created();
+
+    private static string DescribeEvent(JsonElement item)
+    {
+        string subject = $"{item.Text("type")} {item.Text("involvedObject", "name")} {item.Text("reason")}";
+        long count = item.Number("count") ?? 1;
+        return FormattableString.Invariant($"{GetEventTime(item):u} {subject} (x{count}): {item.Text("message")}");
+    }
+
+    private async Task AddBudgetsAsync(TemplateReferences template)
     {
         if (await api.DisruptionBudgetsAsync(cancellationToken) is { } budgets)
         {
-            await ListAsync(budgets, budget => template.IsLimitedBy(budget, budgets.Version));
+            await AddMatchingObjectsAsync(budgets, budget => template.IsLimitedBy(budget, budgets.Version));
         }
     }
 
-    private Task ConfigMapAsync(string name) =>
-        ObjectsAsync(KubernetesResource.ConfigMaps, async () =>
+    private Task AddConfigMapAsync(string name) =>
+        AddObjectsAsync(KubernetesResource.ConfigMaps, async () =>
             [
                 await api.FindAsync(KubernetesResource.ConfigMaps, set.Namespace, name, cancellationToken)
                     ?? throw new IOException($"'{name}' does not exist."),
@@ -159,7 +181,7 @@ internal sealed class DiagnosticSaver(
 
     // Secrets are read only to recognize their values in other places. The Secret of a ServiceAccount also contains the
     // name of the namespace.
-    private async Task HideAsync(string name)
+    private async Task HideSecretAsync(string name)
     {
         try
         {
@@ -179,11 +201,12 @@ internal sealed class DiagnosticSaver(
         }
     }
 
-    private async Task LogAsync(LogSource source, bool isPrevious)
+    private async Task AddLogAsync(LogSource source, bool isPrevious)
     {
-        string file = $"servers/{source.Pod.Name}/{source.Container}{(isPrevious ? ".previous" : null)}.log";
+        string suffix = isPrevious ? ".previous" : string.Empty;
+        string file = $"servers/{source.Pod.Name}/{source.Container}{suffix}.log";
         var lines = new List<string>();
-        await TryAsync(file, async () =>
+        await TryAddAsync(file, async () =>
         {
             (string, string?)[] options = isPrevious ? [("previous", "true")] : [];
             await foreach (
@@ -202,7 +225,7 @@ internal sealed class DiagnosticSaver(
         archive.Add(file, lines);
     }
 
-    private async Task ServerAsync(ObservedPod pod)
+    private async Task AddServerStateAsync(ObservedPod pod)
     {
         string folder = $"servers/{pod.Name}";
         if (!pod.Running)
@@ -216,34 +239,43 @@ internal sealed class DiagnosticSaver(
         Task<JsonElement> health = hasLeader
             ? agent.HealthReportAsync(cancellationToken)
             : Task.FromException<JsonElement>(new IOException("The server has no leader."));
-        await Task.WhenAll(
-            from part in agent.ReadState(cancellationToken).Append((Name: "autopilot-health", Response: health))
-            let file = $"{folder}/{part.Name}.json"
-            select TryAsync(file, async () =>
-            {
-                JsonElement content = await part.Response;
-                archive.Add(file, content);
-
-                // An agent is always a member of its own pool.
-                if (part.Name == "members" && !content.Items().Any())
-                {
-                    archive.AddMissing(file, "ACLs hide the members.");
-                }
-            })
-        );
+        IEnumerable<(string Name, Task<JsonElement> Response)> parts = agent
+            .ReadState(cancellationToken)
+            .Append(("autopilot-health", health));
+        await Task.WhenAll(parts.Select(part => AddResponseAsync(folder, part.Name, part.Response)));
     }
 
-    private Task ListAsync(KubernetesResource resource, Func<JsonElement, bool> belongs) =>
-        ObjectsAsync(resource, async () =>
-            [.. (await api.ListAsync(resource, set.Namespace, null, null, cancellationToken)).Where(belongs)]
+    private Task AddResponseAsync(string folder, string name, Task<JsonElement> response)
+    {
+        string file = $"{folder}/{name}.json";
+        return TryAddAsync(file, async () =>
+        {
+            JsonElement content = await response;
+            archive.Add(file, content);
+
+            // An agent is always a member of its own pool.
+            if (name == "members" && !content.Items().Any())
+            {
+                archive.AddMissing(file, "ACLs hide the members.");
+            }
+        });
+    }
+
+    private Task AddMatchingObjectsAsync(KubernetesResource resource, Func<JsonElement, bool> belongsToSet) =>
+        AddObjectsAsync(resource, async () =>
+            [.. (await api.ListAsync(resource, set.Namespace, null, null, cancellationToken)).Where(belongsToSet)]
         );
 
-    private Task ObjectsAsync(KubernetesResource resource, Func<Task<JsonElement[]>> read) =>
-        TryAsync($"kubernetes/{resource.Plural}", async () =>
-            Array.ForEach(await read(), item => archive.Add($"kubernetes/{resource.Plural}/{item.Name()}.yaml", item))
-        );
+    private Task AddObjectsAsync(KubernetesResource resource, Func<Task<JsonElement[]>> read) =>
+        TryAddAsync($"kubernetes/{resource.Plural}", async () =>
+        {
+            foreach (JsonElement item in await read())
+            {
+                archive.Add($"kubernetes/{resource.Plural}/{item.Name()}.yaml", item);
+            }
+        });
 
-    private async Task TryAsync(string part, Func<Task> read)
+    private async Task TryAddAsync(string part, Func<Task> read)
     {
         try
         {

@@ -5,7 +5,7 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <summary>Merges logs in order of time.</summary>
 internal static class LogMerger
 {
-    private const int MostWaitingLines = 20_000;
+    private const int MaxBufferedLines = 20_000;
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(500);
 
     // Local time repeats an hour each year. The sort is stable, so lines with the same time keep their order.
@@ -22,38 +22,41 @@ internal static class LogMerger
         CancellationToken cancellationToken
     )
     {
-        var arrived = Channel.CreateBounded<ConsulPetLogEntry>(MostWaitingLines);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var channel = Channel.CreateBounded<ConsulPetLogEntry>(MaxBufferedLines);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         Task[] readers =
         [
             .. logs.Select(log =>
-                log.FollowAsync(entry => arrived.Writer.WriteAsync(entry, ending.Token), ending.Token)
+                log.FollowAsync(entry => channel.Writer.WriteAsync(entry, cancellation.Token), cancellation.Token)
             ),
         ];
         try
         {
-            ConsulPetLogEntry[] held = [];
+            ConsulPetLogEntry[] delayedEntries = [];
             while (true)
             {
-                await await Task.WhenAny([.. readers, Task.Delay(Delay, ending.Token)]);
-                List<ConsulPetLogEntry> entries = [.. held];
+                // Awaiting the finished task throws the exception of a reader that has failed.
+                Task finishedTask = await Task.WhenAny([.. readers, Task.Delay(Delay, cancellation.Token)]);
+                await finishedTask;
+                List<ConsulPetLogEntry> entries = [.. delayedEntries];
                 while (
-                    entries.Count < held.Length + MostWaitingLines
-                    && arrived.Reader.TryRead(out ConsulPetLogEntry? entry)
+                    entries.Count < delayedEntries.Length + MaxBufferedLines
+                    && channel.Reader.TryRead(out ConsulPetLogEntry? entry)
                 )
                 {
                     entries.Add(entry);
                 }
 
-                ConsulPetLogEntry[] sorted = Sort(entries);
-                int due = held.Length == 0 ? 0 : Array.LastIndexOf(sorted, held[^1]) + 1;
-                await write(sorted[..due]);
-                held = sorted[due..];
+                ConsulPetLogEntry[] sortedEntries = Sort(entries);
+                int dueCount =
+                    delayedEntries.Length == 0 ? 0 : Array.LastIndexOf(sortedEntries, delayedEntries[^1]) + 1;
+                await write(sortedEntries[..dueCount]);
+                delayedEntries = sortedEntries[dueCount..];
             }
         }
         finally
         {
-            await ending.CancelAsync();
+            await cancellation.CancelAsync();
             await Task.WhenAll(readers).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

@@ -21,20 +21,17 @@ internal sealed record LogSource(ObservedPod Pod, string Container, bool IsInit,
     public (string Pod, int Restarts) Run => (Pod.Uid, Status.Count("restartCount"));
 
     /// <summary>Whether this is an init container that Consul waits for.</summary>
-    public bool BlocksStart =>
-        IsInit
-        && HasLog
-        && !Pod.Running
-        && !Status.Is("ready")
-        && Status.Number("state", "terminated", "exitCode") != 0;
+    public bool BlocksStart => IsInit && HasLog && !Pod.Running && !Status.Is("ready") && !HasSucceeded;
+
+    private bool HasSucceeded => Status.Number("state", "terminated", "exitCode") is 0;
 
     public static IEnumerable<LogSource> Of(JsonElement pod)
     {
-        ObservedPod observed = WorkloadReader.Pod(pod);
+        ObservedPod observedPod = WorkloadReader.Pod(pod);
         return from kind in (string[])["initContainer", "container"]
             from name in pod.Items("spec", $"{kind}s").Select(static container => container.Text("name"))
             let status = pod.Items("status", $"{kind}Statuses").FirstOrDefault(status => status.Text("name") == name)
-            select new LogSource(observed, name, kind != "container", status);
+            select new LogSource(observedPod, name, kind != "container", status);
     }
 
     /// <summary>
@@ -45,10 +42,25 @@ internal sealed record LogSource(ObservedPod Pod, string Container, bool IsInit,
         KubernetesApi api,
         ObservedWorkload set,
         CancellationToken cancellationToken
-    ) =>
-        (await api.ListAsync(KubernetesResource.Pods, set.Namespace, set.Selector, null, cancellationToken)).Where(
-            pod =>
-                pod.Owners().Any(owner => owner.Text("name") == set.Name && owner.Text("kind") == $"{set.Kind}")
-                || (set.Kind == PetSetKind.StatefulSet && PetName.Ordinal(pod.Name(), set.Name) is not null)
+    )
+    {
+        IReadOnlyList<JsonElement> pods = await api.ListAsync(
+            KubernetesResource.Pods,
+            set.Namespace,
+            set.Selector,
+            null,
+            cancellationToken
         );
+        return pods.Where(pod => BelongsToSet(pod, set));
+    }
+
+    private static bool BelongsToSet(JsonElement pod, ObservedWorkload set)
+    {
+        if (pod.Owners().Any(owner => owner.Text("name") == set.Name && owner.Text("kind") == $"{set.Kind}"))
+        {
+            return true;
+        }
+
+        return set.Kind == PetSetKind.StatefulSet && PetName.Ordinal(pod.Name(), set.Name) is not null;
+    }
 }

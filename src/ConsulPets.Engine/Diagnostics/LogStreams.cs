@@ -6,7 +6,7 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <summary>Reads logs from nodes and servers that can fail at any time.</summary>
 internal static class LogStreams
 {
-    private static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Returns whether an exception is a failed request, not a defect or Ctrl-C.</summary>
     public static bool IsFailure(Exception exception) =>
@@ -21,7 +21,7 @@ internal static class LogStreams
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        DateTimeOffset? last = null;
+        DateTimeOffset? lastTime = null;
         options = [("container", source.Container), ("timestamps", "true"), .. options];
         await foreach (
             string line in UntilSilentAsync(
@@ -34,8 +34,19 @@ internal static class LogStreams
             // arrives with status 200.
             string[] parts = line.Split(' ', 2);
             DateTimeOffset? time = LogParser.TimeOf(parts[0]);
-            last = time ?? last ?? throw new IOException(line);
-            yield return (last.Value, time is null ? line : parts.ElementAtOrDefault(1) ?? string.Empty);
+            if (time is not null)
+            {
+                lastTime = time;
+                yield return (time.Value, parts.ElementAtOrDefault(1) ?? string.Empty);
+            }
+            else if (lastTime is not null)
+            {
+                yield return (lastTime.Value, line);
+            }
+            else
+            {
+                throw new IOException(line);
+            }
         }
     }
 
@@ -45,34 +56,29 @@ internal static class LogStreams
         string namespaceName,
         ObservedPod pod,
         TimeSpan window,
-        int mostLines,
-        Func<string, bool> matters,
+        int maxLines,
+        Func<string, bool> isRelevant,
         CancellationToken cancellationToken
     )
     {
         (string, string?)[] options =
         [
             ("sinceSeconds", FormattableString.Invariant($"{window.TotalSeconds}")),
-            ("tailLines", FormattableString.Invariant($"{mostLines}")),
+            ("tailLines", FormattableString.Invariant($"{maxLines}")),
         ];
         var lines = new List<(DateTimeOffset, string)>();
+        var source = new LogSource(pod, pod.Container, IsInit: false, Status: default);
         await foreach (
-            (DateTimeOffset time, string text) in ReadAsync(
-                api,
-                namespaceName,
-                new(pod, pod.Container, false, default),
-                options,
-                cancellationToken
-            )
+            (DateTimeOffset time, string text) in ReadAsync(api, namespaceName, source, options, cancellationToken)
         )
         {
-            if (matters(text))
+            if (isRelevant(text))
             {
                 lines.Add((time, text));
             }
         }
 
-        return new(pod.Name, pod.Container, LogEnd.Parse(lines));
+        return new LogEnd(pod.Name, pod.Container, LogEnd.Parse(lines));
     }
 
     /// <summary>
@@ -85,19 +91,20 @@ internal static class LogStreams
         [EnumeratorCancellation] CancellationToken cancellationToken
     )
     {
-        using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        await using IAsyncEnumerator<string> lines = open(silence.Token).GetAsyncEnumerator(silence.Token);
+        using var idleCancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        await using IAsyncEnumerator<string> lines = open(idleCancellation.Token)
+            .GetAsyncEnumerator(idleCancellation.Token);
         while (true)
         {
             try
             {
-                silence.CancelAfter(LongestSilence);
+                idleCancellation.CancelAfter(IdleTimeout);
                 if (!await lines.MoveNextAsync())
                 {
                     yield break;
                 }
 
-                silence.CancelAfter(Timeout.InfiniteTimeSpan);
+                idleCancellation.CancelAfter(Timeout.InfiniteTimeSpan);
             }
             catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
             {

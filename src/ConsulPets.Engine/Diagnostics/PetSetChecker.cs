@@ -44,10 +44,8 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             WaitRules.CanRecoverSoon,
             cancellationToken
         );
-        var reader = new DiagnosisReader(
-            cluster,
-            await new NeighborFinder(cluster).AddAsync(observation, cancellationToken)
-        );
+        PetSetObservation setWithNeighbors = await new NeighborFinder(cluster).AddAsync(observation, cancellationToken);
+        var reader = new DiagnosisReader(cluster, setWithNeighbors);
         PetSetSurroundings surroundings = await reader.SurroundingsAsync(cancellationToken);
         (observation, Evidence evidence) = await reader.DiagnoseAsync(cancellationToken);
         surroundings = surroundings with { Evidence = evidence };
@@ -58,7 +56,7 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
 
         if (Deep)
         {
-            var deep = new ObservedDeep
+            var deepResults = new ObservedDeep
             {
                 Data = await new DataSurveyor(cluster, observation).SurveyAsync(cancellationToken),
                 Applications = await new ApplicationTrial(cluster, observation).RunAsync(cancellationToken),
@@ -69,7 +67,7 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
                     cancellationToken
                 ),
             };
-            surroundings = surroundings with { Deep = deep };
+            surroundings = surroundings with { Deep = deepResults };
         }
 
         return (observation, surroundings);
@@ -98,16 +96,12 @@ internal sealed class PetSetChecker(ClusterConnection cluster)
             timeoutToken => cluster.Observer.ObserveAgainAsync(workload, new(ToleratesRefusal: true), timeoutToken),
             cancellationToken
         );
-        return set is null
-            ? error
-            : CauseErrors.Explain(
-                error,
-                set with
-                {
-                    Cause = await FindCauseAsync(set, cancellationToken),
-                },
-                command,
-                parameters
-            );
+        if (set is null)
+        {
+            return error;
+        }
+
+        Cause? cause = await FindCauseAsync(set, cancellationToken);
+        return CauseErrors.Explain(error, set with { Cause = cause }, command, parameters);
     }
 }

@@ -1,18 +1,19 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 
 namespace ConsulPets.Engine.Diagnostics;
 
 /// <summary>The logs of the servers of one set. A server that fails does not stop the others.</summary>
-/// <param name="includes">Selects servers by name.</param>
+/// <param name="includesServer">Selects servers by name.</param>
 internal sealed class PetSetLog(
     ClusterConnection cluster,
     ObservedWorkload set,
     LogQuery query,
-    Func<string, bool> includes
+    Func<string, bool> includesServer
 )
 {
     // Requests fail for a moment during each restart.
-    private static readonly TimeSpan QuietFailure = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan WarningDelay = TimeSpan.FromSeconds(15);
 
     private readonly ConcurrentDictionary<string, ContainerLog> logs = new();
     private readonly ConcurrentDictionary<string, (long Since, bool IsReported)> failures = new();
@@ -20,39 +21,42 @@ internal sealed class PetSetLog(
     /// <summary>Returns the lines that exist now, and warns about each log that is missing.</summary>
     public async Task<IEnumerable<ConsulPetLogEntry>> ReadAsync(CancellationToken cancellationToken)
     {
-        LogSource[] all = await SourcesAsync(cancellationToken);
-        LogSource[] sources = [.. all.Where(IsSelected)];
-        string show = set.Scope.Locate($"Test-ConsulPetSet {set.Name}");
-        if (all.Length == 0)
+        LogSource[] allSources = await ListSourcesAsync(cancellationToken);
+        LogSource[] sources = [.. allSources.Where(IsSelected)];
+        string testCommand = set.Scope.Locate($"Test-ConsulPetSet {set.Name}");
+        if (allSources.Length == 0)
         {
             cluster.OnWarning?.Invoke(
-                $"'{set.Name}' has no matching Pods, so there are no logs. To check the set, run: {show}"
+                $"'{set.Name}' has no matching Pods, so there are no logs. To check the set, run: {testCommand}"
             );
         }
         else if (sources.Length == 0)
         {
+            string containerNames = string.Join(", ", allSources.Select(static source => source.Container).Distinct());
             throw new ConsulPetsException(
                 ErrorId.ContainerNotFound,
                 $"The Pods of '{set.Name}' have no container '{query.Container}'.",
-                $"Specify one of these: {string.Join(", ", all.Select(static source => source.Container).Distinct())}.",
+                $"Specify one of these: {containerNames}.",
                 query.Container
             );
         }
 
-        foreach (
-            LogSource source in sources.Where(source =>
-                !sources.Any(other => other.Pod.Name == source.Pod.Name && other.HasLog)
-            )
-        )
+        foreach (LogSource source in sources)
         {
+            bool podHasLog = sources.Any(other => other.Pod.Name == source.Pod.Name && other.HasLog);
+            if (podHasLog)
+            {
+                continue;
+            }
+
             cluster.OnWarning?.Invoke(
                 $"'{source.Name}' has no log, because it has not started ({source.Pod.Phase}). "
-                    + $"To find the cause, run: {show}"
+                    + $"To find the cause, run: {testCommand}"
             );
         }
 
-        LogSource[] readable = [.. sources.Where(source => query.Previous ? source.HasEndedRun : source.HasLog)];
-        if (readable.Length == 0 && sources.Any(static source => source.HasLog))
+        LogSource[] readableSources = [.. sources.Where(source => query.Previous ? source.HasEndedRun : source.HasLog)];
+        if (readableSources.Length == 0 && sources.Any(static source => source.HasLog))
         {
             cluster.OnWarning?.Invoke(
                 "There is no previous log, because no selected container has restarted in its Pod. "
@@ -60,9 +64,10 @@ internal sealed class PetSetLog(
             );
         }
 
-        return (await Task.WhenAll(readable.Select(source => ReadAsync(source, cancellationToken)))).SelectMany(
-            static entries => entries
+        IEnumerable<ConsulPetLogEntry>[] containerLogs = await Task.WhenAll(
+            readableSources.Select(source => ReadAsync(source, cancellationToken))
         );
+        return containerLogs.SelectMany(static entries => entries);
     }
 
     /// <summary>
@@ -71,68 +76,69 @@ internal sealed class PetSetLog(
     public async Task FollowAsync(Func<ConsulPetLogEntry, ValueTask> write, CancellationToken cancellationToken)
     {
         var streams = new Dictionary<string, Task>();
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         try
         {
             while (true)
             {
                 LogSource[] sources = [];
-                await TryAsync($"the Pods of '{set.Name}'", async () => sources = await SourcesAsync(ending.Token));
-                foreach (
-                    LogSource source in sources.Where(source =>
-                        source.HasLog && (IsSelected(source) || logs.ContainsKey(source.Name))
-                    )
-                )
+                await TryReadAsync($"the Pods of '{set.Name}'", async () =>
+                    sources = await ListSourcesAsync(cancellation.Token)
+                );
+                foreach (LogSource source in sources.Where(ShouldFollow))
                 {
                     await KeepOpenAsync($"the log of '{source.Name}'", () =>
-                        LogOf(source).FollowAsync(source, write, ending.Token)
+                        GetLog(source).FollowAsync(source, write, cancellation.Token)
                     );
-                    if (query.Level < ConsulLogLevel.Info && source is { IsConsul: true, IsRunning: true })
+                    bool needsDebugLog = query.Level is { } level && level < ConsulLogLevel.Info;
+                    if (needsDebugLog && source is { IsConsul: true, IsRunning: true })
                     {
                         await KeepOpenAsync($"the debug log of '{source.Name}'", () =>
-                            LogOf(source).MonitorAsync(source, write, ending.Token)
+                            GetLog(source).MonitorAsync(source, write, cancellation.Token)
                         );
                     }
                 }
 
-                await Task.Delay(TimeSpan.FromSeconds(1), cluster.Clock, ending.Token);
+                await Task.Delay(TimeSpan.FromSeconds(1), cluster.Clock, cancellation.Token);
             }
         }
         finally
         {
-            await ending.CancelAsync();
+            await cancellation.CancelAsync();
             await Task.WhenAll(streams.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        async Task KeepOpenAsync(string what, Func<Task> read)
+        async Task KeepOpenAsync(string description, Func<Task> read)
         {
-            Task stream = streams.GetValueOrDefault(what, Task.CompletedTask);
+            Task stream = streams.GetValueOrDefault(description, Task.CompletedTask);
             if (stream.IsCompleted)
             {
                 await stream;
-                streams[what] = TryAsync(what, read);
+                streams[description] = TryReadAsync(description, read);
             }
         }
     }
 
+    private bool ShouldFollow(LogSource source) =>
+        source.HasLog && (IsSelected(source) || logs.ContainsKey(source.Name));
+
     private bool IsSelected(LogSource source) =>
         query.Container is null ? source.IsConsul || source.BlocksStart : source.Container == query.Container;
 
-    private ContainerLog LogOf(LogSource source) =>
+    private ContainerLog GetLog(LogSource source) =>
         logs.GetOrAdd(source.Name, _ => new ContainerLog(cluster, set, query));
 
-    private async Task<LogSource[]> SourcesAsync(CancellationToken cancellationToken) =>
-        [
-            .. (await LogSource.PodsAsync(cluster.Api, set, cancellationToken))
-                .SelectMany(LogSource.Of)
-                .Where(source => includes(source.Pod.Name)),
-        ];
+    private async Task<LogSource[]> ListSourcesAsync(CancellationToken cancellationToken)
+    {
+        IEnumerable<JsonElement> pods = await LogSource.PodsAsync(cluster.Api, set, cancellationToken);
+        return [.. pods.SelectMany(LogSource.Of).Where(source => includesServer(source.Pod.Name))];
+    }
 
     private async Task<IEnumerable<ConsulPetLogEntry>> ReadAsync(LogSource source, CancellationToken cancellationToken)
     {
         try
         {
-            return await LogOf(source).ReadAsync(source, cancellationToken);
+            return await GetLog(source).ReadAsync(source, cancellationToken);
         }
         catch (Exception exception)
             when (LogStreams.IsFailure(exception)
@@ -146,34 +152,36 @@ internal sealed class PetSetLog(
         }
     }
 
-    private async Task TryAsync(string what, Func<Task> read)
+    private async Task TryReadAsync(string description, Func<Task> read)
     {
         try
         {
             await read();
-            failures.TryRemove(what, out _);
+            failures.TryRemove(description, out _);
         }
         catch (Exception exception) when (exception is TimeoutException or IOException)
         {
             // The stream was open, and became silent or was cut off.
-            cluster.OnDetail?.Invoke($"{what}: {exception.Message}");
-            failures.TryRemove(what, out _);
+            cluster.OnDetail?.Invoke($"{description}: {exception.Message}");
+            failures.TryRemove(description, out _);
         }
         catch (Exception exception)
             when (LogStreams.IsFailure(exception)
                 && exception is not ConsulPetsException { ErrorId: ErrorId.KubernetesUnauthorized }
             )
         {
-            (long since, bool isReported) = failures.GetOrAdd(what, (cluster.Clock.GetTimestamp(), false));
-            string? action = exception is ConsulPetsException { Kind: ErrorKind.PermissionDenied } denied
-                ? denied.RecommendedAction
+            (long firstFailure, bool isReported) = failures.GetOrAdd(
+                description,
+                (cluster.Clock.GetTimestamp(), false)
+            );
+            string? action = exception is ConsulPetsException { Kind: ErrorKind.PermissionDenied } denial
+                ? denial.RecommendedAction
                 : null;
-            if (!isReported && (action is not null || cluster.Clock.GetElapsedTime(since) > QuietFailure))
+            if (!isReported && (action is not null || cluster.Clock.GetElapsedTime(firstFailure) > WarningDelay))
             {
-                failures[what] = (since, true);
-                cluster.OnWarning?.Invoke(
-                    $"Cannot read {what}. {exception.Message} {action ?? "The command keeps trying."}"
-                );
+                failures[description] = (firstFailure, true);
+                string advice = action ?? "The command keeps trying.";
+                cluster.OnWarning?.Invoke($"Cannot read {description}. {exception.Message} {advice}");
             }
         }
     }

@@ -14,8 +14,8 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
     private const int EventRounds = 2;
     private const int CauseRounds = 5;
     private const int BackupRounds = 60;
-    private const int RoundsIfGone = 10;
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private const int MaxNotFoundRetries = 10;
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     private IReadOnlyList<ObservedBackups>? backups;
     private IReadOnlyList<ObservedCertificate>? certificates;
@@ -32,7 +32,8 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        for (int failures = 0; ; await Task.Delay(Pause, cluster.Clock, cancellationToken))
+        int failures = 0;
+        while (true)
         {
             try
             {
@@ -42,22 +43,28 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
                     cancellationToken
                 );
                 failures = 0;
-                if (await OnState(await CompleteAsync(observation, cancellationToken), observation))
+                ConsulPetSetState newState = await BuildStateAsync(observation, cancellationToken);
+                bool shouldStop = await OnState(newState, observation);
+                if (shouldStop)
                 {
                     return;
                 }
             }
             // A change of the volumes deletes the StatefulSet for a moment.
             catch (ConsulPetsException exception)
-                when (exception.IsTemporary || (exception.ErrorId == ErrorId.PetSetNotFound && failures < RoundsIfGone))
+                when (exception.IsTemporary
+                    || (exception.ErrorId == ErrorId.PetSetNotFound && failures < MaxNotFoundRetries)
+                )
             {
                 failures++;
                 OnProblem(StateProjection.Printable(exception.Message));
             }
+
+            await Task.Delay(PollInterval, cluster.Clock, cancellationToken);
         }
     }
 
-    private async Task<ConsulPetSetState> CompleteAsync(
+    private async Task<ConsulPetSetState> BuildStateAsync(
         PetSetObservation observation,
         CancellationToken cancellationToken
     )
@@ -65,11 +72,13 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
         Task<IReadOnlyList<ConsulPetSetEvent>?>? events =
             round % EventRounds == 0
                 ? cluster.ReadOptionalAsync(
-                    timeoutToken => NewEventsAsync(observation.Workload, timeoutToken),
+                    timeoutToken => ReadNewEventsAsync(observation.Workload, timeoutToken),
                     cancellationToken
                 )
                 : null;
-        if (round++ % BackupRounds == 0)
+        bool shouldReadBackups = round % BackupRounds == 0;
+        round++;
+        if (shouldReadBackups)
         {
             var reader = new DiagnosisReader(cluster, observation);
             backups = await cluster.ReadOptionalAsync(
@@ -77,28 +86,35 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
                     new BackupReader(cluster.Api).ReadAsync(workload.Namespace, workload.Name, timeoutToken),
                 cancellationToken
             );
-            IReadOnlyList<ObservedCertificate>? cas = await cluster.ReadOptionalAsync(
+            IReadOnlyList<ObservedCertificate>? caCertificates = await cluster.ReadOptionalAsync(
                 reader.CACertificatesAsync,
                 cancellationToken
             );
-            IReadOnlyList<ObservedCertificate>? servers = await cluster.ReadOptionalAsync(
+            IReadOnlyList<ObservedCertificate>? serverCertificates = await cluster.ReadOptionalAsync(
                 reader.CertificatesAsync,
                 cancellationToken
             );
 
             // A CA alone would promise years, although the certificate of the servers can have expired.
-            certificates = servers is { Count: > 0 } ? [.. servers, .. cas ?? []] : servers;
+            certificates = serverCertificates is { Count: > 0 }
+                ? [.. serverCertificates, .. caCertificates ?? []]
+                : serverCertificates;
         }
 
-        // A cause that has passed disappears at once.
-        bool hasPassed = cause is { Kind: not CauseKind.MergedClusters } && !Causes.NeedsEvidence(observation);
-        cause = round % CauseRounds == 1 || hasPassed ? await cluster.FindCause(observation, cancellationToken) : cause;
-        IReadOnlyList<ConsulPetSetEvent>? recorded = events is null ? null : await events;
+        // A cause that is resolved disappears at once.
+        bool isResolved = cause is { Kind: not CauseKind.MergedClusters } && !Causes.NeedsEvidence(observation);
+        if (round % CauseRounds == 1 || isResolved)
+        {
+            cause = await cluster.FindCause(observation, cancellationToken);
+        }
+
+        IReadOnlyList<ConsulPetSetEvent>? newEvents = events is null ? null : await events;
         cancellationToken.ThrowIfCancellationRequested();
-        return state = (observation with { Cause = cause }).ToState(backups, certificates).After(state, recorded ?? []);
+        state = (observation with { Cause = cause }).ToState(backups, certificates).After(state, newEvents ?? []);
+        return state;
     }
 
-    private async Task<IReadOnlyList<ConsulPetSetEvent>> NewEventsAsync(
+    private async Task<IReadOnlyList<ConsulPetSetEvent>> ReadNewEventsAsync(
         ObservedWorkload set,
         CancellationToken cancellationToken
     )
@@ -110,23 +126,27 @@ internal sealed class PetSetWatcher(ClusterConnection cluster, ObservedWorkload 
             $"involvedObject.uid={set.Uid}",
             cancellationToken
         );
-        HashSet<string> seen = seenEvents;
-        seenEvents = [.. events.Select(Version)];
+        HashSet<string> previousEvents = seenEvents;
+        seenEvents = [.. events.Select(GetEventKey)];
         return
         [
             .. events
-                .Where(item => !seen.Contains(Version(item)))
-                .Select(static item => new ConsulPetSetEvent
-                {
-                    Time = (
-                        item.Time("lastTimestamp") ?? item.Time("eventTime") ?? item.Created() ?? default
-                    ).LocalDateTime,
-                    Message = item.Text("message"),
-                    IsWarning = item.Text("type") == "Warning",
-                })
+                .Where(item => !previousEvents.Contains(GetEventKey(item)))
+                .Select(ParseEvent)
                 .OrderBy(static item => item.Time),
         ];
 
-        static string Version(JsonElement item) => $"{item.Name()} {item.Text("lastTimestamp")}";
+        static ConsulPetSetEvent ParseEvent(JsonElement item)
+        {
+            DateTimeOffset? time = item.Time("lastTimestamp") ?? item.Time("eventTime") ?? item.Created();
+            return new ConsulPetSetEvent
+            {
+                Time = time.GetValueOrDefault().LocalDateTime,
+                Message = item.Text("message"),
+                IsWarning = item.Text("type") == "Warning",
+            };
+        }
+
+        static string GetEventKey(JsonElement item) => $"{item.Name()} {item.Text("lastTimestamp")}";
     }
 }

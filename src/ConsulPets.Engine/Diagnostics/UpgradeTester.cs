@@ -20,86 +20,95 @@ namespace ConsulPets.Engine.Diagnostics;
 internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation set, string image)
 {
     // A new leader migrates the data in the background. It is done when it writes nothing for this time.
-    private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(2);
-    private const int MostPauses = 10;
+    private static readonly TimeSpan QuietPeriod = TimeSpan.FromSeconds(2);
+    private const int MaxPauses = 10;
 
     private readonly ObservedWorkload workload = set.Workload;
 
     public async Task<UpgradeTrial> TryAsync(CancellationToken cancellationToken)
     {
-        UpgradeTrial trial = await CheckImageAsync(cancellationToken);
+        UpgradeTrial result = await CheckImageAsync(cancellationToken);
 
         using TemporaryPath folder = TemporaryPath.CreateFolder();
-        (string before, string after) = (
-            Path.Combine(folder.FullName, "before.snap"),
-            Path.Combine(folder.FullName, "after.snap")
-        );
+        string originalSnapshot = Path.Combine(folder.FullName, "before.snap");
+        string migratedSnapshot = Path.Combine(folder.FullName, "after.snap");
         try
         {
-            if (trial.ImageFailure is not null)
+            if (result.ImageFailure is not null)
             {
-                return trial;
+                return result;
             }
 
             await new SnapshotSaver(cluster, workload, stale: false).SaveAsync(
-                before,
+                originalSnapshot,
                 overwrites: false,
                 cancellationToken
             );
-            SnapshotContent data = await SnapshotFile.ReadAsync(before, cancellationToken);
-            TemporaryServer server = Server(image, data);
-            SnapshotTest forward = await new SnapshotTester(cluster, workload)
+            SnapshotContent data = await SnapshotFile.ReadAsync(originalSnapshot, cancellationToken);
+            TemporaryServer server = CreateServer(image, data);
+            var upgradeTester = new SnapshotTester(cluster, workload)
             {
                 Server = server,
                 OnRestored = async (agent, time) =>
                 {
                     await WaitForMigrationAsync(agent, cancellationToken);
                     await SnapshotFile.SaveAsync(
-                        after,
+                        migratedSnapshot,
                         overwrites: false,
                         file => agent.SaveSnapshotAsync(stale: false, file, null, cancellationToken),
                         cancellationToken
                     );
-                    trial = trial with
+                    result = result with
                     {
                         LoadTime = time,
-                        Log = await cluster.TryAsync(server.Name, () => LogAsync(server.Name, cancellationToken)),
+                        Log = await cluster.TryAsync(server.Name, () => ReadLogAsync(server.Name, cancellationToken)),
                     };
                 },
-            }.TestAsync(before, data, cancellationToken);
-            trial = trial with { Data = data, Forward = forward };
-            var back = new SnapshotTester(cluster, workload) { Server = Server(trial.Change.FromImage, data) };
-            return forward.Problem is null
-                ? trial with
-                {
-                    Back = await back.TestAsync(after, data, cancellationToken),
-                }
-                : trial;
+            };
+            SnapshotTest upgradeTest = await upgradeTester.TestAsync(originalSnapshot, data, cancellationToken);
+            result = result with { Data = data, Forward = upgradeTest };
+            var rollbackTester = new SnapshotTester(cluster, workload)
+            {
+                Server = CreateServer(result.Change.FromImage, data),
+            };
+            if (upgradeTest.Problem is not null)
+            {
+                return result;
+            }
+
+            return result with
+            {
+                Back = await rollbackTester.TestAsync(migratedSnapshot, data, cancellationToken),
+            };
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
-            return trial with { Obstacle = $"{exception.Message} {exception.RecommendedAction}" };
+            return result with { Obstacle = $"{exception.Message} {exception.RecommendedAction}" };
         }
     }
 
     private async Task<UpgradeTrial> CheckImageAsync(CancellationToken cancellationToken)
     {
-        VersionChange change = VersionChange.Of(set, image)
-            ?? throw (
-                ConsulPreconditions.Refusal(set) ?? ConsulPreconditions.VersionUnknown(workload.Name)
-            ).ToException(workload.FullName);
+        VersionChange? change = VersionChange.Of(set, image);
+        if (change is null)
+        {
+            PlanRefusal refusal = ConsulPreconditions.Refusal(set) ?? ConsulPreconditions.VersionUnknown(workload.Name);
+            throw refusal.ToException(workload.FullName);
+        }
+
+        JsonElement workloadJson = await cluster.GetAsync(workload, cancellationToken);
         JsonObject template = PodTemplateEditor.Apply(
-            TemplatePreparer.Template(await cluster.GetAsync(workload, cancellationToken)),
+            TemplatePreparer.Template(workloadJson),
             new TemplateChange { Image = image }
         );
         var warnings = new List<string>();
         try
         {
             var checker = new ImageChecker(cluster with { OnWarning = warnings.Add });
-            string? reported = (
+            string? reportedVersion = (
                 await checker.CheckAsync(workload, JsonSerializer.SerializeToElement(template), cancellationToken)
             )?.Version;
-            return new(VersionChange.Of(set, image, reported)!) { Unchecked = warnings };
+            return new(VersionChange.Of(set, image, reportedVersion)!) { Unchecked = warnings };
         }
         catch (ConsulPetsException exception)
             when (exception.ErrorId is ErrorId.ImageNotUsable or ErrorId.ImageNotChecked)
@@ -110,7 +119,7 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
 
     // These settings decide which records a leader writes. With the mesh, a leader would also change a CA that is
     // outside Consul.
-    private TemporaryServer Server(string serverImage, SnapshotContent data) =>
+    private TemporaryServer CreateServer(string serverImage, SnapshotContent data) =>
         new(cluster, workload)
         {
             Image = serverImage,
@@ -125,19 +134,21 @@ internal sealed class UpgradeTester(ClusterConnection cluster, PetSetObservation
 
     private async Task WaitForMigrationAsync(ConsulClient agent, CancellationToken cancellationToken)
     {
-        long seen = -1;
-        for (
-            int pause = 0;
-            pause < MostPauses && (await agent.RaftStateAsync(cancellationToken)).Index is var index && index != seen;
-            pause++
-        )
+        long previousIndex = -1;
+        for (int pause = 0; pause < MaxPauses; pause++)
         {
-            seen = index;
-            await Task.Delay(Quiet, cluster.Clock, cancellationToken);
+            long index = (await agent.RaftStateAsync(cancellationToken)).Index;
+            if (index == previousIndex)
+            {
+                return;
+            }
+
+            previousIndex = index;
+            await Task.Delay(QuietPeriod, cluster.Clock, cancellationToken);
         }
     }
 
-    private async Task<List<string>> LogAsync(string pod, CancellationToken cancellationToken)
+    private async Task<List<string>> ReadLogAsync(string pod, CancellationToken cancellationToken)
     {
         var lines = new List<string>();
         await foreach (

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using ConsulPets.Diagnostics;
 
 namespace ConsulPets.Engine.Diagnostics;
@@ -7,21 +8,21 @@ namespace ConsulPets.Engine.Diagnostics;
 /// </summary>
 internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservation set, CapacityReader capacity)
 {
-    private const int MostLines = 20_000;
+    private const int MaxLines = 20_000;
 
     // The interval of Consul's metrics. A new leader has connected to its peers by then.
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan LongestRead = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(10);
 
     public async Task<ObservedActivity> ReadAsync(
         Task<Fact<IReadOnlyList<ObservedLoad>>> loads,
         CancellationToken cancellationToken
     )
     {
-        Task<LogEnd[]?> logs = ElectionLogsAsync(cancellationToken);
+        Task<LogEnd[]?> logs = ReadElectionLogsAsync(cancellationToken);
         var activity = new ObservedActivity
         {
-            Peerings = await PeeringsAsync(cancellationToken),
+            Peerings = await ReadPeeringsAsync(cancellationToken),
             ElectionLogs = await logs,
         };
         bool isSlow = WritesCheck.IsSlow((await loads).Value ?? []);
@@ -33,48 +34,56 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
         ReadAhead.End();
         cluster.OnWaiting?.Invoke(isSlow ? "measuring the writes again" : "checking the peerings again");
         await Task.Delay(Interval, cluster.Clock, cancellationToken);
-        activity = activity with
+        IReadOnlyList<ObservedLoad>? laterLoads = isSlow ? (await capacity.LoadsAsync(cancellationToken)).Value : null;
+        activity = activity with { LaterLoads = laterLoads ?? [] };
+        if (HasLostPeer(activity))
         {
-            LaterLoads = isSlow ? (await capacity.LoadsAsync(cancellationToken)).Value ?? [] : [],
-            Peerings = HasLostPeer(activity) ? await PeeringsAsync(cancellationToken) : activity.Peerings,
+            activity = activity with { Peerings = await ReadPeeringsAsync(cancellationToken) };
+        }
+
+        if (!HasLostPeer(activity))
+        {
+            return activity;
+        }
+
+        return activity with
+        {
+            DeadGateways = await FindDeadGatewaysAsync(cancellationToken) ?? [],
         };
-        return HasLostPeer(activity)
-            ? activity with
-            {
-                DeadGateways = await DeadGatewaysAsync(cancellationToken) ?? [],
-            }
-            : activity;
     }
 
     private bool HasLostPeer(ObservedActivity activity) =>
-        activity.Peerings.Value?.Any(peering => peering.IsDown(set)) == true;
+        activity.Peerings.Value is { } peerings && peerings.Any(peering => peering.IsDown(set));
 
-    private async Task<Fact<IReadOnlyList<ObservedPeering>>> PeeringsAsync(CancellationToken cancellationToken)
+    private async Task<Fact<IReadOnlyList<ObservedPeering>>> ReadPeeringsAsync(CancellationToken cancellationToken)
     {
-        return PeeringsCheck.CanBeRead(set)
-            ? await ClusterConnection.ReadAsync(ListAsync, LongestRead, cancellationToken)
-            : new(null, null);
+        if (!PeeringsCheck.CanBeRead(set))
+        {
+            return new Fact<IReadOnlyList<ObservedPeering>>(null, null);
+        }
 
-        async Task<IReadOnlyList<ObservedPeering>?> ListAsync(CancellationToken cancellationToken) =>
-            [
-                .. from one in (
-                    await cluster
-                        .Agent(set.Workload, ReadOrder.Leader(set))
-                        .LookUpAsync("peerings", "peering:read", cancellationToken)
-                ).Items()
-                select new ObservedPeering(
-                    one.Text("ID"),
-                    one.Text("Name"),
-                    one.Text("State"),
-                    [.. one.Texts("PeerServerAddresses").Select(PlainText.Of)]
-                )
-                {
-                    WasConnected = one.Text("Remote", "Datacenter").Length > 0,
-                },
-            ];
+        return await ClusterConnection.ReadAsync(ListPeeringsAsync, ReadTimeout, cancellationToken);
     }
 
-    private Task<string[]?> DeadGatewaysAsync(CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<ObservedPeering>?> ListPeeringsAsync(CancellationToken cancellationToken)
+    {
+        ConsulClient leader = cluster.Agent(set.Workload, ReadOrder.Leader(set));
+        JsonElement peerings = await leader.LookUpAsync("peerings", "peering:read", cancellationToken);
+        return [.. peerings.Items().Select(ParsePeering)];
+    }
+
+    private static ObservedPeering ParsePeering(JsonElement peering) =>
+        new(
+            peering.Text("ID"),
+            peering.Text("Name"),
+            peering.Text("State"),
+            [.. peering.Texts("PeerServerAddresses").Select(PlainText.Of)]
+        )
+        {
+            WasConnected = peering.Text("Remote", "Datacenter").Length > 0,
+        };
+
+    private Task<string[]?> FindDeadGatewaysAsync(CancellationToken cancellationToken)
     {
         return new LargeReader(cluster, set).ReadOptionalAsync(
             "mesh gateways",
@@ -85,31 +94,27 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
 
         static async Task<string[]> FindAsync(ConsulClient agent, CancellationToken cancellationToken)
         {
-            if (
-                !(await agent.LookUpAsync("config/mesh/mesh", "mesh:read", cancellationToken)).Is(
-                    "Peering",
-                    "PeerThroughMeshGateways"
-                )
-            )
+            JsonElement mesh = await agent.LookUpAsync("config/mesh/mesh", "mesh:read", cancellationToken);
+            if (!mesh.Is("Peering", "PeerThroughMeshGateways"))
             {
                 return [];
             }
 
             string filter = Uri.EscapeDataString("ServiceKind == `mesh-gateway`");
-            string[] names =
-            [
-                .. (await agent.LookUpAsync($"catalog/services?filter={filter}", "service:read", cancellationToken))
-                    .Map()
-                    .Keys,
-            ];
-            bool[] works = await Task.WhenAll(
+            JsonElement gateways = await agent.LookUpAsync(
+                $"catalog/services?filter={filter}",
+                "service:read",
+                cancellationToken
+            );
+            string[] names = [.. gateways.Map().Keys];
+            bool[] healthResults = await Task.WhenAll(
                 names.Select(name => agent.HasHealthyInstanceAsync(name, cancellationToken))
             );
-            return works.Contains(true) ? [] : [.. names.Select(PlainText.Of)];
+            return healthResults.Contains(true) ? [] : [.. names.Select(PlainText.Of)];
         }
     }
 
-    private async Task<LogEnd[]?> ElectionLogsAsync(CancellationToken cancellationToken)
+    private async Task<LogEnd[]?> ReadElectionLogsAsync(CancellationToken cancellationToken)
     {
         if (!ElectionsCheck.CanHaveRepeated(set))
         {
@@ -119,18 +124,19 @@ internal sealed class ActivityReader(ClusterConnection cluster, PetSetObservatio
         IEnumerable<ObservedPod> pods = set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name));
         LogEnd?[] logs = await Task.WhenAll(
             pods.Select(pod =>
-                cluster.ReadOptionalAsync(timeoutToken => LogAsync(pod, timeoutToken), cancellationToken)
+                cluster.ReadOptionalAsync(timeoutToken => ReadLogAsync(pod, timeoutToken), cancellationToken)
             )
         );
-        return logs.OfType<LogEnd>().ToArray() is [_, ..] found ? found : null;
+        LogEnd[] readableLogs = [.. logs.OfType<LogEnd>()];
+        return readableLogs.Length > 0 ? readableLogs : null;
 
-        Task<LogEnd> LogAsync(ObservedPod pod, CancellationToken cancellationToken) =>
+        Task<LogEnd> ReadLogAsync(ObservedPod pod, CancellationToken cancellationToken) =>
             LogStreams.RecentAsync(
                 cluster.Api,
                 set.Workload.Namespace,
                 pod,
                 ElectionsCheck.Window,
-                MostLines,
+                MaxLines,
                 ElectionsCheck.Matters,
                 cancellationToken
             );

@@ -17,16 +17,16 @@ internal static class ApplicationPod
         PetSetObservation set,
         string name,
         JsonElement template,
-        IReadOnlyList<Entrance> entrances,
+        IReadOnlyList<Entrance> ports,
         bool hasAssignedUser
     )
     {
         ObservedWorkload workload = set.Workload;
         JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
-        IEnumerable<string> arguments = entrances.Select(
-            (entrance, index) =>
+        IEnumerable<string> arguments = ports.Select(
+            (port, index) =>
                 FormattableString.Invariant(
-                    $"{index} {Words(entrance.Kind)} {entrance.Service.Name}.{workload.Namespace}.svc {entrance.Number}"
+                    $"{index} {ToScriptArguments(port.Kind)} {port.Service.Name}.{workload.Namespace}.svc {port.Number}"
                 )
         );
         JsonObject pod = HelperPod.ForCommand(
@@ -44,7 +44,7 @@ internal static class ApplicationPod
             HelperPod.Variable("QUESTION", Entrances.Question(set)),
             HelperPod.Variable("ACLS", $"{Entrances.HasAcls(set)}"),
             HelperPod.Variable("TRUST", ca is null ? "-k" : $"--cacert {Folder}/ca.crt"),
-            ca is null ? HelperPod.Variable("CA", string.Empty) : Reference("CA", ca)
+            ca is null ? HelperPod.Variable("CA", string.Empty) : CreateVariableFromKey("CA", ca)
         );
 
         // The Pod meets the Pod Security Standard "restricted", also if the servers do not.
@@ -58,11 +58,9 @@ internal static class ApplicationPod
             .Find("spec", "securityContext")
             ?.Copy("runAsGroup", "fsGroup", "supplementalGroups")
             ?? [];
-        if (
-            (server.Number("securityContext", "runAsUser") ?? template.Number("spec", "securityContext", "runAsUser"))
-            is > 0
-                and { } user
-        )
+        long? runAsUser = server.Number("securityContext", "runAsUser")
+            ?? template.Number("spec", "securityContext", "runAsUser");
+        if (runAsUser is { } user && user > 0)
         {
             context["runAsUser"] = user;
         }
@@ -77,33 +75,33 @@ internal static class ApplicationPod
         return pod;
     }
 
-    /// <summary>Returns the result for each entrance. Null if the output of the Pod lacks one.</summary>
-    public static IReadOnlyList<EntranceResult>? Results(string output, IReadOnlyList<Entrance> entrances)
+    /// <summary>Returns the result for each Service port. Null if the output of the Pod lacks one.</summary>
+    public static IReadOnlyList<EntranceResult>? Results(string output, IReadOnlyList<Entrance> ports)
     {
         ILookup<string, string[]> lines = output
             .Split('\n')
             .Select(static line => line.TrimEnd().Split(' '))
             .ToLookup(static words => words[0]);
         var results = new List<EntranceResult>();
-        foreach (Entrance entrance in entrances)
+        foreach (Entrance port in ports)
         {
-            if (
-                lines[results.Count.ToString(CultureInfo.InvariantCulture)].FirstOrDefault()
-                is not [_, var name, _, ..] words
-            )
+            // A line has the index of the port, the result of checking the certificate's name, and the response.
+            string index = results.Count.ToString(CultureInfo.InvariantCulture);
+            string[]? words = lines[index].FirstOrDefault();
+            if (words is null || words.Length < 3)
             {
                 return null;
             }
 
             (EntranceOutcome outcome, string text) =
-                entrance.Kind == EntranceKind.Dns ? OfDns(words[2..]) : OfCurl(words[2..]);
-            results.Add(new(entrance, outcome, text) { LacksName = name == "other" });
+                port.Kind == EntranceKind.Dns ? ParseDnsResult(words[2..]) : ParseCurlResult(words[2..]);
+            results.Add(new EntranceResult(port, outcome, text) { LacksName = words[1] == "other" });
         }
 
         return results;
     }
 
-    private static string Words(EntranceKind kind) =>
+    private static string ToScriptArguments(EntranceKind kind) =>
         kind switch
         {
             EntranceKind.Http => "api http",
@@ -113,7 +111,7 @@ internal static class ApplicationPod
 
     // Kubernetes reads the certificate, so it is not in the Pod's specification, and a missing one does not keep the
     // Pod from starting.
-    private static JsonObject Reference(string variable, CredentialReference source) =>
+    private static JsonObject CreateVariableFromKey(string variable, CredentialReference source) =>
         new()
         {
             ["name"] = variable,
@@ -128,7 +126,7 @@ internal static class ApplicationPod
             },
         };
 
-    private static (EntranceOutcome, string) OfDns(string[] words) =>
+    private static (EntranceOutcome, string) ParseDnsResult(string[] words) =>
         words switch
         {
             ["answered"] => (EntranceOutcome.Answered, string.Empty),
@@ -141,7 +139,7 @@ internal static class ApplicationPod
 
     // The exit code, the verification result, the HTTP status, the seconds until the connection was open, and the first
     // line of the body or the error.
-    private static (EntranceOutcome, string) OfCurl(string[] words)
+    private static (EntranceOutcome, string) ParseCurlResult(string[] words)
     {
         string text = string.Join(' ', words.Skip(4));
         string error = text.Split(") ", 2)[^1];
@@ -150,8 +148,8 @@ internal static class ApplicationPod
             // ACLs can deny the read of a Pod without a token, which shows that Consul is there.
             ["0", _, "403", ..] => (EntranceOutcome.Answered, string.Empty),
             ["0", _, "200", ..] when text.StartsWith('[') => (EntranceOutcome.Answered, string.Empty),
-            ["0", _, "429", ..] => (EntranceOutcome.Throttled, Status()),
-            ["0", _, _, ..] => (EntranceOutcome.Rejected, Status()),
+            ["0", _, "429", ..] => (EntranceOutcome.Throttled, DescribeStatus()),
+            ["0", _, _, ..] => (EntranceOutcome.Rejected, DescribeStatus()),
             ["6", ..] => (EntranceOutcome.NotResolved, string.Empty),
             ["7", ..] => (EntranceOutcome.NotConnected, "connection refused"),
             ["28", _, _, var seconds, ..] when !seconds.AsSpan().ContainsAnyInRange('1', '9') => (
@@ -163,6 +161,6 @@ internal static class ApplicationPod
             _ => (EntranceOutcome.Broken, error),
         };
 
-        string Status() => $"status {words[2]}, {text}".TrimEnd(' ', ',');
+        string DescribeStatus() => $"status {words[2]}, {text}".TrimEnd(' ', ',');
     }
 }

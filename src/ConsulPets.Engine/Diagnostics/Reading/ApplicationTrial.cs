@@ -13,74 +13,78 @@ internal sealed class ApplicationTrial(ClusterConnection cluster, PetSetObservat
 
     public Task<Fact<ObservedApplications>> RunAsync(CancellationToken cancellationToken) =>
         ClusterConnection.ReadAsync(
-            async token => ApplicationsCheck.Pointless(set) is null ? await TryAsync(token) : null,
+            async token => ApplicationsCheck.Pointless(set) is null ? await ProbeAsync(token) : null,
             null,
             cancellationToken
         );
 
-    private async Task<ObservedApplications> TryAsync(CancellationToken cancellationToken)
+    private async Task<ObservedApplications> ProbeAsync(CancellationToken cancellationToken)
     {
         JsonElement template = (await cluster.GetAsync(workload, cancellationToken)).Template();
-        string[] known = KnownServices();
-        var seen = new ObservedApplications(await ServiceLister.ReadAsync(cluster, workload, cancellationToken))
-        {
-            Published = known.FirstOrDefault(),
-        };
+        string[] expectedNames = GetExpectedServiceNames();
+        IReadOnlyList<ListedService> services = await ServiceLister.ReadAsync(cluster, workload, cancellationToken);
+        var applications = new ObservedApplications(services) { Published = expectedNames.FirstOrDefault() };
 
         // Applications of a set from this module use only the client Service, and not the headless one.
-        ListedService[] used =
+        ListedService[] clientServices =
         [
-            .. seen.Services.Where(service =>
+            .. applications.Services.Where(service =>
                 !(ExpectedObjects.IsFromParameters(workload) && service.Name == workload.Name)
             ),
         ];
-        IReadOnlyList<Entrance> entrances = Entrances.Of(set, used, known);
-        if (entrances.Count == 0)
+        IReadOnlyList<Entrance> ports = Entrances.Of(set, clientServices, expectedNames);
+        if (ports.Count == 0)
         {
-            return seen;
+            return applications;
         }
 
         // The check takes no Lease, so its Pod needs a name of its own.
         cluster.OnWaiting?.Invoke("connecting as an application");
         string name = $"{workload.Name}-app-{RandomNumberGenerator.GetHexString(5, lowercase: true)}";
-        JsonObject pod = ApplicationPod.Build(
-            set,
-            name,
-            template,
-            entrances,
-            await UserRange.IsAssignedAsync(cluster, workload.Namespace, cancellationToken)
-        );
+        bool hasAssignedUser = await UserRange.IsAssignedAsync(cluster, workload.Namespace, cancellationToken);
+        JsonObject pod = ApplicationPod.Build(set, name, template, ports, hasAssignedUser);
         ShortPodResult result = await new ShortPod(cluster).RunAsync(pod, cancellationToken);
-        if (result.ExitCode != 0 || ApplicationPod.Results(result.Output, entrances) is not { } results)
+        IReadOnlyList<EntranceResult>? results = result.ExitCode is 0
+            ? ApplicationPod.Results(result.Output, ports)
+            : null;
+        if (results is null)
         {
-            return seen with
+            return applications with
             {
                 Obstacle = result.ExitCode is null ? result.Output : $"its Pod failed: {LogEnd.Quote(result.Output)}",
             };
         }
 
-        bool isBlocked = results.Any(static one =>
-            one.Outcome is EntranceOutcome.NotResolved or EntranceOutcome.NotConnected
+        bool isBlocked = results.Any(static portResult =>
+            portResult.Outcome is EntranceOutcome.NotResolved or EntranceOutcome.NotConnected
         );
-        return seen with { Results = results, Policies = isBlocked ? await PoliciesAsync(cancellationToken) : [] };
+        return applications with
+        {
+            Results = results,
+            Policies = isBlocked ? await FindNetworkPoliciesAsync(cancellationToken) : [],
+        };
     }
 
     // The first one must exist. The values of the chart can turn off the others.
-    private string[] KnownServices()
+    private string[] GetExpectedServiceNames()
     {
         if (ExpectedObjects.IsFromParameters(workload))
         {
             return [PetSetManifest.ClientServiceName(workload.Name)];
         }
 
-        bool isOfChart = workload.IsOfChart && workload.Name.EndsWith("-server", StringComparison.Ordinal);
-        return isOfChart
-            ? [workload.Name, $"{workload.Name[..^"server".Length]}ui", $"{workload.Name[..^"server".Length]}dns"]
-            : [];
+        bool isFromChart = workload.IsOfChart && workload.Name.EndsWith("-server", StringComparison.Ordinal);
+        if (!isFromChart)
+        {
+            return [];
+        }
+
+        string prefix = workload.Name[..^"server".Length];
+        return [workload.Name, $"{prefix}ui", $"{prefix}dns"];
     }
 
     // A policy with expressions counts as a match.
-    private async Task<string[]> PoliciesAsync(CancellationToken cancellationToken)
+    private async Task<string[]> FindNetworkPoliciesAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<JsonElement>? policies = await cluster.ReadOptionalAsync(
             timeoutToken =>

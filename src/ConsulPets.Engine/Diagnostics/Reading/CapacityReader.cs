@@ -13,12 +13,13 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
 {
     // The Raft folder can be another file system, or missing.
     private const string Script =
-        $"""df -Pk "$0" || exit; df -Pk "$0/raft" 2>/dev/null; {ContainerUsage.CpuScript}; {ContainerUsage.ConnectionScript}; true""";
+        """df -Pk "$0" || exit; df -Pk "$0/raft" 2>/dev/null; """
+        + $"{ContainerUsage.CpuScript}; {ContainerUsage.ConnectionScript}; true";
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
     // A command in a throttled container is slow too.
-    private static readonly TimeSpan LongestCommand = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(10);
 
     private Task<Fact<IReadOnlyList<ContainerUsage>>>? usage;
     private Task<Fact<IReadOnlyList<ObservedThrottling>>>? throttling;
@@ -49,33 +50,39 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
     /// Runs one script in each Consul container, once. It needs no leader, but the permission for <c>pods/exec</c>.
     /// </summary>
     public Task<Fact<IReadOnlyList<ContainerUsage>>> UsageAsync(CancellationToken cancellationToken) =>
-        usage ??= EachAsync<ContainerUsage>(
+        usage ??= ReadFromPodsAsync<ContainerUsage>(
             set.Pods.Where(static pod => pod.Running),
-            async (pod, deadline) =>
-            {
-                // The request only identifies the command, so that a repeated check can start it early.
-                using var request = new HttpRequestMessage(
-                    HttpMethod.Get,
-                    $"df/{set.Workload.Namespace}/{pod.Name}/{pod.Container}/{Uri.EscapeDataString(pod.DataFolder)}"
-                );
-                using HttpResponseMessage response = await ReadAhead.SendAsync(
-                    cluster.Api.Connection,
-                    request,
-                    Sender(cluster.CommandIn(set.Workload, pod), pod.DataFolder),
-                    deadline
-                );
-                return [new(pod, await response.Content.ReadAsStringAsync(deadline))];
-            },
+            ReadPodUsageAsync,
             cancellationToken,
-            LongestCommand
+            CommandTimeout
         );
+
+    private async Task<IEnumerable<ContainerUsage>> ReadPodUsageAsync(
+        ObservedPod pod,
+        CancellationToken cancellationToken
+    )
+    {
+        // The request only identifies the command, so that a repeated check can start it early.
+        using var request = new HttpRequestMessage(
+            HttpMethod.Get,
+            $"df/{set.Workload.Namespace}/{pod.Name}/{pod.Container}/{Uri.EscapeDataString(pod.DataFolder)}"
+        );
+        using HttpResponseMessage response = await ReadAhead.SendAsync(
+            cluster.Api.Connection,
+            request,
+            CreateSender(cluster.CommandIn(set.Workload, pod), pod.DataFolder),
+            cancellationToken
+        );
+        string output = await response.Content.ReadAsStringAsync(cancellationToken);
+        return [new ContainerUsage(pod, output)];
+    }
 
     public async Task<Fact<IReadOnlyList<ObservedDisk>>> DisksAsync(CancellationToken cancellationToken)
     {
-        Fact<IReadOnlyList<ContainerUsage>> all = await UsageAsync(cancellationToken);
+        Fact<IReadOnlyList<ContainerUsage>> usages = await UsageAsync(cancellationToken);
         return new(
-            [.. all.Value!.SelectMany(static usage => Disks(usage.Pod.Name, usage.Pod.DataFolder, usage.Output))],
-            all.Failure
+            [.. usages.Value!.SelectMany(static usage => Disks(usage.Pod.Name, usage.Pod.DataFolder, usage.Output))],
+            usages.Failure
         );
     }
 
@@ -85,22 +92,29 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
         CancellationToken cancellationToken
     )
     {
-        if (
-            limits.CpuLimit is null
-            || await UsageAsync(cancellationToken) is not { Failure: not { IsDenied: true }, Value: { } all }
-        )
+        if (limits.CpuLimit is null)
         {
             return [];
         }
 
-        IEnumerable<ObservedPod> pods = set.Pods.Where(pod =>
-            LimitRules.CanBeThrottled(
-                new(set, new()),
-                pod,
-                all.FirstOrDefault(usage => usage.Pod == pod)?.Counters.DefaultIfEmpty(new(pod.Name, 0, 0)).First()
-            )
-        );
-        return (await (throttling ??= EachAsync(pods, MeasureAsync, cancellationToken, 2 * LongestCommand))).Value!;
+        Fact<IReadOnlyList<ContainerUsage>> usages = await UsageAsync(cancellationToken);
+        if (usages.Failure is { IsDenied: true } || usages.Value is null)
+        {
+            return [];
+        }
+
+        IEnumerable<ObservedPod> pods = set.Pods.Where(pod => CanBeThrottled(pod, usages.Value));
+        throttling ??= ReadFromPodsAsync(pods, MeasureAsync, cancellationToken, 2 * CommandTimeout);
+        return (await throttling).Value!;
+    }
+
+    private bool CanBeThrottled(ObservedPod pod, IReadOnlyList<ContainerUsage> usages)
+    {
+        ContainerUsage? podUsage = usages.FirstOrDefault(usage => usage.Pod == pod);
+        ObservedThrottling? counters = podUsage
+            ?.Counters.DefaultIfEmpty(new ObservedThrottling(pod.Name, 0, 0))
+            .First();
+        return LimitRules.CanBeThrottled(new Clues(set, new Evidence()), pod, counters);
     }
 
     /// <summary>
@@ -116,8 +130,8 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
                     new ObservedDisk(
                         pod,
                         index == 0 ? folder : $"{folder}/raft",
-                        Bytes(line, "size"),
-                        Bytes(line, "free"),
+                        ParseBytes(line, "size"),
+                        ParseBytes(line, "free"),
                         IsDataFolder: index == 0
                     )
             )
@@ -125,27 +139,33 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
 
     /// <summary>Returns the metrics of the servers that responded to the observation.</summary>
     public Task<Fact<IReadOnlyList<ObservedLoad>>> LoadsAsync(CancellationToken cancellationToken) =>
-        LoadsAsync(set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name)), cancellationToken);
+        ReadLoadsAsync(set.Pods.Where(pod => set.Servers.Any(server => server.Pod == pod.Name)), cancellationToken);
 
     /// <summary>
     /// Returns the warning of the check 'CatchUp' if an operation restarts servers. It takes one round trip to the
     /// leader.
     /// </summary>
-    public async Task<string[]> WarningsAsync(OperationKind operation, CancellationToken cancellationToken) =>
-        operation is OperationKind.Restart or OperationKind.Reset or OperationKind.Update or OperationKind.Undo
-        && Leader is not null
-        && CapacityChecks.CatchUp(set, await LoadsAsync([Leader], cancellationToken))
-            is { Result: CheckResult.Warning } verdict
-            ? [verdict.Detail]
-            : [];
+    public async Task<string[]> WarningsAsync(OperationKind operation, CancellationToken cancellationToken)
+    {
+        bool restartsServers =
+            operation is OperationKind.Restart or OperationKind.Reset or OperationKind.Update or OperationKind.Undo;
+        if (!restartsServers || Leader is null)
+        {
+            return [];
+        }
+
+        Fact<IReadOnlyList<ObservedLoad>> loads = await ReadLoadsAsync([Leader], cancellationToken);
+        CheckVerdict? verdict = CapacityChecks.CatchUp(set, loads);
+        return verdict is { Result: CheckResult.Warning } ? [verdict.Detail] : [];
+    }
 
     public async Task<Fact<ObservedMeshCA>> MeshCAAsync(CancellationToken cancellationToken)
     {
         // Without a leader, Consul holds the request for 7 s.
-        Fact<ObservedMeshCA> first = set.Consul is { HasLeader: true } ? await ReadAsync() : new(null, null);
-        if (first.Failure?.ErrorId != ErrorId.ConsulRequestFailed)
+        Fact<ObservedMeshCA> firstAttempt = set.Consul is { HasLeader: true } ? await ReadAsync() : new(null, null);
+        if (firstAttempt.Failure is not { ErrorId: ErrorId.ConsulRequestFailed })
         {
-            return first;
+            return firstAttempt;
         }
 
         // The error fails the check, but an election causes one too.
@@ -155,20 +175,20 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
 
         Task<Fact<ObservedMeshCA>> ReadAsync() =>
             ClusterConnection.ReadAsync(
-                deadline => cluster.Agent(set).MeshCAAsync(deadline),
+                timeoutToken => cluster.Agent(set).MeshCAAsync(timeoutToken),
                 Timeout,
                 cancellationToken
             );
     }
 
-    private Task<Fact<IReadOnlyList<ObservedLoad>>> LoadsAsync(
+    private Task<Fact<IReadOnlyList<ObservedLoad>>> ReadLoadsAsync(
         IEnumerable<ObservedPod> pods,
         CancellationToken cancellationToken
     ) =>
-        EachAsync<ObservedLoad>(
+        ReadFromPodsAsync<ObservedLoad>(
             pods,
-            async (pod, deadline) =>
-                await cluster.Agent(set.Workload, pod).LoadAsync(pod, pod == Leader, deadline) is { } load
+            async (pod, timeoutToken) =>
+                await cluster.Agent(set.Workload, pod).LoadAsync(pod, pod == Leader, timeoutToken) is { } load
                     ? [load]
                     : [],
             cancellationToken
@@ -179,46 +199,46 @@ internal sealed partial class CapacityReader(ClusterConnection cluster, PetSetOb
         CancellationToken cancellationToken
     )
     {
-        const string Twice = $"{ContainerUsage.CpuScript}; sleep 2; {ContainerUsage.CpuScript}; true";
-        string output = await cluster.CommandIn(set.Workload, pod).ReadAsync(["sh", "-c", Twice], cancellationToken);
+        const string MeasurementScript = $"{ContainerUsage.CpuScript}; sleep 2; {ContainerUsage.CpuScript}; true";
+        string output = await cluster
+            .CommandIn(set.Workload, pod)
+            .ReadAsync(["sh", "-c", MeasurementScript], cancellationToken);
         return new ContainerUsage(pod, output).Counters is [var first, var second]
             ? [new(pod.Name, second.Periods - first.Periods, second.Throttled - first.Throttled)]
             : [];
     }
 
-    private static HttpSender Sender(PodCommand command, string folder) =>
+    private static HttpSender CreateSender(PodCommand command, string folder) =>
         async (_, cancellationToken) =>
         {
-            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            deadline.CancelAfter(LongestCommand);
-            string output = await command.ReadAsync(["sh", "-c", Script, folder], deadline.Token);
+            using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            timeoutSource.CancelAfter(CommandTimeout);
+            string output = await command.ReadAsync(["sh", "-c", Script, folder], timeoutSource.Token);
             return new HttpResponseMessage { Content = new StringContent(output) };
         };
 
     // Returns what the servers report, and the first failure.
-    private static async Task<Fact<IReadOnlyList<T>>> EachAsync<T>(
+    private static async Task<Fact<IReadOnlyList<T>>> ReadFromPodsAsync<T>(
         IEnumerable<ObservedPod> pods,
         Func<ObservedPod, CancellationToken, Task<IEnumerable<T>>> read,
         CancellationToken cancellationToken,
         TimeSpan? timeout = null
     )
     {
-        Fact<IEnumerable<T>>[] all = await Task.WhenAll(
+        Fact<IEnumerable<T>>[] results = await Task.WhenAll(
             pods.Select(pod =>
                 ClusterConnection.ReadAsync<IEnumerable<T>>(
-                    async deadline => await read(pod, deadline),
+                    async timeoutToken => await read(pod, timeoutToken),
                     timeout ?? Timeout,
                     cancellationToken
                 )
             )
         );
-        return new(
-            [.. all.SelectMany(static fact => fact.Value ?? [])],
-            Array.Find(all, static fact => fact.Failure is not null)?.Failure
-        );
+        ObservedFailure? firstFailure = Array.Find(results, static fact => fact.Failure is not null)?.Failure;
+        return new Fact<IReadOnlyList<T>>([.. results.SelectMany(static fact => fact.Value ?? [])], firstFailure);
     }
 
-    private static long Bytes(Match line, string column) =>
+    private static long ParseBytes(Match line, string column) =>
         Math.Max(0, long.Parse(line.Groups[column].Value, CultureInfo.InvariantCulture)) * 1024;
 
     [GeneratedRegex(

@@ -12,7 +12,7 @@ namespace ConsulPets.Engine.Diagnostics;
 /// </summary>
 internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation set, TemplateSources sources)
 {
-    private static readonly TimeSpan Moment = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan TimeTolerance = TimeSpan.FromSeconds(3);
     private readonly ObservedWorkload workload = set.Workload;
 
     public async Task<IReadOnlyList<ObservedChange>> ReadAsync(CancellationToken cancellationToken)
@@ -22,80 +22,80 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
                 cluster.Api.ListAsync(KubernetesResource.NetworkPolicies, workload.Namespace, null, null, timeoutToken),
             cancellationToken
         );
-        ObservedChange? template = await cluster.ReadOptionalAsync(TemplateAsync, cancellationToken);
+        ObservedChange? templateChange = await cluster.ReadOptionalAsync(FindTemplateChangeAsync, cancellationToken);
         var references = new TemplateReferences(sources.Workload);
-        IEnumerable<ObservedChange?> others =
+        IEnumerable<ObservedChange?> objectChanges =
         [
-            .. sources.Files.Select(static file => Of(file.Kind, file.Item, "f:data")),
+            .. sources.Files.Select(static file => FindLastChange(file.Kind, file.Item, "f:data")),
             .. (sources.Services ?? [])
                 .Where(references.IsServedBy)
-                .Select(static service => Of("Service", service, "f:spec")),
+                .Select(static service => FindLastChange("Service", service, "f:spec")),
             .. (await policies ?? [])
                 .Where(SelectsServers)
-                .Select(static policy => Of("NetworkPolicy", policy, "f:spec")),
+                .Select(static policy => FindLastChange("NetworkPolicy", policy, "f:spec")),
         ];
 
-        // What was there from the start is not a change. This module checks its own changes of files, and reloads them.
+        // An object that was created with the set is not a change. This module checks its own changes of files, and
+        // reloads them.
         ObservedChange[] changes =
         [
-            .. others
+            .. objectChanges
                 .OfType<ObservedChange>()
                 .Where(change =>
-                    change.Time > workload.Created + Moment && change.Manager != KubernetesApi.FieldManager
+                    change.Time > workload.Created + TimeTolerance && change.Manager != KubernetesApi.FieldManager
                 )
-                .Concat(template is null ? [] : [template]),
+                .Concat(templateChange is null ? [] : [templateChange]),
         ];
         return changes.Any(static change => change.IsByHelm)
-            ? await WithHelmAsync(changes, cancellationToken)
+            ? await AddHelmValuesAsync(changes, cancellationToken)
             : changes;
     }
 
     // A client that only removes fields leaves no entry, and an entry does not show which of its fields has changed.
-    private static ObservedChange? Of(string kind, JsonElement item, string field)
+    private static ObservedChange? FindLastChange(string kind, JsonElement item, string field)
     {
-        JsonElement last = item.Items("metadata", "managedFields")
+        JsonElement lastWrite = item.Items("metadata", "managedFields")
             .Where(entry => entry.Find("fieldsV1", field) is not null)
-            .OrderBy(Time)
+            .OrderBy(GetWriteTime)
             .LastOrDefault();
-        return (Time(last) ?? item.Created()) is { } time
-            ? new(kind, item.Name(), time, last.TextOrNull("manager"))
-            : null;
+        DateTimeOffset? time = GetWriteTime(lastWrite) ?? item.Created();
+        return time is null ? null : new ObservedChange(kind, item.Name(), time.Value, lastWrite.TextOrNull("manager"));
     }
 
-    private static DateTimeOffset? Time(JsonElement entry) => entry.Time("time");
+    private static DateTimeOffset? GetWriteTime(JsonElement entry) => entry.Time("time");
 
     private bool SelectsServers(JsonElement policy) =>
         PlacementReader.Selector(policy.Find("spec", "podSelector") ?? default).Fits(workload.TemplateLabels);
 
-    private async Task<ObservedChange?> TemplateAsync(CancellationToken cancellationToken)
+    private async Task<ObservedChange?> FindTemplateChangeAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<ConsulRevision> revisions = await new RevisionReader(cluster, workload).ListAsync(
             set.Pods,
             cancellationToken
         );
-        if (revisions is not [_, .., var current])
+        if (revisions.Count < 2)
         {
             return null;
         }
 
-        DateTimeOffset time = current.Time;
+        ConsulRevision currentRevision = revisions[^1];
+        DateTimeOffset time = currentRevision.Time;
         JsonElement[] writers =
         [
             .. sources
                 .Workload.Items("metadata", "managedFields")
-                .Where(entry =>
-                    entry.Find("fieldsV1", "f:spec", "f:template") is not null && Time(entry) >= time - Moment
-                )
-                .OrderBy(Time),
+                .Where(entry => entry.Find("fieldsV1", "f:spec", "f:template") is not null)
+                .Where(entry => GetWriteTime(entry) is { } writeTime && writeTime >= time - TimeTolerance)
+                .OrderBy(GetWriteTime),
         ];
 
-        // A template that has returned is already the rollback.
-        bool isFirstUse = current.FirstRevision == current.Revision;
-        return new(null, workload.Name, time, writers.FirstOrDefault().TextOrNull("manager"))
+        // A template that was in use before is already the result of a rollback.
+        bool isFirstUse = currentRevision.FirstRevision == currentRevision.Revision;
+        return new ObservedChange(null, workload.Name, time, writers.FirstOrDefault().TextOrNull("manager"))
         {
             Differences =
             [
-                .. current.Changes.Where(static change =>
+                .. currentRevision.Changes.Where(static change =>
                     !change.StartsWith($"{SetupKey.Checksum}", StringComparison.Ordinal)
                 ),
             ],
@@ -104,7 +104,7 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
     }
 
     // The user changes values, and not the objects that they lead to.
-    private async Task<IReadOnlyList<ObservedChange>> WithHelmAsync(
+    private async Task<IReadOnlyList<ObservedChange>> AddHelmValuesAsync(
         ObservedChange[] changes,
         CancellationToken cancellationToken
     )
@@ -116,25 +116,26 @@ internal sealed class ChangeReader(ClusterConnection cluster, PetSetObservation 
         return [.. changes.Select(change => change.IsByHelm ? WithValues(change) : change)];
 
         // Helm stores a revision before it writes the objects.
-        ObservedChange WithValues(ObservedChange change) =>
-            (history ?? []).Where(revision => revision.Created <= change.Time + Moment).ToArray()
-                is [.., var before, var after]
-                ? change with
-                {
-                    Differences =
-                    [
-                        .. SetupDifference
-                            .Between(ValuesOf(before), ValuesOf(after))
-                            .Select(static difference => $"{difference}"),
-                    ],
-                    Earlier = before.Number,
-                }
-                : change with
-                {
-                    Earlier = null,
-                };
+        ObservedChange WithValues(ObservedChange change)
+        {
+            HelmRevision[] revisions =
+            [
+                .. (history ?? []).Where(revision =>
+                    revision.Created is { } creationTime && creationTime <= change.Time + TimeTolerance
+                ),
+            ];
+            if (revisions is not [.., var previousRevision, var newRevision])
+            {
+                return change with { Earlier = null };
+            }
 
-        static ServerSetup ValuesOf(HelmRevision revision) =>
+            IEnumerable<string> differences = SetupDifference
+                .Between(GetValues(previousRevision), GetValues(newRevision))
+                .Select(static difference => $"{difference}");
+            return change with { Differences = [.. differences], Earlier = previousRevision.Number };
+        }
+
+        static ServerSetup GetValues(HelmRevision revision) =>
             TemplateSetup.Of(
                 SetupKey.HelmValue,
                 revision.Values.ValueKind == JsonValueKind.Object ? JsonObject.Create(revision.Values) : null

@@ -10,77 +10,77 @@ namespace ConsulPets.Engine.Diagnostics;
 /// <summary>
 /// Tries the start of a new Pod, with a dry run and with short-lived Pods that have no data and start no server.
 /// </summary>
-/// <param name="live">The StatefulSet or DaemonSet.</param>
-internal sealed class ColdStartTrial(ClusterConnection cluster, PetSetObservation set, JsonElement live)
+/// <param name="workloadJson">The StatefulSet or DaemonSet.</param>
+internal sealed class ColdStartTrial(ClusterConnection cluster, PetSetObservation set, JsonElement workloadJson)
 {
     // A lookup can fail for a moment. If the name in $CONTROL fails too, a NetworkPolicy can keep only this Pod from
     // DNS.
-    private const string Lookup = """
+    private const string LookupScript = $"""
         command -v getent > /dev/null || exit
-        for name; do getent hosts "$name" > /dev/null || { sleep 1; getent hosts "$name" > /dev/null; } || echo "$name"; done > /dev/termination-log
+        for name; do {LookupWithRetry} || echo "$name"; done > /dev/termination-log
         [ ! -s /dev/termination-log ] || [ -z "$CONTROL" ] || getent hosts "$CONTROL" > /dev/null
         """;
 
+    private const string LookupWithRetry =
+        """getent hosts "$name" > /dev/null || { sleep 1; getent hosts "$name" > /dev/null; }""";
+
     private readonly ObservedWorkload workload = set.Workload;
-    private readonly JsonElement template = live.Template();
+    private readonly JsonElement template = workloadJson.Template();
 
     // The check takes no Lease, so its Pods need names of their own.
-    private readonly string name = $"{set.Workload.Name}-cold-{RandomNumberGenerator.GetHexString(5, lowercase: true)}";
+    private readonly string podName =
+        $"{set.Workload.Name}-cold-{RandomNumberGenerator.GetHexString(5, lowercase: true)}";
 
     public async Task<StartTrial> RunAsync(ObservedStart start, CancellationToken cancellationToken)
     {
         var admission = new ReturnReader(cluster, new OperationRequest { Kind = OperationKind.Restart }, null);
-        if (await admission.PodRefusalAsync(set, live, cancellationToken) is { } refusal)
+        if (await admission.PodRefusalAsync(set, workloadJson, cancellationToken) is { } refusal)
         {
             return new() { Refusal = refusal };
         }
 
         cluster.OnWaiting?.Invoke("trying a new Pod");
-        var images = new ImageChecker(cluster);
-        string[] others =
+        var imageChecker = new ImageChecker(cluster);
+        string[] otherImages =
         [
             .. template
                 .Items("spec", "initContainers")
                 .Concat(template.Items("spec", "containers"))
-                .Select(static one => one.Text("image"))
+                .Select(static container => container.Text("image"))
                 .Except([workload.Image]),
         ];
-        Task<ImageCheck> consul = images.RunAsync(
-            ImageCheckPod.Build(workload, name, template, workload.Image, null, null),
+        Task<ImageCheck> consulCheck = imageChecker.RunAsync(
+            ImageCheckPod.Build(workload, podName, template, workload.Image, null, null),
             cancellationToken
         );
-        Task<string?[]> problems = Task.WhenAll(
-            others.Select(
+        Task<string?[]> pullChecks = Task.WhenAll(
+            otherImages.Select(
                 (image, index) =>
-                    images.PullProblemAsync(workload, $"{name}-{index}", template, image, cancellationToken)
+                    imageChecker.PullProblemAsync(workload, $"{podName}-{index}", template, image, cancellationToken)
             )
         );
-        Task<string[]?> unresolved = UnresolvedAsync(
-            [.. JoinRules.Next(set, start).Select(address => JoinName.Of(address, workload)?.Host).OfType<string>()],
-            cancellationToken
-        );
-        await Task.WhenAll(consul, problems, unresolved);
-        if (await consul is { Version: null, IsConclusive: false } skipped)
+        string[] joinHosts =
+        [
+            .. JoinRules.Next(set, start).Select(address => JoinName.Of(address, workload)?.Host).OfType<string>(),
+        ];
+        Task<string[]?> unresolvedNames = FindUnresolvedNamesAsync(joinHosts, cancellationToken);
+        await Task.WhenAll(consulCheck, pullChecks, unresolvedNames);
+        if (await consulCheck is { Version: null, IsConclusive: false } skippedCheck)
         {
-            cluster.OnDetail?.Invoke($"{workload.FullName}: cannot try a new Pod: {skipped.Problem}");
+            cluster.OnDetail?.Invoke($"{workload.FullName}: cannot try a new Pod: {skippedCheck.Problem}");
         }
 
+        string?[] pullProblems = await pullChecks;
         return new StartTrial
         {
-            Consul = await consul,
+            Consul = await consulCheck,
             IsStartKnown = ImageChecker.IsStartKnown(workload),
-            MissingImages =
-            [
-                .. others
-                    .Zip(await problems)
-                    .Where(static one => one.Second is not null)
-                    .Select(static one => one.First),
-            ],
-            Unresolved = await unresolved,
+            MissingImages = [.. otherImages.Where((_, index) => pullProblems[index] is not null)],
+            Unresolved = await unresolvedNames,
         };
     }
 
-    private async Task<string[]?> UnresolvedAsync(string[] names, CancellationToken cancellationToken)
+    private async Task<string[]?> FindUnresolvedNamesAsync(string[] names, CancellationToken cancellationToken)
     {
         if (names.Length == 0)
         {
@@ -88,9 +88,9 @@ internal sealed class ColdStartTrial(ClusterConnection cluster, PetSetObservatio
         }
 
         JsonElement spec = template.GetProperty("spec");
-        string[] command = ["sh", "-c", Lookup.ReplaceLineEndings("\n"), "sh", .. names];
+        string[] command = ["sh", "-c", LookupScript.ReplaceLineEndings("\n"), "sh", .. names];
         JsonObject pod = HelperPod.ForCommand(
-            $"{name}-dns",
+            $"{podName}-dns",
             workload.Namespace,
             HelperPod.Owner(workload),
             template,
@@ -108,9 +108,9 @@ internal sealed class ColdStartTrial(ClusterConnection cluster, PetSetObservatio
             pod["spec"]!["dnsPolicy"] = "Default";
         }
 
-        bool asksCluster = (string?)pod["spec"]!["dnsPolicy"] is not ("Default" or "None");
+        bool usesClusterDns = (string?)pod["spec"]!["dnsPolicy"] is not ("Default" or "None");
         pod["spec"]!["containers"]![0]!["env"] = new JsonArray(
-            HelperPod.Variable("CONTROL", asksCluster ? "kubernetes.default.svc" : string.Empty)
+            HelperPod.Variable("CONTROL", usesClusterDns ? "kubernetes.default.svc" : string.Empty)
         );
         ShortPodResult? result = await cluster.TryAsync(
             $"{workload.FullName}: cannot look up the names in retry_join",

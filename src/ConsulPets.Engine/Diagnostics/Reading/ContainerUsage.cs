@@ -17,9 +17,10 @@ internal sealed partial record ContainerUsage(ObservedPod Pod, string Output)
     /// <summary>
     /// Prints the number of established connections from each address to each local port, if there are several.
     /// </summary>
-    public const string ConnectionScript = """
-        cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | awk '$4 == "01" { split($3, a, ":"); n[$2 " " a[1]]++ } END { for (k in n) if (n[k] > 1) print k, n[k] }'
-        """;
+    public const string ConnectionScript =
+        "cat /proc/net/tcp /proc/net/tcp6 2>/dev/null | "
+        + """awk '$4 == "01" { split($3, a, ":"); n[$2 " " a[1]]++ } """
+        + "END { for (k in n) if (n[k] > 1) print k, n[k] }'";
 
     /// <summary>Each reading of the CPU counters. They count from the start of the container.</summary>
     public IReadOnlyList<ObservedThrottling> Counters =>
@@ -28,29 +29,29 @@ internal sealed partial record ContainerUsage(ObservedPod Pod, string Output)
                 .Matches(Output)
                 .Select(match => new ObservedThrottling(
                     Pod.Name,
-                    Number(match, "periods"),
-                    Number(match, "throttled")
+                    ParseNumber(match, "periods"),
+                    ParseNumber(match, "throttled")
                 )),
         ];
 
     /// <summary>On the host's network, the kernel also lists the connections of other addresses.</summary>
     public IEnumerable<ObservedClient> Clients =>
         from match in ConnectionLine().Matches(Output)
-        let local = Address(match.Groups["local"].Value)
-        where Pod.HasAddress($"{local}") || local.Equals(IPAddress.Loopback)
+        let localAddress = ParseAddress(match.Groups["local"].Value)
+        where Pod.HasAddress($"{localAddress}") || localAddress.Equals(IPAddress.Loopback)
         let port = int.Parse(match.Groups["port"].Value, NumberStyles.HexNumber, CultureInfo.InvariantCulture)
         select new ObservedClient(
             Pod.Name,
             port,
-            $"{Address(match.Groups["remote"].Value)}",
-            (int)Number(match, "count")
+            $"{ParseAddress(match.Groups["remote"].Value)}",
+            (int)ParseNumber(match, "count")
         );
 
-    private static long Number(Match match, string name) =>
+    private static long ParseNumber(Match match, string name) =>
         long.Parse(match.Groups[name].Value, CultureInfo.InvariantCulture);
 
     // The kernel prints each group of four bytes in reverse order.
-    private static IPAddress Address(string hex)
+    private static IPAddress ParseAddress(string hex)
     {
         var address = new IPAddress([.. Convert.FromHexString(hex).Chunk(4).SelectMany(Enumerable.Reverse)]);
         return address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;

@@ -15,7 +15,7 @@ internal sealed partial class DiagnosisReader
     {
         var evidence = new Evidence
         {
-            Catalogs = await ListAsync(
+            Catalogs = await ReadOrEmptyAsync(
                 timeoutToken => new MergeReader(cluster).ReadAsync(set, timeoutToken),
                 cancellationToken
             ),
@@ -30,123 +30,134 @@ internal sealed partial class DiagnosisReader
         IReadOnlyList<ObservedServer> servers = set.Servers;
         if (servers.Count == 0)
         {
-            servers = await ListAsync(
+            servers = await ReadOrEmptyAsync(
                 timeoutToken => cluster.Observer.ServersAsync(workload, set.Pods, timeoutToken),
                 cancellationToken
             );
         }
 
-        PetSetObservation asked = set with { Servers = servers };
+        PetSetObservation observation = set with { Servers = servers };
         evidence = await symptoms;
 
         // Each restart of a server gets this far. The rest costs more, so it is read only if the trouble lasts.
-        Cause? cause = Causes.Find(asked, evidence);
-        bool hasNoReport = set.Consul is { Health: null, IsDenied: false } && !BootstrapRules.HasNothingToLose(asked);
-        if (
-            cause is { Kind: CauseKind.VolumeFull or CauseKind.OutOfMemory } or { IsVague: true }
-            || (cause is null && hasNoReport)
-        )
+        Cause? cause = Causes.Find(observation, evidence);
+        bool hasNoReport =
+            set.Consul is { Health: null, IsDenied: false } && !BootstrapRules.HasNothingToLose(observation);
+        bool mayLackCapacity = cause is { Kind: CauseKind.VolumeFull or CauseKind.OutOfMemory } or { IsVague: true };
+        if (mayLackCapacity || (cause is null && hasNoReport))
         {
             evidence = await AddCapacityAsync(evidence, cancellationToken);
         }
 
         if (cause is { CanFollowChange: true } or { IsVague: true })
         {
-            evidence = await AddOriginsAsync(asked, evidence, cancellationToken);
+            evidence = await AddConfigurationAsync(observation, evidence, cancellationToken);
         }
 
-        return (asked with { Cause = Causes.Find(asked, evidence) }, evidence);
+        return (observation with { Cause = Causes.Find(observation, evidence) }, evidence);
     }
 
     private async Task<Evidence> AddSymptomsAsync(Evidence evidence, CancellationToken cancellationToken)
     {
-        ObservedPod[] notReady = [.. set.Pods.Where(static pod => !pod.Ready)];
-        IEnumerable<string> subjects = notReady
+        ObservedPod[] unreadyPods = [.. set.Pods.Where(static pod => !pod.Ready)];
+        IEnumerable<string> objectUids = unreadyPods
             .Select(static pod => pod.Uid)
             .Concat(set.Claims.Where(static claim => claim.Phase == "Pending").Select(static claim => claim.Uid))
             .Concat(set.Pods.Count < workload.Replicas ? [workload.Uid] : []);
-        Task<ObservedWarning[]> warnings = EachAsync(subjects, WarningsAsync, cancellationToken);
+        Task<ObservedWarning[]> warnings = ReadEachAsync(objectUids, ReadEventsAsync, cancellationToken);
 
         // A list of all nodes is slow in a large cluster, but the checks have it anyway.
-        IEnumerable<string?> names = nodes is null
-            ? notReady.Select(static pod => pod.Node).Where(static node => node is not null).Distinct()
+        IEnumerable<string?> nodeNames = nodes is null
+            ? unreadyPods.Select(static pod => pod.Node).Where(static node => node is not null).Distinct()
             : [null];
-        Task<ObservedNode[]> used = EachAsync(
-            names,
-            (name, timeoutToken) => nodes ?? NodesAsync(name, timeoutToken),
+        Task<ObservedNode[]> podNodes = ReadEachAsync(
+            nodeNames,
+            (name, timeoutToken) => nodes ?? ReadNodesAsync(name, timeoutToken),
             cancellationToken
         );
-        Task<LogEnd[]> logs = EachAsync(
+        IEnumerable<(ObservedPod Pod, ObservedContainer Container)> logSources =
             from pod in set.Pods
             from container in pod.Containers
-            where
-                !pod.Deleting
-                && (container.Running || container.End is not null)
-                && (container.Name == pod.Container || !container.Ready)
-            select (pod, container),
-            (one, timeoutToken) => LogAsync(one.pod, one.container, timeoutToken),
+            where ShouldReadLog(pod, container)
+            select (pod, container);
+        Task<LogEnd[]> logs = ReadEachAsync(
+            logSources,
+            (source, timeoutToken) => ReadLogAsync(source.Pod, source.Container, timeoutToken),
             cancellationToken
         );
-        Task<IReadOnlyList<ObservedCertificate>> inUse = ListAsync(CertificatesAsync, cancellationToken);
-        await Task.WhenAll(warnings, used, logs, inUse);
+        Task<IReadOnlyList<ObservedCertificate>> serverCertificates = ReadOrEmptyAsync(
+            CertificatesAsync,
+            cancellationToken
+        );
+        await Task.WhenAll(warnings, podNodes, logs, serverCertificates);
         return evidence with
         {
             Warnings = await warnings,
-            Nodes = await used,
+            Nodes = await podNodes,
             Logs = await logs,
-            Certificates = await inUse,
+            Certificates = await serverCertificates,
         };
+    }
+
+    private static bool ShouldReadLog(ObservedPod pod, ObservedContainer container)
+    {
+        bool hasLog = container.Running || container.End is not null;
+        bool isRelevant = container.Name == pod.Container || !container.Ready;
+        return !pod.Deleting && hasLog && isRelevant;
     }
 
     private async Task<Evidence> AddCapacityAsync(Evidence evidence, CancellationToken cancellationToken)
     {
-        Task<ObservedLimits?> limits = cluster.ReadOptionalAsync(
-            async timeoutToken => capacity.Limits(await LiveAsync(timeoutToken)),
+        Task<ObservedLimits?> limitsTask = cluster.ReadOptionalAsync(
+            async timeoutToken => capacity.Limits(await ReadWorkloadAsync(timeoutToken)),
             cancellationToken
         );
-        IReadOnlyList<JsonElement> classes = await ListAsync(
+        IReadOnlyList<JsonElement> storageClasses = await ReadOrEmptyAsync(
             timeoutToken => cluster.Api.ListAsync(KubernetesResource.StorageClasses, null, null, null, timeoutToken),
             cancellationToken
         );
+        ObservedLimits resourceLimits = await limitsTask ?? new ObservedLimits();
         return evidence with
         {
-            Limits = await limits ?? new(),
+            Limits = resourceLimits,
             Disks = (await capacity.DisksAsync(cancellationToken)).Value ?? [],
-            Throttling = await capacity.ThrottlingAsync(await limits ?? new(), cancellationToken),
-            CannotExpand = classes.Any(found =>
-                !found.Is("allowVolumeExpansion") && set.Claims.Any(claim => claim.StorageClass == found.Name())
+            Throttling = await capacity.ThrottlingAsync(resourceLimits, cancellationToken),
+            CannotExpand = storageClasses.Any(storageClass =>
+                !storageClass.Is("allowVolumeExpansion")
+                && set.Claims.Any(claim => claim.StorageClass == storageClass.Name())
             ),
         };
     }
 
-    private async Task<Evidence> AddOriginsAsync(
-        PetSetObservation asked,
+    private async Task<Evidence> AddConfigurationAsync(
+        PetSetObservation observation,
         Evidence evidence,
         CancellationToken cancellationToken
     )
     {
-        Task<Dictionary<string, string>> keys = GossipKeysAsync(asked, cancellationToken);
-        Task<(string Pod, string Answer)[]> answers = EachAsync(
-            new Clues(asked, new()).Troubled.Where(pod =>
-                set.ConsulRefusal is null && asked.Servers.All(server => server.Pod != pod.Name)
-            ),
-            AskInsideAsync,
+        Task<Dictionary<string, string>> keys = DescribeGossipKeysAsync(observation, cancellationToken);
+        IEnumerable<ObservedPod> unreachablePods = new Clues(observation, new Evidence()).Troubled.Where(pod =>
+            set.ConsulRefusal is null && observation.Servers.All(server => server.Pod != pod.Name)
+        );
+        Task<(string Pod, string Answer)[]> answers = ReadEachAsync(
+            unreachablePods,
+            QueryInsidePodAsync,
             cancellationToken
         );
-        TemplateSources? template = await cluster.ReadOptionalAsync(SourcesAsync, cancellationToken);
+        TemplateSources? template = await cluster.ReadOptionalAsync(ReadSourcesAsync, cancellationToken);
         return evidence with
         {
-            Start = template is null ? null : StartReader.Read(asked, template),
+            Start = template is null ? null : StartReader.Read(observation, template),
             Changes = template is null
                 ? []
-                : await new ChangeReader(cluster, asked, template).ReadAsync(cancellationToken),
+                : await new ChangeReader(cluster, observation, template).ReadAsync(cancellationToken),
             GossipKeys = await keys,
             InsideAnswers = (await answers).ToDictionary(),
         };
     }
 
-    // The API server reports only that a connection has failed. Inside the Pod, the reason shows.
-    private async Task<IReadOnlyList<(string Pod, string Answer)>> AskInsideAsync(
+    // The API server reports only that a connection has failed. A request from inside the Pod shows the reason.
+    private async Task<IReadOnlyList<(string Pod, string Answer)>> QueryInsidePodAsync(
         ObservedPod pod,
         CancellationToken cancellationToken
     )
@@ -163,36 +174,45 @@ internal sealed partial class DiagnosisReader
     }
 
     // While a key is being enforced, servers with and without one work together.
-    private async Task<Dictionary<string, string>> GossipKeysAsync(
-        PetSetObservation asked,
+    private async Task<Dictionary<string, string>> DescribeGossipKeysAsync(
+        PetSetObservation observation,
         CancellationToken cancellationToken
     )
     {
         if (
             workload.Protection is not null
-            || !new Clues(asked, new()).Troubled.Any(pod => Causes.HasNotJoined(asked, pod))
+            || !new Clues(observation, new()).Troubled.Any(pod => Causes.HasNotJoined(observation, pod))
         )
         {
             return [];
         }
 
         // A request for keys that do not exist makes each server log errors, which the next diagnosis would quote.
-        (string Pod, string[] Keys)[] servers = await EachAsync<ObservedServer, (string, string[])>(
-            asked.Servers,
-            async (server, timeoutToken) =>
-                [(server.Pod, server.EncryptsGossip == false ? [] : await KeysAsync(server, timeoutToken))],
+        (string Pod, string[] Keys)[] servers = await ReadEachAsync<ObservedServer, (string, string[])>(
+            observation.Servers,
+            async (server, timeoutToken) => [(server.Pod, await ReadKeysAsync(server, timeoutToken))],
             cancellationToken
         );
-        return servers.ToDictionary(
-            static server => server.Pod,
-            server =>
-                server.Keys.Length == 0
-                    ? "none"
-                    : $"that of {servers.First(other => other.Keys.Intersect(server.Keys).Any()).Pod}"
-        );
+        return servers.ToDictionary(static server => server.Pod, server => DescribeKeys(server.Keys));
 
-        async Task<string[]> KeysAsync(ObservedServer server, CancellationToken cancellationToken)
+        string DescribeKeys(string[] keys)
         {
+            if (keys.Length == 0)
+            {
+                return "none";
+            }
+
+            string firstPodWithKey = servers.First(server => server.Keys.Intersect(keys).Any()).Pod;
+            return $"that of {firstPodWithKey}";
+        }
+
+        async Task<string[]> ReadKeysAsync(ObservedServer server, CancellationToken cancellationToken)
+        {
+            if (server.EncryptsGossip is false)
+            {
+                return [];
+            }
+
             ConsulClient agent = cluster.Agent(workload, set.Pods.First(pod => pod.Name == server.Pod));
             return
             [
@@ -203,31 +223,29 @@ internal sealed partial class DiagnosisReader
         }
     }
 
-    private async Task<IReadOnlyList<LogEnd>> LogAsync(
+    private async Task<IReadOnlyList<LogEnd>> ReadLogAsync(
         ObservedPod pod,
         ObservedContainer container,
         CancellationToken cancellationToken
     )
     {
         // For a container that waits for its next start, the node returns the run that has ended.
-        (string, string?) run =
-            !container.Running ? default
-            : pod.IsFailing(container, set.Taken) ? ("previous", "true")
-            : ("sinceSeconds", FormattableString.Invariant($"{LogEnd.Recent.TotalSeconds}"));
-        var log = new LogEnd(
-            pod.Name,
-            container.Name,
-            await ReadAsync(run, ("tailLines", "400"), ("limitBytes", "400000"))
-        );
-        return
-        [
-            container.Name == pod.Container && Causes.HasNotJoined(set, pod)
-                ? log with
-                {
-                    Start = await ReadAsync(("limitBytes", "16000")),
-                }
-                : log,
-        ];
+        (string, string?) runOption = default;
+        if (container.Running)
+        {
+            runOption = pod.IsFailing(container, set.Taken)
+                ? ("previous", "true")
+                : ("sinceSeconds", FormattableString.Invariant($"{LogEnd.Recent.TotalSeconds}"));
+        }
+
+        IReadOnlyList<LogLine> lastLines = await ReadAsync(runOption, ("tailLines", "400"), ("limitBytes", "400000"));
+        var log = new LogEnd(pod.Name, container.Name, lastLines);
+        if (container.Name == pod.Container && Causes.HasNotJoined(set, pod))
+        {
+            log = log with { Start = await ReadAsync(("limitBytes", "16000")) };
+        }
+
+        return [log];
 
         async Task<IReadOnlyList<LogLine>> ReadAsync(params (string, string?)[] options)
         {
@@ -250,45 +268,49 @@ internal sealed partial class DiagnosisReader
         }
     }
 
-    private async Task<IReadOnlyList<ObservedWarning>> WarningsAsync(string uid, CancellationToken cancellationToken) =>
+    private async Task<IReadOnlyList<ObservedWarning>> ReadEventsAsync(string uid, CancellationToken cancellationToken)
+    {
+        IReadOnlyList<JsonElement> items = await cluster.Api.ListAsync(
+            KubernetesResource.Events,
+            workload.Namespace,
+            null,
+            $"involvedObject.uid={uid}",
+            cancellationToken
+        );
+        ObservedWarning[] events =
         [
-            .. (
-                await cluster.Api.ListAsync(
-                    KubernetesResource.Events,
-                    workload.Namespace,
-                    null,
-                    $"involvedObject.uid={uid}",
-                    cancellationToken
-                )
-            )
+            .. items
                 .OrderByDescending(static item =>
-                    (
-                        item.Text("type") == "Warning",
-                        item.Time("lastTimestamp") ?? item.Time("eventTime") ?? item.Created()
-                    )
+                    item.Time("lastTimestamp") ?? item.Time("eventTime") ?? item.Created()
                 )
-                .Select(static item => new ObservedWarning(
-                    item.Text("involvedObject", "name"),
-                    item.Text("reason"),
-                    SecretPatterns.Hide(StatusText.WithoutScripts(item.Text("message"))).Trim(),
-                    IsNormal: item.Text("type") != "Warning"
-                )),
+                .Select(ParseEvent),
         ];
+        IEnumerable<ObservedWarning> warnings = events.Where(static item => !item.IsNormal);
+        IEnumerable<ObservedWarning> normalEvents = events.Where(static item => item.IsNormal);
+        return [.. warnings, .. normalEvents];
+    }
 
-    private async Task<TResult[]> EachAsync<T, TResult>(
+    private static ObservedWarning ParseEvent(JsonElement item) =>
+        new(
+            item.Text("involvedObject", "name"),
+            item.Text("reason"),
+            SecretPatterns.Hide(StatusText.WithoutScripts(item.Text("message"))).Trim(),
+            IsNormal: item.Text("type") != "Warning"
+        );
+
+    private async Task<TResult[]> ReadEachAsync<T, TResult>(
         IEnumerable<T> items,
         Func<T, CancellationToken, Task<IReadOnlyList<TResult>>> read,
         CancellationToken cancellationToken
-    ) =>
-        [
-            .. (
-                await Task.WhenAll(
-                    items.Select(item => ListAsync(timeoutToken => read(item, timeoutToken), cancellationToken))
-                )
-            ).SelectMany(static found => found),
-        ];
+    )
+    {
+        IReadOnlyList<TResult>[] lists = await Task.WhenAll(
+            items.Select(item => ReadOrEmptyAsync(timeoutToken => read(item, timeoutToken), cancellationToken))
+        );
+        return [.. lists.SelectMany(static list => list)];
+    }
 
-    private async Task<IReadOnlyList<T>> ListAsync<T>(
+    private async Task<IReadOnlyList<T>> ReadOrEmptyAsync<T>(
         Func<CancellationToken, Task<IReadOnlyList<T>>> read,
         CancellationToken cancellationToken
     ) => await cluster.ReadOptionalAsync(read, cancellationToken) ?? [];

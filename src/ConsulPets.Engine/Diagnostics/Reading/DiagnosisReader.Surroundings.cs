@@ -16,42 +16,48 @@ internal sealed partial class DiagnosisReader
 {
     public async Task<PetSetSurroundings> SurroundingsAsync(CancellationToken cancellationToken)
     {
-        Task<JsonElement> found = LiveAsync(cancellationToken);
-        Task<Fact<IReadOnlyList<ObservedNode>>> allNodes = TryAsync(() =>
-            nodes ??= NodesAsync(null, cancellationToken)
+        Task<JsonElement> workloadTask = ReadWorkloadAsync(cancellationToken);
+        Task<Fact<IReadOnlyList<ObservedNode>>> allNodes = TryReadAsync(() =>
+            nodes ??= ReadNodesAsync(null, cancellationToken)
         );
-        Task<Fact<IReadOnlyList<ObservedDisk>>> space = capacity.DisksAsync(cancellationToken);
-        Task<ObservedServing> serving = new ServingSurvey(cluster, set, capacity).ReadAsync(found, cancellationToken);
-        Task<ObservedReplication?> replication = ReplicationAsync(cancellationToken);
+        Task<Fact<IReadOnlyList<ObservedDisk>>> disks = capacity.DisksAsync(cancellationToken);
+        Task<ObservedServing> serving = new ServingSurvey(cluster, set, capacity).ReadAsync(
+            workloadTask,
+            cancellationToken
+        );
+        Task<ObservedReplication?> replication = ReadReplicationAsync(cancellationToken);
         Task<Fact<IReadOnlyList<ObservedLoad>>> loads = capacity.LoadsAsync(cancellationToken);
         Task<ObservedActivity> activity = new ActivityReader(cluster, set, capacity).ReadAsync(
             loads,
             cancellationToken
         );
         Task<Fact<ObservedMeshCA>> meshCA = capacity.MeshCAAsync(cancellationToken);
-        bool areBeta = false;
-        Task<Fact<IReadOnlyList<ObservedBudget>>> budgets = TryAsync(async () =>
+        bool budgetsAreBeta = false;
+        Task<Fact<IReadOnlyList<ObservedBudget>>> budgets = TryReadAsync(async () =>
         {
-            (string version, IReadOnlyList<ObservedBudget> all) = await BudgetsAsync(
+            (string version, IReadOnlyList<ObservedBudget> allBudgets) = await ReadBudgetsAsync(
                 workload.Namespace,
                 cancellationToken
             );
-            areBeta = version == "v1beta1";
-            return all;
+            budgetsAreBeta = version == "v1beta1";
+            return allBudgets;
         });
-        Task<Fact<AutopilotConfiguration>> autopilot = AutopilotAsync(cancellationToken);
-        Task<Fact<IReadOnlyList<ObservedBackups>>> backups = TryAsync(() => BackupsAsync(cancellationToken));
-        Task<Fact<IReadOnlyList<ObservedCertificate>>> inUse = TryAsync(() => CertificatesAsync(cancellationToken));
-        Task<Fact<IReadOnlyList<ObservedCertificate>>> caCertificates = TryAsync(() =>
+        Task<Fact<AutopilotConfiguration>> autopilot = ReadAutopilotAsync(cancellationToken);
+        Task<Fact<IReadOnlyList<ObservedBackups>>> backups = TryReadAsync(() => ReadBackupsAsync(cancellationToken));
+        Task<Fact<IReadOnlyList<ObservedCertificate>>> serverCertificates = TryReadAsync(() =>
+            CertificatesAsync(cancellationToken)
+        );
+        Task<Fact<IReadOnlyList<ObservedCertificate>>> caCertificates = TryReadAsync(() =>
             CACertificatesAsync(cancellationToken)
         );
         Task<Fact<GossipKeyUse>?> gossipKeys = new GossipKeyReader(cluster).ReadAsync(set, cancellationToken);
         Task<UnfinishedRotations> rotations = new RotationReader(cluster, workload).ReadAsync(cancellationToken);
-        Task<Fact<IReadOnlyList<CatalogNode>>> catalog =
-            workload.Credentials.Token is not null && set.Consul is { HasLeader: true, FilteredByAcls: false }
-                ? TryAsync(() => cluster.Agent(set).CatalogNodesAsync(cancellationToken))
-                : Task.FromResult(new Fact<IReadOnlyList<CatalogNode>>(null, null));
-        Task<Fact<IReadOnlyList<ServerSetup>>> setups = TryAsync(async () =>
+        bool canReadCatalog =
+            workload.Credentials.Token is not null && set.Consul is { HasLeader: true, FilteredByAcls: false };
+        Task<Fact<IReadOnlyList<CatalogNode>>> catalog = canReadCatalog
+            ? TryReadAsync(() => cluster.Agent(set).CatalogNodesAsync(cancellationToken))
+            : Task.FromResult(new Fact<IReadOnlyList<CatalogNode>>(null, null));
+        Task<Fact<IReadOnlyList<ServerSetup>>> setups = TryReadAsync(async () =>
             workload is { IsOurs: true, Credentials.GossipKey: not null }
                 ? await new RevisionReader(cluster, workload).SetupsAsync(cancellationToken)
                 : []
@@ -62,33 +68,33 @@ internal sealed partial class DiagnosisReader
             cancellationToken
         );
         Task<Fact<ObservedWan>> wan = set.Consul?.Datacenter is { } datacenter
-            ? TryAsync(() => WanAsync(cluster.Agent(set), datacenter, cancellationToken))
+            ? TryReadAsync(() => ReadWanAsync(cluster.Agent(set), datacenter, cancellationToken))
             : Task.FromResult(new Fact<ObservedWan>(null, null));
         Task<ProbeAccess> probeAccess = workload.IsReadyWhenVoting
             ? new ProbePreparer(cluster, workload).AccessAsync(set, cancellationToken)
             : Task.FromResult<ProbeAccess>(default);
 
         // Each request starts as soon as it can, because the API server can be far away.
-        JsonElement item = await found;
+        JsonElement workloadJson = await workloadTask;
         var gitOps = new GitOpsReader(cluster.Api);
-        Task<Fact<ObservedBootstrap>> bootstrap = TryAsync(() =>
-            new ServerConfigMaps(cluster.Api).BootstrapAsync(workload, item, cancellationToken)
+        Task<Fact<ObservedBootstrap>> bootstrap = TryReadAsync(() =>
+            new ServerConfigMaps(cluster.Api).BootstrapAsync(workload, workloadJson, cancellationToken)
         );
-        Task<Fact<GitOpsController>> controller = gitOps.FindAsync($"{workload.Kind}", item, cancellationToken);
+        Task<Fact<GitOpsController>> controller = gitOps.FindAsync($"{workload.Kind}", workloadJson, cancellationToken);
         Task<ConfigMapChange?> settings = cluster.TryAsync("cannot read the settings", () =>
-            gitOps.SettingsAsync(item, cancellationToken)
+            gitOps.SettingsAsync(workloadJson, cancellationToken)
         );
         return new PetSetSurroundings
         {
-            Update = PlacementReader.Update(item),
-            Placement = PlacementReader.Placement(item),
+            Update = PlacementReader.Update(workloadJson),
+            Placement = PlacementReader.Placement(workloadJson),
             Nodes = await allNodes,
             Budgets = await budgets,
-            BudgetsAreBeta = areBeta,
+            BudgetsAreBeta = budgetsAreBeta,
             Autopilot = await autopilot,
             Bootstrap = await bootstrap,
             Backups = await backups,
-            Certificates = await inUse,
+            Certificates = await serverCertificates,
             CACertificates = await caCertificates,
             GossipKeys = await gossipKeys,
             Rotations = await rotations,
@@ -101,22 +107,26 @@ internal sealed partial class DiagnosisReader
             Replication = await replication,
             Serving = await serving,
             ProbeAccess = await probeAccess,
-            Limits = capacity.Limits(item),
-            Disks = await space,
+            Limits = capacity.Limits(workloadJson),
+            Disks = await disks,
             Loads = await loads,
             Activity = await activity,
             MeshCA = await meshCA,
         };
     }
 
-    private static async Task<ObservedWan> WanAsync(
+    private static async Task<ObservedWan> ReadWanAsync(
         ConsulClient agent,
         string datacenter,
         CancellationToken cancellationToken
-    ) => await agent.TryDatacentersAsync(await agent.WanAsync(datacenter, cancellationToken), cancellationToken);
+    )
+    {
+        ObservedWan wan = await agent.WanAsync(datacenter, cancellationToken);
+        return await agent.TryDatacentersAsync(wan, cancellationToken);
+    }
 
     // The request needs no token, because a secondary datacenter that has never reached its primary cannot verify any.
-    private async Task<ObservedReplication?> ReplicationAsync(CancellationToken cancellationToken) =>
+    private async Task<ObservedReplication?> ReadReplicationAsync(CancellationToken cancellationToken) =>
         WanChecks.CanReplicate(set)
             ? await cluster.ReadOptionalAsync(
                 timeoutToken => cluster.Agent(set).ReplicationAsync(timeoutToken),
@@ -124,7 +134,7 @@ internal sealed partial class DiagnosisReader
             )
             : null;
 
-    private async Task<(string Version, IReadOnlyList<ObservedBudget> Budgets)> BudgetsAsync(
+    private async Task<(string Version, IReadOnlyList<ObservedBudget> Budgets)> ReadBudgetsAsync(
         string namespaceName,
         CancellationToken cancellationToken
     )
@@ -145,22 +155,27 @@ internal sealed partial class DiagnosisReader
     }
 
     // Without a leader, Consul holds the request for 7 s.
-    private async Task<Fact<AutopilotConfiguration>> AutopilotAsync(CancellationToken cancellationToken) =>
-        set.Consul is { HasLeader: true }
-            ? await TryAsync(() => cluster.Agent(set).AutopilotConfigurationAsync(stale: false, cancellationToken))
-            : new Fact<AutopilotConfiguration>(
-                null,
-                new ObservedFailure(
-                    ErrorId.NoConsulLeader,
-                    "there is no leader",
-                    Advice.Run("To find unavailable servers", $"Get-ConsulPet")
-                )
+    private async Task<Fact<AutopilotConfiguration>> ReadAutopilotAsync(CancellationToken cancellationToken)
+    {
+        if (set.Consul is { HasLeader: true })
+        {
+            return await TryReadAsync(() =>
+                cluster.Agent(set).AutopilotConfigurationAsync(stale: false, cancellationToken)
             );
+        }
 
-    private static Task<Fact<T>> TryAsync<T>(Func<Task<T>> read)
+        var failure = new ObservedFailure(
+            ErrorId.NoConsulLeader,
+            "there is no leader",
+            Advice.Run("To find unavailable servers", $"Get-ConsulPet")
+        );
+        return new Fact<AutopilotConfiguration>(null, failure);
+    }
+
+    private static Task<Fact<T>> TryReadAsync<T>(Func<Task<T>> read)
         where T : class => ClusterConnection.ReadAsync<T>(async _ => await read(), null, CancellationToken.None);
 
-    private async Task<IReadOnlyList<ObservedBackups>> BackupsAsync(CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<ObservedBackups>> ReadBackupsAsync(CancellationToken cancellationToken)
     {
         var reader = new BackupReader(cluster.Api);
         IReadOnlyList<JsonElement> cronJobs = await reader.CronJobsAsync(
@@ -168,10 +183,10 @@ internal sealed partial class DiagnosisReader
             workload.Name,
             cancellationToken
         );
-        IReadOnlyList<ObservedBackups> all = await reader.ReadAsync(cronJobs, cancellationToken);
-        if (all is not [var backups])
+        IReadOnlyList<ObservedBackups> schedules = await reader.ReadAsync(cronJobs, cancellationToken);
+        if (schedules is not [var backups])
         {
-            return all;
+            return schedules;
         }
 
         backups = await new BackupScheduler(cluster, workload).WithVaultRiskAsync(backups, set, cancellationToken);

@@ -10,7 +10,7 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
 {
     private readonly ObservedWorkload workload = set.Workload;
     private readonly CapacityReader capacity = new(cluster, set);
-    private Task<JsonElement>? live;
+    private Task<JsonElement>? cachedWorkload;
     private Task<IReadOnlyList<ObservedNode>>? nodes;
     private Task<IReadOnlyList<ObservedCertificate>>? certificates;
     private Task<TemplateSources>? sources;
@@ -21,13 +21,13 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
 
     public async Task<IReadOnlyList<ObservedCertificate>> CACertificatesAsync(CancellationToken cancellationToken)
     {
-        var authorities = new X509Certificate2Collection();
-        authorities.ImportFromPem(
+        var caCertificates = new X509Certificate2Collection();
+        caCertificates.ImportFromPem(
             await new PetSetCredentials(cluster.Api, workload).CACertificateAsync(cancellationToken)
         );
         return
         [
-            .. authorities.Select(static certificate => new ObservedCertificate(
+            .. caCertificates.Select(static certificate => new ObservedCertificate(
                 certificate.Subject,
                 certificate.NotAfter
             )),
@@ -40,8 +40,12 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
         ReadAhead.End();
 
         // The search for a cause has a time limit, which can have ended its read.
-        sources = sources is { IsCompletedSuccessfully: true } ? sources : null;
-        TemplateSources template = await SourcesAsync(cancellationToken);
+        if (sources is { IsCompletedSuccessfully: false })
+        {
+            sources = null;
+        }
+
+        TemplateSources template = await ReadSourcesAsync(cancellationToken);
         ObservedStart start = StartReader.Read(set, template);
         return start with
         {
@@ -49,23 +53,31 @@ internal sealed partial class DiagnosisReader(ClusterConnection cluster, PetSetO
         };
     }
 
-    private Task<JsonElement> LiveAsync(CancellationToken cancellationToken) =>
-        live ??= cluster.GetAsync(workload, cancellationToken);
+    private Task<JsonElement> ReadWorkloadAsync(CancellationToken cancellationToken) =>
+        cachedWorkload ??= cluster.GetAsync(workload, cancellationToken);
 
-    private async Task<TemplateSources> SourcesAsync(CancellationToken cancellationToken) =>
-        await (sources ??= TemplateSources.ReadAsync(cluster, await LiveAsync(cancellationToken), cancellationToken));
+    private async Task<TemplateSources> ReadSourcesAsync(CancellationToken cancellationToken)
+    {
+        if (sources is null)
+        {
+            JsonElement workloadJson = await ReadWorkloadAsync(cancellationToken);
+            sources = TemplateSources.ReadAsync(cluster, workloadJson, cancellationToken);
+        }
+
+        return await sources;
+    }
 
     /// <param name="name">Null for all nodes.</param>
-    private async Task<IReadOnlyList<ObservedNode>> NodesAsync(string? name, CancellationToken cancellationToken)
+    private async Task<IReadOnlyList<ObservedNode>> ReadNodesAsync(string? name, CancellationToken cancellationToken)
     {
         string? selector = name is null ? null : $"metadata.name={name}";
-        IReadOnlyList<JsonElement> found = await cluster.Api.ListAsync(
+        IReadOnlyList<JsonElement> items = await cluster.Api.ListAsync(
             KubernetesResource.Nodes,
             null,
             null,
             selector,
             cancellationToken
         );
-        return [.. found.Select(PlacementReader.Node).OrderBy(static node => node.Name, PetNameOrder.Instance)];
+        return [.. items.Select(PlacementReader.Node).OrderBy(static node => node.Name, PetNameOrder.Instance)];
     }
 }

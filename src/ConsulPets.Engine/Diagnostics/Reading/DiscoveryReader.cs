@@ -10,9 +10,9 @@ namespace ConsulPets.Engine.Diagnostics;
 /// </summary>
 internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservation set)
 {
-    private const int MostServices = 20;
-    private static readonly TimeSpan BetweenSearches = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LongestSearch = TimeSpan.FromSeconds(30);
+    private const int MaxServices = 20;
+    private static readonly TimeSpan SearchInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(30);
 
     public async Task<ObservedDiscovery> ReadAsync(CancellationToken cancellationToken)
     {
@@ -32,27 +32,30 @@ internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservati
         {
             Waits = false,
         };
-        Fact<IReadOnlyList<StalePet>> dead = await ClusterConnection.ReadAsync<IReadOnlyList<StalePet>>(
-            async timeoutToken => await finder.FindAsync(set.Workload, BetweenSearches, timeoutToken),
-            LongestSearch,
+        Fact<IReadOnlyList<StalePet>> deadInstances = await ClusterConnection.ReadAsync<IReadOnlyList<StalePet>>(
+            async timeoutToken => await finder.FindAsync(set.Workload, SearchInterval, timeoutToken),
+            SearchTimeout,
             cancellationToken
         );
-        return new()
+        List<UnavailableService>? unavailableServices = await new LargeReader(cluster, set).ReadOptionalAsync(
+            "health checks",
+            static sizes => sizes.Catalog,
+            FindUnavailableServicesAsync,
+            cancellationToken
+        );
+        return new ObservedDiscovery
         {
-            Unavailable = await new LargeReader(cluster, set).ReadOptionalAsync(
-                "health checks",
-                static sizes => sizes.Catalog,
-                UnavailableAsync,
-                cancellationToken
-            ) ?? [],
-            LackOfMemory = dead.Failure is { ErrorId: ErrorId.ServerLacksMemory } failure ? failure.Message : null,
-            DeadInstances = dead.Value ?? [],
+            Unavailable = unavailableServices ?? [],
+            LackOfMemory = deadInstances.Failure is { ErrorId: ErrorId.ServerLacksMemory } failure
+                ? failure.Message
+                : null,
+            DeadInstances = deadInstances.Value ?? [],
             Sessions = await cluster.SessionsAsync(set, cancellationToken) ?? [],
         };
     }
 
     // All checks can be critical, and a few services can have all instances.
-    private async Task<List<UnavailableService>> UnavailableAsync(
+    private async Task<List<UnavailableService>> FindUnavailableServicesAsync(
         ConsulClient agent,
         CancellationToken cancellationToken
     )
@@ -60,8 +63,8 @@ internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservati
         IEnumerable<JsonElement> checks = (await agent.CriticalChecksAsync(cancellationToken)).DistinctBy(
             static check => check.Text("ServiceName")
         );
-        UnavailableService?[] found = await Task.WhenAll(checks.Take(MostServices).Select(DescribeAsync));
-        return [.. found.OfType<UnavailableService>()];
+        UnavailableService?[] services = await Task.WhenAll(checks.Take(MaxServices).Select(DescribeAsync));
+        return [.. services.OfType<UnavailableService>()];
 
         async Task<UnavailableService?> DescribeAsync(JsonElement check)
         {
@@ -76,9 +79,13 @@ internal sealed class DiscoveryReader(ClusterConnection cluster, PetSetObservati
             string output = server is null
                 ? check.Text("Output")
                 : await cluster.Agent(set.Workload, server).CheckOutputAsync(check.Text("CheckID"), cancellationToken);
-            return new(Plain(check.Text("ServiceName")), Plain(check.Text("CheckID")), Plain(output));
+            return new UnavailableService(
+                SanitizeFirstLine(check.Text("ServiceName")),
+                SanitizeFirstLine(check.Text("CheckID")),
+                SanitizeFirstLine(output)
+            );
         }
 
-        static string Plain(string text) => SecretPatterns.Hide(PlainText.Of(text.Trim().Split('\n')[0]));
+        static string SanitizeFirstLine(string text) => SecretPatterns.Hide(PlainText.Of(text.Trim().Split('\n')[0]));
     }
 }

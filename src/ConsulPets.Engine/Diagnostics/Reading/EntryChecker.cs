@@ -15,12 +15,12 @@ internal static partial class EntryChecker
 {
     /// <param name="settings">The command line and the configuration files.</param>
     public static IEnumerable<BrokenEntry> Find(TemplateSources sources, string settings, DateTimeOffset now) =>
-        Variables(sources, settings).Concat(Certificates(sources, settings, now)).Distinct();
+        CheckVariables(sources, settings).Concat(CheckCertificates(sources, settings, now)).Distinct();
 
-    private static BrokenEntry Broken(SourceEntry entry, EntryFlaw flaw) =>
+    private static BrokenEntry CreateBrokenEntry(SourceEntry entry, EntryFlaw flaw) =>
         new(entry.Kind, entry.Name, entry.Key, flaw);
 
-    private static IEnumerable<BrokenEntry> Variables(TemplateSources sources, string settings)
+    private static IEnumerable<BrokenEntry> CheckVariables(TemplateSources sources, string settings)
     {
         JsonElement pod = sources.Workload.PodSpec();
         foreach (
@@ -36,11 +36,11 @@ internal static partial class EntryChecker
 
             if (GossipVariable().Match(settings).Value == variable.Text("name") && !IsGossipKey(entry.Text))
             {
-                yield return Broken(entry, EntryFlaw.NotGossipKey);
+                yield return CreateBrokenEntry(entry, EntryFlaw.NotGossipKey);
             }
             else if (!Utf8.IsValid(content) || content.Contains((byte)0))
             {
-                yield return Broken(entry, EntryFlaw.NotText);
+                yield return CreateBrokenEntry(entry, EntryFlaw.NotText);
             }
         }
     }
@@ -48,50 +48,57 @@ internal static partial class EntryChecker
     private static bool IsGossipKey(string text) =>
         Convert.TryFromBase64String(text, stackalloc byte[32], out int length) && length is 16 or 24 or 32;
 
-    private static IEnumerable<BrokenEntry> Certificates(TemplateSources sources, string settings, DateTimeOffset now)
+    private static List<BrokenEntry> CheckCertificates(TemplateSources sources, string settings, DateTimeOffset now)
     {
         ILookup<string, SourceEntry?> files = TlsFile()
             .Matches(settings)
             .ToLookup(static match => match.Groups["use"].Value, match => sources.OfFile(match.Groups["path"].Value));
-        SourceEntry[] known = [.. files.SelectMany(static use => use).OfType<SourceEntry>()];
-        if (known.FirstOrDefault(static entry => entry.Content is null) is { } missing)
+        SourceEntry[] knownEntries = [.. files.SelectMany(static entries => entries).OfType<SourceEntry>()];
+        if (knownEntries.FirstOrDefault(static entry => entry.Content is null) is { } missingEntry)
         {
-            return [Broken(missing, EntryFlaw.Missing)];
+            return [CreateBrokenEntry(missingEntry, EntryFlaw.Missing)];
         }
 
-        if (
-            files["ca"]
-                .Concat(files["cert"])
-                .FirstOrDefault(static entry => entry is not null && Parse(entry).Count == 0) is
-            { } unreadable
-        )
+        SourceEntry? unreadableEntry = files["ca"]
+            .Concat(files["cert"])
+            .FirstOrDefault(static entry => entry is not null && Parse(entry).Count == 0);
+        if (unreadableEntry is not null)
         {
-            return [Broken(unreadable, EntryFlaw.NotCertificate)];
+            return [CreateBrokenEntry(unreadableEntry, EntryFlaw.NotCertificate)];
         }
 
         // Consul does not need the server's own certificate to be from its CA if the file is only for HTTPS. So one
         // pair that fits is enough.
         SourceEntry[] certificates = [.. files["cert"].OfType<SourceEntry>()];
-        BrokenEntry?[] flaws =
-        [
-            certificates.FirstOrDefault(entry => Parse(entry)[0].NotAfter <= now) is { } expired
-                ? Broken(expired, EntryFlaw.Expired)
-                : null,
-            NoneFits(files["cert"], files["key"], HasKey) ? Broken(files["key"].First()!, EntryFlaw.OtherKey) : null,
-            NoneFits(files["cert"], files["ca"], IsIssuedBy) ? Broken(certificates[0], EntryFlaw.OtherCA) : null,
-        ];
-        return flaws.OfType<BrokenEntry>();
+        var brokenEntries = new List<BrokenEntry>();
+        SourceEntry? expiredEntry = certificates.FirstOrDefault(entry => Parse(entry)[0].NotAfter <= now);
+        if (expiredEntry is not null)
+        {
+            brokenEntries.Add(CreateBrokenEntry(expiredEntry, EntryFlaw.Expired));
+        }
+
+        if (AreAllMismatched(files["cert"], files["key"], HasKey))
+        {
+            brokenEntries.Add(CreateBrokenEntry(files["key"].First()!, EntryFlaw.OtherKey));
+        }
+
+        if (AreAllMismatched(files["cert"], files["ca"], IsIssuedBy))
+        {
+            brokenEntries.Add(CreateBrokenEntry(certificates[0], EntryFlaw.OtherCA));
+        }
+
+        return brokenEntries;
     }
 
-    private static bool NoneFits(
+    private static bool AreAllMismatched(
         IEnumerable<SourceEntry?> certificates,
-        IEnumerable<SourceEntry?> others,
-        Func<SourceEntry, SourceEntry, bool> fits
+        IEnumerable<SourceEntry?> candidates,
+        Func<SourceEntry, SourceEntry, bool> matches
     ) =>
         certificates.Any()
-        && others.Any()
+        && candidates.Any()
         && certificates.All(entry =>
-            entry is not null && others.All(other => other is not null && !fits(entry, other))
+            entry is not null && candidates.All(candidate => candidate is not null && !matches(entry, candidate))
         );
 
     private static X509Certificate2Collection Parse(SourceEntry entry)
@@ -125,16 +132,17 @@ internal static partial class EntryChecker
     // Consul trusts each certificate of its CA file, also an intermediate one.
     private static bool IsIssuedBy(SourceEntry certificate, SourceEntry ca)
     {
-        (X509Certificate2Collection own, X509Certificate2Collection trusted) = (Parse(certificate), Parse(ca));
+        X509Certificate2Collection serverChain = Parse(certificate);
+        X509Certificate2Collection caCertificates = Parse(ca);
         using var chain = new X509Chain();
         chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
         chain.ChainPolicy.DisableCertificateDownloads = true;
-        chain.ChainPolicy.CustomTrustStore.AddRange(trusted);
-        chain.ChainPolicy.ExtraStore.AddRange(own);
-        chain.ChainPolicy.ExtraStore.AddRange(trusted);
-        _ = chain.Build(own[0]);
-        return chain.ChainElements.Any(element => trusted.Contains(element.Certificate))
+        chain.ChainPolicy.CustomTrustStore.AddRange(caCertificates);
+        chain.ChainPolicy.ExtraStore.AddRange(serverChain);
+        chain.ChainPolicy.ExtraStore.AddRange(caCertificates);
+        _ = chain.Build(serverChain[0]);
+        return chain.ChainElements.Any(element => caCertificates.Contains(element.Certificate))
             && !chain.ChainStatus.Any(static status => status.Status.HasFlag(X509ChainStatusFlags.NotSignatureValid));
     }
 

@@ -9,9 +9,9 @@ namespace ConsulPets.Engine.Diagnostics;
 /// </summary>
 internal sealed class LastWriteReader(ClusterConnection cluster, PetSetObservation set)
 {
-    private const int MostCandidates = 30;
+    private const int MaxCandidates = 30;
 
-    private static readonly TimeSpan LongestSearch = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(15);
 
     private readonly LargeReader reader = new(cluster, set);
 
@@ -23,33 +23,36 @@ internal sealed class LastWriteReader(ClusterConnection cluster, PetSetObservati
             return null;
         }
 
-        long since = leader.Log!.LastIndex;
-        Fact<string> found = await ClusterConnection.ReadAsync(
+        long afterIndex = leader.Log!.LastIndex;
+        Fact<string> result = await ClusterConnection.ReadAsync(
             timeoutToken =>
                 leader.Writes.TopKind switch
                 {
-                    WritesCheck.Keys => KeyAsync(since, timeoutToken),
-                    WritesCheck.Registrations => ServiceAsync(since, timeoutToken),
+                    WritesCheck.Keys => FindKeyAsync(afterIndex, timeoutToken),
+                    WritesCheck.Registrations => FindServiceAsync(afterIndex, timeoutToken),
                     _ => Task.FromResult<string?>(null),
                 },
-            LongestSearch,
+            SearchTimeout,
             cancellationToken
         );
-        return found.Value is { } name ? SecretPatterns.Hide(PlainText.Of(name)) : null;
+        return result.Value is { } name ? SecretPatterns.Hide(PlainText.Of(name)) : null;
     }
 
-    private async Task<string?> KeyAsync(long since, CancellationToken cancellationToken)
+    private async Task<string?> FindKeyAsync(long afterIndex, CancellationToken cancellationToken)
     {
         string? key = null;
         JsonElement children = (await ListAsync(string.Empty)).List;
 
-        while (
-            key?.EndsWith('/') != false
-            && await NewestAsync([.. children.Texts().Where(name => name != key).Reverse()], since, ListAsync)
-                is { } newest
-        )
+        while (key is null || key.EndsWith('/'))
         {
-            (key, children) = newest;
+            string[] childNames = [.. children.Texts().Where(name => name != key).Reverse()];
+            (string Name, JsonElement List)? newestEntry = await FindNewestAsync(childNames, afterIndex, ListAsync);
+            if (newestEntry is null)
+            {
+                break;
+            }
+
+            (key, children) = newestEntry.Value;
         }
 
         return key;
@@ -63,52 +66,59 @@ internal sealed class LastWriteReader(ClusterConnection cluster, PetSetObservati
             );
     }
 
-    private async Task<string?> ServiceAsync(long since, CancellationToken cancellationToken)
+    private async Task<string?> FindServiceAsync(long afterIndex, CancellationToken cancellationToken)
     {
-        string none = Uri.EscapeDataString("Service.ID == ``");
+        string matchNothing = Uri.EscapeDataString("Service.ID == ``");
         string[] names = [.. (await ListAsync("catalog/services")).List.Map().Keys];
-        return (
-            await NewestAsync(names, since, name =>
-                ListAsync($"health/service/{Uri.EscapeDataString(name)}?filter={none}")
-            )
-        )?.Name;
+        (string Name, JsonElement List)? newestEntry = await FindNewestAsync(names, afterIndex, name =>
+            ListAsync($"health/service/{Uri.EscapeDataString(name)}?filter={matchNothing}")
+        );
+        return newestEntry?.Name;
 
         Task<(JsonElement List, long? Index)> ListAsync(string path) =>
             GetAsync(path, "service:read", static sizes => sizes.Catalog / 4, cancellationToken);
     }
 
-    private static async Task<(string Name, JsonElement List)?> NewestAsync(
+    private static async Task<(string Name, JsonElement List)?> FindNewestAsync(
         string[] names,
-        long since,
+        long afterIndex,
         Func<string, Task<(JsonElement, long?)>> read
     )
     {
-        (string Name, JsonElement List)? newest = null;
-        foreach (string name in names.Length <= MostCandidates ? names : [])
+        if (names.Length > MaxCandidates)
+        {
+            return null;
+        }
+
+        (string Name, JsonElement List)? newestEntry = null;
+        foreach (string name in names)
         {
             // The list of the key "a" also has the index of "ab", so the longer name comes first, and wins.
-            if (
-                newest?.Name.StartsWith(name, StringComparison.Ordinal) != true
-                && await read(name) is (var list, { } index)
-                && index > since
-            )
+            if (newestEntry is not null && newestEntry.Value.Name.StartsWith(name, StringComparison.Ordinal))
             {
-                (newest, since) = ((name, list), index);
+                continue;
+            }
+
+            (JsonElement list, long? index) = await read(name);
+            if (index is not null && index.Value > afterIndex)
+            {
+                newestEntry = (name, list);
+                afterIndex = index.Value;
             }
         }
 
-        return newest;
+        return newestEntry;
     }
 
     private Task<(JsonElement List, long? Index)> GetAsync(
         string path,
         string permission,
-        Func<DataSizes, long> bytes,
+        Func<DataSizes, long> estimateBytes,
         CancellationToken cancellationToken
     ) =>
         reader.ReadAsync(
             ReadOrder.First(set),
-            bytes,
+            estimateBytes,
             agent => agent.LookUpWithIndexAsync(path, permission, cancellationToken),
             cancellationToken
         );

@@ -22,16 +22,16 @@ internal static class ServiceLister
                 cancellationToken
             )
         );
-        return [.. lists[0].Select(service => Listed(service, lists[1]))];
+        return [.. lists[0].Select(service => ParseService(service, lists[1]))];
     }
 
     public static bool Matches(Dictionary<string, string> selector, IReadOnlyDictionary<string, string> labels) =>
         selector.All(label => labels.GetValueOrDefault(label.Key) == label.Value);
 
-    private static ListedService Listed(JsonElement service, IReadOnlyList<JsonElement> pods)
+    private static ListedService ParseService(JsonElement service, IReadOnlyList<JsonElement> pods)
     {
         Dictionary<string, string> selector = service.Map("spec", "selector");
-        (string Name, int Number, bool IsOfSidecar)[] declared =
+        (string Name, int Number, bool IsOfSidecar)[] containerPorts =
         [
             .. from pod in pods
             let consul = ConsulContainer.Find(pod.GetProperty("spec")).Text("name")
@@ -44,28 +44,36 @@ internal static class ServiceLister
             .. pods.Where(pod => selector.Count > 0 && Matches(selector, pod.Labels()))
                 .Select(static pod => pod.Name()),
         ];
-        return new(
+        return new ListedService(
             service.Name(),
             service.Text("spec", "clusterIP") == "None",
             servers,
-            [.. service.Items("spec", "ports").Select(Port)]
+            [.. service.Items("spec", "ports").Select(ParsePort)]
         )
         {
             HasSelector = selector.Count > 0,
             Temporary = ServiceSelectors.Temporary(service),
         };
 
-        ListedPort Port(JsonElement port)
+        int? FindTargetPort(JsonElement port)
         {
-            int? target = port.Find("targetPort") is { ValueKind: JsonValueKind.String } name
-                ? declared
-                    .Where(one => one.Name == name.GetString())
-                    .Select(static one => (int?)one.Number)
-                    .FirstOrDefault()
-                : (int?)port.Number("targetPort") ?? port.Count("port");
-            return new(port.Text("name"), port.Count("port"), port.Text("protocol") == "UDP", target)
+            if (port.Find("targetPort") is not { ValueKind: JsonValueKind.String } name)
             {
-                IsOfSidecar = declared.Any(one => one.Number == target && one.IsOfSidecar),
+                return (int?)port.Number("targetPort") ?? port.Count("port");
+            }
+
+            int index = Array.FindIndex(containerPorts, containerPort => containerPort.Name == name.GetString());
+            return index < 0 ? null : containerPorts[index].Number;
+        }
+
+        ListedPort ParsePort(JsonElement port)
+        {
+            int? target = FindTargetPort(port);
+            return new ListedPort(port.Text("name"), port.Count("port"), port.Text("protocol") == "UDP", target)
+            {
+                IsOfSidecar = containerPorts.Any(containerPort =>
+                    containerPort.Number == target && containerPort.IsOfSidecar
+                ),
             };
         }
     }

@@ -10,28 +10,28 @@ namespace ConsulPets.Engine.Diagnostics;
 internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation set, CapacityReader capacity)
 {
     // A server refuses requests for a moment during an election, and if the checks have used up a small rate limit.
-    private const int Attempts = 3;
-    private static readonly TimeSpan BetweenAttempts = TimeSpan.FromSeconds(1.5);
+    private const int MaxAttempts = 3;
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1.5);
 
     private readonly ObservedWorkload workload = set.Workload;
 
-    /// <param name="live">The StatefulSet or DaemonSet.</param>
-    public async Task<ObservedServing> ReadAsync(Task<JsonElement> live, CancellationToken cancellationToken)
+    /// <param name="workloadTask">The StatefulSet or DaemonSet.</param>
+    public async Task<ObservedServing> ReadAsync(Task<JsonElement> workloadTask, CancellationToken cancellationToken)
     {
-        Task<Dictionary<string, ObservedReads>> reads = ReadsAsync(cancellationToken);
+        Task<Dictionary<string, ObservedReads>> reads = ProbeServersAsync(cancellationToken);
         Task<LogEnd?[]> logs = Task.WhenAll(
             set.Pods.Where(static pod => pod is { Running: true, Deleting: false })
                 .Select(pod =>
-                    cluster.ReadOptionalAsync(timeoutToken => LogAsync(pod, timeoutToken), cancellationToken)
+                    cluster.ReadOptionalAsync(timeoutToken => ReadLogAsync(pod, timeoutToken), cancellationToken)
                 )
         );
-        Task<ObservedClient[]> clients = LimitedClientsAsync(cancellationToken);
+        Task<ObservedClient[]> clients = FindLimitedClientsAsync(cancellationToken);
         IReadOnlyList<ListedService>? services = await cluster.ReadOptionalAsync(
             timeoutToken => ServiceLister.ReadAsync(cluster, workload, timeoutToken),
             cancellationToken
         );
         IReadOnlyList<ObservedThrottling> throttling = await capacity.ThrottlingAsync(
-            capacity.Limits(await live),
+            capacity.Limits(await workloadTask),
             cancellationToken
         );
         Dictionary<string, ObservedReads> answers = await reads;
@@ -57,7 +57,7 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
                     .Select(log => WithLocalTimes(log, answers.GetValueOrDefault(log.Pod)?.ClockOffset ?? default)),
             ],
         };
-        return serving with { Pods = await PodsAsync(serving, cancellationToken) };
+        return serving with { Pods = await FindClientPodsAsync(serving, cancellationToken) };
     }
 
     private static LogEnd WithLocalTimes(LogEnd log, TimeSpan offset) =>
@@ -66,27 +66,30 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
             Lines = [.. log.Lines.Select(line => line with { Time = line.Time - offset })],
         };
 
-    private async Task<Dictionary<string, ObservedReads>> ReadsAsync(CancellationToken cancellationToken)
+    private async Task<Dictionary<string, ObservedReads>> ProbeServersAsync(CancellationToken cancellationToken)
     {
-        PetSetObservation asked = set with { Pods = [.. ServingCheck.Expected(set)] };
+        PetSetObservation pendingSet = set with { Pods = [.. ServingCheck.Expected(set)] };
         var results = new Dictionary<string, ObservedReads>();
-        for (int attempt = 1; attempt <= Attempts && asked.Pods.Count > 0; attempt++)
+        for (int attempt = 1; attempt <= MaxAttempts && pendingSet.Pods.Count > 0; attempt++)
         {
             if (attempt > 1)
             {
                 ReadAhead.End();
-                await Task.Delay(BetweenAttempts, cluster.Clock, cancellationToken);
+                await Task.Delay(RetryDelay, cluster.Clock, cancellationToken);
             }
 
             // A distant or busy server gets more time in each attempt.
             var reader = new ServingReader(cluster) { Patience = TimeSpan.FromSeconds(2 * attempt * attempt) };
-            await reader.AskAsync(asked, cancellationToken);
-            foreach (ObservedPod pod in asked.Pods)
+            await reader.AskAsync(pendingSet, cancellationToken);
+            foreach (ObservedPod pod in pendingSet.Pods)
             {
-                results[pod.Name] = reader.For(asked)[pod.Uid];
+                results[pod.Name] = reader.For(pendingSet)[pod.Uid];
             }
 
-            asked = asked with { Pods = [.. asked.Pods.Where(pod => results[pod.Name].Result != ReadResult.Answered)] };
+            pendingSet = pendingSet with
+            {
+                Pods = [.. pendingSet.Pods.Where(pod => results[pod.Name].Result != ReadResult.Answered)],
+            };
         }
 
         return results;
@@ -97,7 +100,7 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
             new AbandonedSelector(cluster, workload).IsInAsync(selector.Service, cancellationToken)
         );
 
-    private Task<LogEnd> LogAsync(ObservedPod pod, CancellationToken cancellationToken) =>
+    private Task<LogEnd> ReadLogAsync(ObservedPod pod, CancellationToken cancellationToken) =>
         LogStreams.RecentAsync(
             cluster.Api,
             workload.Namespace,
@@ -108,14 +111,16 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
             cancellationToken
         );
 
-    private async Task<ObservedClient[]> LimitedClientsAsync(CancellationToken cancellationToken) =>
-        [
-            .. ((await capacity.UsageAsync(cancellationToken)).Value ?? [])
-                .SelectMany(static usage => usage.Clients)
-                .Where(client => client.Connections >= LimitRules.ConnectionLimit(set, client)?.Value),
-        ];
+    private async Task<ObservedClient[]> FindLimitedClientsAsync(CancellationToken cancellationToken)
+    {
+        IReadOnlyList<ContainerUsage> usages = (await capacity.UsageAsync(cancellationToken)).Value ?? [];
+        return [.. usages.SelectMany(static usage => usage.Clients).Where(IsAtConnectionLimit)];
+    }
 
-    private async Task<Dictionary<string, string>> PodsAsync(
+    private bool IsAtConnectionLimit(ObservedClient client) =>
+        LimitRules.ConnectionLimit(set, client) is { } limit && client.Connections >= limit.Value;
+
+    private async Task<Dictionary<string, string>> FindClientPodsAsync(
         ObservedServing serving,
         CancellationToken cancellationToken
     )
@@ -128,15 +133,23 @@ internal sealed class ServingSurvey(ClusterConnection cluster, PetSetObservation
         [
             .. serving.LimitedClients.Take(1).Select(static client => client.Address).Union(senders.OfType<string>()),
         ];
-        string?[] pods = await Task.WhenAll(addresses.Select(address => PodWithAsync(address, cancellationToken)));
-        return addresses
-            .Zip(pods)
-            .Where(static one => one.Second is not null)
-            .ToDictionary(static one => one.First, static one => one.Second!);
+        string?[] pods = await Task.WhenAll(
+            addresses.Select(address => FindPodByAddressAsync(address, cancellationToken))
+        );
+        var podsByAddress = new Dictionary<string, string>();
+        foreach ((string address, string? pod) in addresses.Zip(pods))
+        {
+            if (pod is not null)
+            {
+                podsByAddress.Add(address, pod);
+            }
+        }
+
+        return podsByAddress;
     }
 
     // Most accounts can list Pods only in the set's namespace. The Pods on the host's network share an address.
-    private async Task<string?> PodWithAsync(string address, CancellationToken cancellationToken)
+    private async Task<string?> FindPodByAddressAsync(string address, CancellationToken cancellationToken)
     {
         foreach (string? namespaceName in (string?[])[workload.Namespace, null])
         {

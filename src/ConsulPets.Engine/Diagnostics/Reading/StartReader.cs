@@ -29,17 +29,9 @@ internal static partial class StartReader
         Dictionary<string, string> labels = sources.Workload.Template().Labels();
         return new ObservedStart
         {
-            Probes = [.. Probes(sources)],
-            Joins = Joins(set.Workload, sources, settings),
-            Services = sources
-                .Services?.Select(service => new ObservedService(
-                    service.Name(),
-                    service.Text("spec", "clusterIP") == "None",
-                    service.Map("spec", "selector") is { Count: > 0 } selector
-                        && selector.All(label => CanHave(labels, label)),
-                    service.Is("spec", "publishNotReadyAddresses")
-                ))
-                .ToArray(),
+            Probes = [.. ReadProbes(sources)],
+            Joins = FindJoinAddresses(set.Workload, sources, settings),
+            Services = sources.Services?.Select(service => ParseService(service, labels)).ToArray(),
             Required =
             [
                 .. from entry in new TemplateReferences(sources.Workload).Required
@@ -47,16 +39,29 @@ internal static partial class StartReader
                 select new RequiredFile(file.Key.Kind, file.Key.Name, [.. file.OfType<string>().Distinct()]),
             ],
             BrokenEntries = [.. EntryChecker.Find(sources, settings, set.Taken)],
-            TemporaryData = TemporaryData(set, sources, files),
+            TemporaryData = FindTemporaryDataFolder(set, sources, files),
         };
     }
 
+    private static ObservedService ParseService(JsonElement service, Dictionary<string, string> podLabels)
+    {
+        bool isHeadless = service.Text("spec", "clusterIP") == "None";
+        Dictionary<string, string> selector = service.Map("spec", "selector");
+        bool selectsServers = selector.Count > 0 && selector.All(label => CanHaveLabel(podLabels, label));
+        return new ObservedService(
+            service.Name(),
+            isHeadless,
+            selectsServers,
+            service.Is("spec", "publishNotReadyAddresses")
+        );
+    }
+
     // The controller adds labels of its own to each Pod.
-    private static bool CanHave(Dictionary<string, string> labels, KeyValuePair<string, string> label) =>
+    private static bool CanHaveLabel(Dictionary<string, string> labels, KeyValuePair<string, string> label) =>
         labels.GetValueOrDefault(label.Key) == label.Value
         || label.Key.StartsWith("statefulset.kubernetes.io/", StringComparison.Ordinal);
 
-    private static IEnumerable<ObservedProbe> Probes(TemplateSources sources)
+    private static IEnumerable<ObservedProbe> ReadProbes(TemplateSources sources)
     {
         foreach (string kind in (string[])["readiness", "liveness", "startup"])
         {
@@ -69,11 +74,11 @@ internal static partial class StartReader
             IEnumerable<string?> scripts = FilePath()
                 .Matches(command)
                 .Select(path => sources.OfFile(path.Value) is { Kind: "ConfigMap" } file ? file.Text : null);
-            double seconds =
-                probe.Count("initialDelaySeconds")
-                + ((probe.Number("periodSeconds") ?? 10) * (probe.Number("failureThreshold") ?? 3));
+            long period = probe.Number("periodSeconds") ?? 10;
+            long failureThreshold = probe.Number("failureThreshold") ?? 3;
+            double seconds = probe.Count("initialDelaySeconds") + (period * failureThreshold);
             string? request = probe.TextOrNull("httpGet", "path");
-            yield return new(
+            yield return new ObservedProbe(
                 kind,
                 request ?? string.Join('\n', scripts.Prepend(command)),
                 request is not null,
@@ -82,49 +87,52 @@ internal static partial class StartReader
         }
     }
 
-    private static string[]? Joins(ObservedWorkload workload, TemplateSources sources, string settings)
+    private static string[]? FindJoinAddresses(ObservedWorkload workload, TemplateSources sources, string settings)
     {
-        IEnumerable<Capture> found = JoinOption()
+        IEnumerable<Capture> captures = JoinOption()
             .Matches(settings)
             .Concat(JoinSetting().Matches(settings))
             .SelectMany(static match => match.Groups["address"].Captures);
         string[] addresses =
         [
-            .. found.Select(address =>
-                Variable().Replace(address.Value, name => ValueOf(sources, name.Groups["name"].Value) ?? name.Value)
+            .. captures.Select(address =>
+                Variable()
+                    .Replace(address.Value, name => FindVariableValue(sources, name.Groups["name"].Value) ?? name.Value)
             ),
         ];
         if (addresses.Length > 0)
         {
-            return addresses.Any(static address => address.AsSpan().ContainsAny("${`"))
-                ? null
-                : [.. addresses.Distinct()];
+            bool hasUnresolvedVariable = addresses.Any(static address => address.AsSpan().ContainsAny("${`"));
+            return hasUnresolvedVariable ? null : [.. addresses.Distinct()];
         }
 
         var references = new TemplateReferences(sources.Workload);
         bool areAllRead = sources.Files.Count == references.ConfigMaps.Count + references.Secrets.Count;
-        return
-            areAllRead
-            && ImageChecker.IsStartKnown(workload)
-            && !settings.Contains("join", StringComparison.OrdinalIgnoreCase)
-            ? []
-            : null;
+        bool knowsAllSettings = areAllRead && ImageChecker.IsStartKnown(workload);
+        bool mentionsJoin = settings.Contains("join", StringComparison.OrdinalIgnoreCase);
+        return knowsAllSettings && !mentionsJoin ? [] : null;
     }
 
-    private static string? ValueOf(TemplateSources sources, string name)
+    private static string? FindVariableValue(TemplateSources sources, string name)
     {
-        JsonElement variable = sources.Server.Items("env").FirstOrDefault(one => one.Text("name") == name);
+        JsonElement variable = sources.Server.Items("env").FirstOrDefault(candidate => candidate.Text("name") == name);
         return variable.Text("valueFrom", "fieldRef", "fieldPath") == "metadata.namespace"
             ? sources.Workload.Namespace()
             : variable.TextOrNull("value");
     }
 
-    private static string? TemporaryData(PetSetObservation set, TemplateSources sources, string[] files)
+    private static string? FindTemporaryDataFolder(PetSetObservation set, TemplateSources sources, string[] files)
     {
-        string? reported = set
+        string? reportedFolder = set
             .Servers.Select(static server => server.Settings.GetValueOrDefault("DataDir"))
-            .FirstOrDefault(static one => one is not null);
-        if ((reported is "" ? reported : DataFolder.Of(sources.Server, files) ?? reported) is not { } folder)
+            .FirstOrDefault(static path => path is not null);
+        string? folder = reportedFolder;
+        if (reportedFolder is not "")
+        {
+            folder = DataFolder.Of(sources.Server, files) ?? reportedFolder;
+        }
+
+        if (folder is null)
         {
             return null;
         }
@@ -134,10 +142,11 @@ internal static partial class StartReader
         JsonElement volume = sources
             .Workload.PodSpec()
             .Items("volumes")
-            .FirstOrDefault(one => one.Text("name") == name);
-        bool isKept =
+            .FirstOrDefault(candidate => candidate.Text("name") == name);
+        bool isPersistent =
             name is not null && (set.Workload.ClaimTemplates.Contains(name) || !WorkloadReader.IsTemporary(volume));
-        return isKept || (folder.Length > 0 && !folder.StartsWith('/')) ? null : folder;
+        bool isRelativePath = folder.Length > 0 && !folder.StartsWith('/');
+        return isPersistent || isRelativePath ? null : folder;
     }
 
     [GeneratedRegex(@"^[ \t]*(#|//).*", RegexOptions.CultureInvariant | RegexOptions.Multiline)]

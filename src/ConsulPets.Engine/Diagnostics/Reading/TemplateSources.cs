@@ -40,7 +40,7 @@ internal sealed record TemplateSources(
                 .ConfigMaps.Select(name => FindAsync(KubernetesResource.ConfigMaps, name))
                 .Concat(references.Secrets.Select(name => FindAsync(KubernetesResource.Secrets, name)))
         );
-        return new(workload, [.. files.SelectMany(static found => found ?? [])], await services);
+        return new(workload, [.. files.SelectMany(static matches => matches ?? [])], await services);
 
         Task<(string, JsonElement)[]?> FindAsync(KubernetesResource resource, string name) =>
             cluster.ReadOptionalAsync<(string, JsonElement)[]>(
@@ -57,8 +57,8 @@ internal sealed record TemplateSources(
     /// </summary>
     public SourceEntry? OfVariable(JsonElement variable) =>
         variable.Find("valueFrom", "secretKeyRef") is { } secret
-            ? Entry("Secret", secret.Text("name"), secret.Text("key"))
-            : Entry(
+            ? FindEntry("Secret", secret.Text("name"), secret.Text("key"))
+            : FindEntry(
                 "ConfigMap",
                 variable.Text("valueFrom", "configMapKeyRef", "name"),
                 variable.Text("valueFrom", "configMapKeyRef", "key")
@@ -75,17 +75,22 @@ internal sealed record TemplateSources(
             return null;
         }
 
-        string file =
-            $"{mount.Text("subPath")}/{path[mount.Text("mountPath").TrimEnd('/').Length..].TrimStart('/')}".Trim('/');
+        string mountPath = mount.Text("mountPath").TrimEnd('/');
+        string relativePath = path[mountPath.Length..].TrimStart('/');
+        string file = $"{mount.Text("subPath")}/{relativePath}".Trim('/');
         SourceEntry?[] candidates =
         [
             .. from volume in Workload.PodSpec().Items("volumes")
             where volume.Text("name") == mount.Text("name")
             from source in volume.Items("projected", "sources").DefaultIfEmpty(volume)
-            select EntryOf(source, file),
+            select FindVolumeEntry(source, file),
         ];
-        return Array.Find(candidates, static entry => entry?.Content is not null)
-            ?? (candidates is [var only] ? only : null);
+        if (candidates.Length == 1)
+        {
+            return candidates[0];
+        }
+
+        return Array.Find(candidates, static entry => entry?.Content is not null);
     }
 
     /// <summary>Returns the entries of the ConfigMaps and Secrets that the Consul container mounts.</summary>
@@ -95,43 +100,52 @@ internal sealed record TemplateSources(
         return from volume in Workload.PodSpec().Items("volumes")
             where volumes.Contains(volume.Text("name"))
             from source in volume.Items("projected", "sources").DefaultIfEmpty(volume)
-            from file in Files
-            where (file.Kind, file.Item.Name()) == Reference(source).Object
-            let listed = Reference(source).Items.Select(static item => item.Text("key")).ToArray()
-            from key in file.Item.Map("data").Keys
-            where listed.Length == 0 || listed.Contains(key)
-            select Entry(file.Kind, file.Item.Name(), key)!;
+            from entry in ListEntries(source)
+            select entry;
     }
 
-    private static ((string Kind, string Name) Object, IEnumerable<JsonElement> Items) Reference(JsonElement source) =>
+    private IEnumerable<SourceEntry> ListEntries(JsonElement source)
+    {
+        ((string kind, string name), IEnumerable<JsonElement> items) = ParseVolumeSource(source);
+        string[] selectedKeys = [.. items.Select(static item => item.Text("key"))];
+        return Files
+            .Where(file => file.Kind == kind && file.Item.Name() == name)
+            .SelectMany(static file => file.Item.Map("data").Keys)
+            .Where(key => selectedKeys.Length == 0 || selectedKeys.Contains(key))
+            .Select(key => FindEntry(kind, name, key)!);
+    }
+
+    private static ((string Kind, string Name) Object, IEnumerable<JsonElement> Items) ParseVolumeSource(
+        JsonElement source
+    ) =>
         source.Find("secret") is { } secret
             ? (("Secret", secret.TextOrNull("secretName") ?? secret.Text("name")), secret.Items("items"))
             : (("ConfigMap", source.Text("configMap", "name")), source.Items("configMap", "items"));
 
-    private SourceEntry? EntryOf(JsonElement source, string file)
+    private SourceEntry? FindVolumeEntry(JsonElement source, string file)
     {
-        ((string kind, string name), IEnumerable<JsonElement> items) = Reference(source);
+        ((string kind, string name), IEnumerable<JsonElement> items) = ParseVolumeSource(source);
         string? key = items.Any() ? items.FirstOrDefault(item => item.Text("path") == file).TextOrNull("key") : file;
-        return key is null ? null : Entry(kind, name, key);
+        return key is null ? null : FindEntry(kind, name, key);
     }
 
-    private SourceEntry? Entry(string kind, string name, string key)
+    private SourceEntry? FindEntry(string kind, string name, string key)
     {
-        if (
-            Files.FirstOrDefault(file => file.Kind == kind && file.Item.Name() == name)
-            is not { Kind: not null, Item: var item }
-        )
+        (string? foundKind, JsonElement item) = Files.FirstOrDefault(file =>
+            file.Kind == kind && file.Item.Name() == name
+        );
+        if (foundKind is null)
         {
             return null;
         }
 
-        string? encoded = item.Map(kind == "Secret" ? "data" : "binaryData").GetValueOrDefault(key);
-        byte[]? content = encoded is null ? null : Convert.FromBase64String(encoded);
-        return new(
-            kind,
-            name,
-            key,
-            content ?? (item.Map("data").GetValueOrDefault(key) is { } text ? Encoding.UTF8.GetBytes(text) : null)
-        );
+        string? base64 = item.Map(kind == "Secret" ? "data" : "binaryData").GetValueOrDefault(key);
+        byte[]? content = base64 is null ? null : Convert.FromBase64String(base64);
+        if (content is null && item.Map("data").GetValueOrDefault(key) is { } text)
+        {
+            content = Encoding.UTF8.GetBytes(text);
+        }
+
+        return new SourceEntry(kind, name, key, content);
     }
 }
