@@ -12,7 +12,7 @@ namespace ConsulPets.Engine.Services;
 /// </summary>
 internal sealed class LoginReader(ServiceReads reads)
 {
-    private const int MostPods = 3;
+    private const int MaxPods = 3;
 
     public async Task<ServiceView> AddAsync(ServiceView view)
     {
@@ -23,61 +23,58 @@ internal sealed class LoginReader(ServiceReads reads)
         }
 
         MeshView mesh = LoginLink.MeshOf(view);
-        string[] used = AuthMethods.UsedIn(mesh);
-        if (used.Length > 0 || view.Unregistered.Any())
+        string[] authMethods = AuthMethods.UsedIn(mesh);
+        if (authMethods.Length > 0 || view.Unregistered.Any())
         {
-            view = view with
-            {
-                Logins = await reads.TryAsync(ServiceLink.Login, cancellationToken =>
-                    AddMethodsAsync(view.Logins, mesh, cancellationToken)
-                ) ?? view.Logins,
-            };
+            ServiceLogins? logins = await reads.TryAsync(ServiceLink.Login, cancellationToken =>
+                AddMethodsAsync(view.Logins, mesh, cancellationToken)
+            );
+            view = view with { Logins = logins ?? view.Logins };
         }
 
         List<string?> accessors = [LoginLink.DenialOf(view).Denial?.Accessor];
-        if (used.Length > 0)
+        if (authMethods.Length > 0)
         {
             // Older versions ignore the name, and would return all tokens.
-            LoginToken[]? tokens = view.HasVersion(1, 17) ? await OwnTokensAsync(view) : [];
-            if (
-                tokens is { } own
-                && mesh
-                    .Pods.Where(pod => mesh.LogsInHere(pod) && pod.Started is not null && !own.Any(pod.CanHold))
-                    .ToArray()
-                    is [_, ..] others
-            )
+            LoginToken[]? tokens = view.HasVersion(1, 17) ? await ReadServiceTokensAsync(view) : [];
+            MeshPod[] podsWithoutToken = tokens is null ? [] : FindPodsWithoutToken(mesh, tokens);
+            if (podsWithoutToken.Length > 0)
             {
                 tokens = await reads.TryAsync(ServiceLink.Login, cancellationToken =>
-                    AllTokensAsync(view.Set, mesh, cancellationToken)
+                    ReadPodTokensAsync(view.Set, mesh, cancellationToken)
                 );
-                accessors.AddRange(
-                    (tokens ?? [])
-                        .Where(token => others.Any(pod => pod.CanHold(token)))
-                        .Take(MostPods)
-                        .Select(static token => token.AccessorId)
+                IEnumerable<LoginToken> podTokens = (tokens ?? []).Where(token =>
+                    podsWithoutToken.Any(pod => pod.CanHold(token))
                 );
+                accessors.AddRange(podTokens.Take(MaxPods).Select(static token => token.AccessorId));
             }
 
             view = view with { Logins = view.Logins with { Tokens = tokens } };
         }
 
         Dictionary<string, TokenGrants>? grants = await reads.TryAsync(null, cancellationToken =>
-            GrantsAsync(accessors.OfType<string>().Distinct(), cancellationToken)
+            ReadGrantsAsync(accessors.OfType<string>().Distinct(), cancellationToken)
         );
         return view with { Logins = view.Logins with { Grants = grants ?? [] } };
     }
 
-    private async Task<Dictionary<string, TokenGrants>> GrantsAsync(
+    private static MeshPod[] FindPodsWithoutToken(MeshView mesh, LoginToken[] tokens) =>
+        [.. mesh.Pods.Where(pod => mesh.LogsInHere(pod) && pod.Started is not null && !tokens.Any(pod.CanHold))];
+
+    private async Task<Dictionary<string, TokenGrants>> ReadGrantsAsync(
         IEnumerable<string> accessors,
         CancellationToken cancellationToken
-    ) =>
-        (
-            await Task.WhenAll(
-                accessors.Select(async id =>
-                    (id, ServiceJson.Grants(await reads.Agent.FindTokenAsync(id, cancellationToken)))
-                )
-            )
-        ).ToDictionary();
+    )
+    {
+        (string, TokenGrants)[] grants = await Task.WhenAll(accessors.Select(ReadTokenAsync));
+        return grants.ToDictionary();
+
+        async Task<(string, TokenGrants)> ReadTokenAsync(string accessorId)
+        {
+            JsonElement token = await reads.Agent.FindTokenAsync(accessorId, cancellationToken);
+            return (accessorId, ServiceJson.Grants(token));
+        }
+    }
 
     private async Task<ServiceLogins> AddMethodsAsync(
         ServiceLogins logins,
@@ -89,36 +86,36 @@ internal sealed class LoginReader(ServiceReads reads)
         JsonElement rules = await reads.Agent.LookUpAsync("acl/binding-rules", "acl:read", cancellationToken);
         return logins with
         {
-            Methods = [.. methods.Select(static one => one.Text("Name"))],
+            Methods = [.. methods.Select(static method => method.Text("Name"))],
             BrokenMethods = await AuthMethods.BrokenAsync(reads.Cluster, mesh, methods, cancellationToken),
             Rules =
             [
                 .. rules
                     .Items()
-                    .Select(static one => new BindingRule(
-                        one.Text("AuthMethod"),
-                        one.Text("Selector"),
-                        one.Text("BindType"),
-                        one.Text("BindName")
+                    .Select(static rule => new BindingRule(
+                        rule.Text("AuthMethod"),
+                        rule.Text("Selector"),
+                        rule.Text("BindType"),
+                        rule.Text("BindName")
                     )),
             ],
         };
     }
 
-    private Task<LoginToken[]?> OwnTokensAsync(ServiceView view) =>
+    private Task<LoginToken[]?> ReadServiceTokensAsync(ServiceView view) =>
         reads.ConsulAsync(
             ServiceLink.Login,
             $"acl/tokens?servicename={Uri.EscapeDataString(view.Name)}",
             "acl:read",
             list =>
                 list.Items()
-                    .Select(one => CatalogEntries.Login(one.Deserialize<TokenEntry>()!, view.Set.Taken))
+                    .Select(token => CatalogEntries.Login(token.Deserialize<TokenEntry>()!, view.Set.Taken))
                     .OfType<LoginToken>()
                     .ToArray()
         );
 
     // Only this list has the tokens with a role or another identity.
-    private async Task<LoginToken[]> AllTokensAsync(
+    private async Task<LoginToken[]> ReadPodTokensAsync(
         PetSetObservation set,
         MeshView mesh,
         CancellationToken cancellationToken
@@ -129,11 +126,8 @@ internal sealed class LoginReader(ServiceReads reads)
         var tokens = new List<LoginToken>();
         foreach (string method in AuthMethods.UsedIn(mesh))
         {
-            tokens.AddRange(
-                (await catalog.LoginsAsync(method, cancellationToken)).Where(token =>
-                    names.Contains(token.Pod.FullName)
-                )
-            );
+            IEnumerable<LoginToken> methodTokens = await catalog.LoginsAsync(method, cancellationToken);
+            tokens.AddRange(methodTokens.Where(token => names.Contains(token.Pod.FullName)));
         }
 
         return [.. tokens];
@@ -141,27 +135,27 @@ internal sealed class LoginReader(ServiceReads reads)
 
     private async Task<ServiceView> AddLogsAsync(ServiceView view)
     {
-        ServicePod[] suspects =
+        ServicePod[] problemPods =
         [
             .. view
                 .Pods.Where(static pod => pod is { Problem: not null, IsEnding: false })
                 .Union(view.Unregistered)
-                .Take(MostPods),
+                .Take(MaxPods),
         ];
         IEnumerable<ObservedPod> servers = view.Set.Pods.Where(pod =>
             pod is { Running: true, Ready: true } && view.Settings is not { HasAcls: false }
         );
         ServiceLink? link = view.IsMissing ? ServiceLink.Login : null;
         List<(DateTimeOffset Time, string Text)>[] logs = await Task.WhenAll(
-            suspects
+            problemPods
                 .Select(pod => reads.LogAsync(null, pod.Id.Namespace, pod.Id.Name, pod.Container))
                 .Concat(
                     servers.Select(pod => reads.LogAsync(link, view.Set.Workload.Namespace, pod.Name, pod.Container))
                 )
         );
-        List<Denial> denials = [.. logs.Skip(suspects.Length).SelectMany(DenialsIn)];
+        List<Denial> denials = [.. logs.Skip(problemPods.Length).SelectMany(ParseDenials)];
         List<ServicePod> pods = [.. view.Pods];
-        foreach ((ServicePod pod, List<(DateTimeOffset Time, string Text)> log) in suspects.Zip(logs))
+        foreach ((ServicePod pod, List<(DateTimeOffset Time, string Text)> log) in problemPods.Zip(logs))
         {
             string? error = log.FindLast(static line =>
                 line.Text.Contains("error", StringComparison.OrdinalIgnoreCase)
@@ -170,9 +164,9 @@ internal sealed class LoginReader(ServiceReads reads)
 
             // The servers do not log what a client agent denies. In an application's log, "Permission denied" alone can
             // be about a file.
-            IEnumerable<Denial> own = DenialsIn(log)
+            IEnumerable<Denial> podDenials = ParseDenials(log)
                 .Where(denial => !pod.IsInjected && (denial.Permission is not null || denial.IsTokenUnknown));
-            denials.AddRange(own.Select(denial => denial with { Sender = pod.Address }));
+            denials.AddRange(podDenials.Select(denial => denial with { Sender = pod.Address }));
         }
 
         return view with
@@ -181,7 +175,7 @@ internal sealed class LoginReader(ServiceReads reads)
             Logins = new() { Denials = [.. denials.OrderByDescending(static denial => denial.Time)] },
         };
 
-        static IEnumerable<Denial> DenialsIn(List<(DateTimeOffset Time, string Text)> log) =>
+        static IEnumerable<Denial> ParseDenials(List<(DateTimeOffset Time, string Text)> log) =>
             log.Select(static line => Denial.Parse(line.Text, line.Time)).OfType<Denial>();
     }
 }

@@ -12,9 +12,9 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
 {
     public async Task<ServiceView> AddAsync(ServiceSource? source)
     {
-        Task<MeshResource[]> resources = ResourcesAsync(withIntentions: source is not null);
-        source = source is null ? null : await SourceAsync(source);
-        ServiceRoute[] routes = await RoutesAsync(source);
+        Task<MeshResource[]> resources = ReadResourcesAsync(withIntentions: source is not null);
+        source = source is null ? null : await ReadSourceAsync(source);
+        ServiceRoute[] routes = await ReadRoutesAsync(source);
         bool needsDefaults = view.Instances.Count == 0 || (source is { Proxies: [] } && view.IsInMesh);
         string path = $"config/service-defaults/{Uri.EscapeDataString(view.Name)}";
         ServiceDefaults? defaults = needsDefaults
@@ -37,7 +37,9 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
             ServiceLink? link = view.Settings is { HasMesh: false } ? null : ServiceLink.Intention;
             source = source with
             {
-                Intentions = await reads.TryAsync(link, cancellationToken => IntentionsAsync(names, cancellationToken)),
+                Intentions = await reads.TryAsync(link, cancellationToken =>
+                    ReadIntentionsAsync(names, cancellationToken)
+                ),
             };
         }
 
@@ -50,14 +52,14 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
         };
     }
 
-    private async Task<ServiceSource> SourceAsync(ServiceSource source)
+    private async Task<ServiceSource> ReadSourceAsync(ServiceSource source)
     {
         if (source.Peer is not { } peer)
         {
             CatalogInstance[]? instances = await reads.VisibleAsync(ServiceLink.Upstream, source.Name, ofMesh: false);
             return source with
             {
-                Name = instances is [{ Service: { } registered }, ..] ? registered : source.Name,
+                Name = instances is [{ Service: { } registeredName }, ..] ? registeredName : source.Name,
                 Instances = instances,
                 Proxies = await reads.VisibleAsync(
                     ServiceLink.Upstream,
@@ -73,22 +75,27 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
             "config/exported-services/default",
             "mesh:read",
             entry =>
-                entry.Items("Services").Where(one => one.Text("Name") == view.Name || one.Text("Name") == "*").ToArray()
+                entry
+                    .Items("Services")
+                    .Where(export => export.Text("Name") == view.Name || export.Text("Name") == "*")
+                    .ToArray()
         );
         return source with
         {
-            PeeringState = await PeeringAsync(ServiceLink.Upstream, peer),
-            IsExported = exports?.Any(one => one.Items("Consumers").Any(consumer => consumer.Text("Peer") == peer)),
+            PeeringState = await ReadPeeringStateAsync(ServiceLink.Upstream, peer),
+            IsExported = exports?.Any(export =>
+                export.Items("Consumers").Any(consumer => consumer.Text("Peer") == peer)
+            ),
         };
     }
 
-    private async Task<ServiceRoute[]> RoutesAsync(ServiceSource? source)
+    private async Task<ServiceRoute[]> ReadRoutesAsync(ServiceSource? source)
     {
         RouteTarget[] upstreams =
         [
             .. (source?.Proxies ?? [])
                 .SelectMany(static instance => instance.Upstreams)
-                .Select(static one => one.Target)
+                .Select(static upstream => upstream.Target)
                 .Where(target => target.Service == view.Name)
                 .Distinct(),
         ];
@@ -100,37 +107,44 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
         {
             // Servers without the mesh refuse this request.
             ServiceLink? link = view.IsInMesh ? ServiceLink.Discovery : null;
-            routes.AddRange(
-                await reads.ConsulAsync(
-                    link,
-                    $"discovery-chain/{Uri.EscapeDataString(view.Name)}",
-                    "service:read",
-                    ServiceJson.Routes
-                ) ?? []
+            ServiceRoute[]? chainRoutes = await reads.ConsulAsync(
+                link,
+                $"discovery-chain/{Uri.EscapeDataString(view.Name)}",
+                "service:read",
+                ServiceJson.Routes
             );
+            routes.AddRange(chainRoutes ?? []);
         }
 
-        var own = new RouteTarget(view.Name);
-        routes.RemoveAll(route => route.IsRest && route.Target == own && view.Instances.Count == 0);
-        if (routes is [{ Failover: [] } only] && only.Target == own)
+        var defaultTarget = new RouteTarget(view.Name);
+        routes.RemoveAll(route => route.IsRest && route.Target == defaultTarget && view.Instances.Count == 0);
+        if (routes is [{ Failover: [] } onlyRoute] && onlyRoute.Target == defaultTarget)
         {
             return [];
         }
 
-        return await Task.WhenAll(routes.Select(RouteAsync));
+        return await Task.WhenAll(routes.Select(AddRouteHealthAsync));
     }
 
-    private async Task<ServiceRoute> RouteAsync(ServiceRoute route)
+    private async Task<ServiceRoute> AddRouteHealthAsync(ServiceRoute route)
     {
-        RouteTarget target = await CountAsync(route.Target);
-        return new(target, target.Healthy > 0 ? [] : await Task.WhenAll(route.Failover.Select(CountAsync)));
+        RouteTarget target = await CountInstancesAsync(route.Target);
+        if (target.Healthy is { } healthyCount && healthyCount > 0)
+        {
+            return new ServiceRoute(target, []);
+        }
+
+        RouteTarget[] failoverTargets = await Task.WhenAll(route.Failover.Select(CountInstancesAsync));
+        return new ServiceRoute(target, failoverTargets);
     }
 
-    private async Task<RouteTarget> CountAsync(RouteTarget target)
+    private async Task<RouteTarget> CountInstancesAsync(RouteTarget target)
     {
         string options =
-            Option("dc", target.Datacenter) + Option("peer", target.Peer) + Option("filter", target.Filter);
-        CatalogInstance[]? found = await reads.VisibleAsync(
+            FormatParameter("dc", target.Datacenter)
+            + FormatParameter("peer", target.Peer)
+            + FormatParameter("filter", target.Filter);
+        CatalogInstance[]? instances = await reads.VisibleAsync(
             ServiceLink.Discovery,
             target.Service,
             ofMesh: true,
@@ -138,28 +152,29 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
         );
 
         // A terminating gateway applies the filter to the instances themselves.
-        if (found is [] && view.Proxies?.Any(static proxy => !proxy.IsGateway) != true)
+        bool hasSidecar = view.Proxies is not null && view.Proxies.Any(static proxy => !proxy.IsGateway);
+        if (instances is [] && !hasSidecar)
         {
-            found = await reads.VisibleAsync(ServiceLink.Discovery, target.Service, ofMesh: false, options);
+            instances = await reads.VisibleAsync(ServiceLink.Discovery, target.Service, ofMesh: false, options);
         }
 
         return target with
         {
-            Healthy = found?.Count(instance => target.OmitsWarnings ? instance.IsPassing : !instance.IsCritical),
-            HasInstances = found is [_, ..],
-            PeeringState = target.Peer is null ? null : await PeeringAsync(ServiceLink.Discovery, target.Peer),
+            Healthy = instances?.Count(instance => target.OmitsWarnings ? instance.IsPassing : !instance.IsCritical),
+            HasInstances = instances is [_, ..],
+            PeeringState = target.Peer is null ? null : await ReadPeeringStateAsync(ServiceLink.Discovery, target.Peer),
         };
 
-        static string? Option(string name, string? value) =>
+        static string? FormatParameter(string name, string? value) =>
             value is null ? null : $"&{name}={Uri.EscapeDataString(value)}";
     }
 
-    private Task<string?> PeeringAsync(ServiceLink link, string peer) =>
+    private Task<string?> ReadPeeringStateAsync(ServiceLink link, string peer) =>
         reads.ConsulAsync(link, $"peering/{Uri.EscapeDataString(peer)}", "peering:read", static peering =>
             peering.Text("State")
         );
 
-    private async Task<Dictionary<string, Intention[]>> IntentionsAsync(
+    private async Task<Dictionary<string, Intention[]>> ReadIntentionsAsync(
         string[] names,
         CancellationToken cancellationToken
     )
@@ -168,41 +183,35 @@ internal sealed class RouteReader(ServiceReads reads, ServiceView view)
         foreach (string name in names)
         {
             string path = $"connect/intentions/match?by=destination&name={Uri.EscapeDataString(name)}";
-            intentions[name] =
-            [
-                .. (await reads.Agent.LookUpAsync(path, "intention:read", cancellationToken))
-                    .Items(name)
-                    .Select(ServiceJson.Intention),
-            ];
+            JsonElement matches = await reads.Agent.LookUpAsync(path, "intention:read", cancellationToken);
+            intentions[name] = [.. matches.Items(name).Select(ServiceJson.Intention)];
         }
 
         return intentions;
     }
 
-    private async Task<MeshResource[]> ResourcesAsync(bool withIntentions)
+    private async Task<MeshResource[]> ReadResourcesAsync(bool withIntentions)
     {
         IEnumerable<ResourceKind> kinds = ResourceKind.All.Where(kind =>
             kind == ResourceKind.Intentions
                 ? withIntentions
                 : kind.Entry.StartsWith("service-", StringComparison.Ordinal)
         );
-        return view.Injectors.Count == 0 || !DiscoveryLink.IsDnsLabel(view.Name)
-            ? []
-            :
-            [
-                .. (await Task.WhenAll(kinds.Select(OfKindAsync)))
-                    .SelectMany(static list => list)
-                    .Where(resource => resource.Entry == view.Name),
-            ];
+        if (view.Injectors.Count == 0 || !DiscoveryLink.IsDnsLabel(view.Name))
+        {
+            return [];
+        }
+
+        IEnumerable<MeshResource>[] lists = await Task.WhenAll(kinds.Select(ListKindAsync));
+        return [.. lists.SelectMany(static list => list).Where(resource => resource.Entry == view.Name)];
 
         // Only the resource for intentions can have another name than its service.
-        async Task<IEnumerable<MeshResource>> OfKindAsync(ResourceKind kind)
+        async Task<IEnumerable<MeshResource>> ListKindAsync(ResourceKind kind)
         {
             var resource = new KubernetesResource(ResourceKind.Group, ResourceKind.Version, kind.Plural, kind.Name);
-            string? name = kind == ResourceKind.Intentions ? null : $"metadata.name={view.Name}";
-            return (await reads.ListAsync(null, resource, null, null, name) ?? []).Select(item =>
-                MeshResourceReader.Read(kind, item)
-            );
+            string? fieldSelector = kind == ResourceKind.Intentions ? null : $"metadata.name={view.Name}";
+            IReadOnlyList<JsonElement>? items = await reads.ListAsync(null, resource, null, null, fieldSelector);
+            return (items ?? []).Select(item => MeshResourceReader.Read(kind, item));
         }
     }
 }

@@ -31,15 +31,15 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         );
         if (set.Consul is not { HasLeader: true })
         {
-            return [await ServersAsync(set, set.ConsulRefusal, cancellationToken)];
+            return [await DiagnoseServersAsync(set, set.ConsulRefusal, cancellationToken)];
         }
 
         var reads = new ServiceReads(cluster, set, cancellationToken);
-        ServiceView? view = pod is null ? new(set, name!) : await OfPodAsync(reads, set, pod);
+        ServiceView? view = pod is null ? new(set, name!) : await FindServiceOfPodAsync(reads, set, pod);
         if (view is null)
         {
-            CheckVerdict verdict = reads.Unread.TryPeek(out (ServiceLink Link, ObservedFailure Failure) unread)
-                ? CheckVerdict.Unknown(ServiceChecks.Describe(unread.Failure, set))
+            CheckVerdict verdict = reads.Unread.TryPeek(out (ServiceLink Link, ObservedFailure Failure) failedRead)
+                ? CheckVerdict.Unknown(ServiceChecks.Describe(failedRead.Failure, set))
                 : CheckVerdict.Failed(
                     $"The Pod {pod!.FullName} does not exist.",
                     new Suggestion.Show($"kubectl get pods --namespace {pod.Namespace}")
@@ -47,14 +47,14 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             return [ServiceChecks.Result(ServiceLink.Pod, verdict, set)];
         }
 
-        Fact<ServiceView> whole = await ClusterConnection.ReadAsync<ServiceView>(
+        Fact<ServiceView> result = await ClusterConnection.ReadAsync<ServiceView>(
             async _ => await ReadAsync(reads, view, source),
             null,
             cancellationToken
         );
-        return whole.Value is null
-            ? [await ServersAsync(set, whole.Failure, cancellationToken)]
-            : ServiceChecks.Run(whole.Value);
+        return result.Value is null
+            ? [await DiagnoseServersAsync(set, result.Failure, cancellationToken)]
+            : ServiceChecks.Run(result.Value);
     }
 
     private static async Task<ServiceView> ReadAsync(ServiceReads reads, ServiceView view, ServiceSource? source)
@@ -73,17 +73,17 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             Settings = await settings,
             Injectors = [.. (await injectors ?? []).Select(new MeshPodReader().Read).OfType<MeshPod>()],
         };
-        view = await AddRestAsync(reads, view, source);
+        view = await AddPodsRoutesAndLoginsAsync(reads, view, source);
 
         // An application that registers itself can choose any name. Older versions ignore the filter.
         if (view is { IsMissing: true, Asked: { IsInjected: false, Address: { } address } } && view.HasVersion(1, 14))
         {
-            if (
-                await reads.NamesAsync($"?filter={Uri.EscapeDataString($"ServiceAddress == `{address}`")}")
-                is [var name, ..]
-            )
+            string filter = Uri.EscapeDataString($"ServiceAddress == `{address}`");
+            string[] names = await reads.NamesAsync($"?filter={filter}");
+            if (names.Length > 0)
             {
-                view = await AddRestAsync(reads, await AddInstancesAsync(reads, view with { Name = name }), source);
+                view = await AddInstancesAsync(reads, view with { Name = names[0] });
+                view = await AddPodsRoutesAndLoginsAsync(reads, view, source);
             }
         }
 
@@ -94,9 +94,17 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         };
     }
 
-    private static async Task<ServiceView> AddRestAsync(ServiceReads reads, ServiceView view, ServiceSource? source)
+    private static async Task<ServiceView> AddPodsRoutesAndLoginsAsync(
+        ServiceReads reads,
+        ServiceView view,
+        ServiceSource? source
+    )
     {
-        view = view.Asked is null ? await new ServicePodFinder(reads, view).AddAsync() : view;
+        if (view.Asked is null)
+        {
+            view = await new ServicePodFinder(reads, view).AddAsync();
+        }
+
         view = await new RouteReader(reads, view).AddAsync(source);
         return await new LoginReader(reads).AddAsync(view);
     }
@@ -105,63 +113,85 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
     {
         Task<CatalogInstance[]?> proxies = reads.VisibleAsync(ServiceLink.Health, view.Name, ofMesh: true);
         (CatalogInstance[] instances, bool isComplete) = await reads.InstancesAsync(view.Name);
-        JsonElement[]? visible = instances is [var first, ..]
+        JsonElement[]? publicInstances = instances is [var firstInstance, ..]
             ? await reads.TryAsync(ServiceLink.Discovery, cancellationToken =>
-                reads.Agent.PublicInstancesAsync(view.Name, first.Node, cancellationToken)
+                reads.Agent.PublicInstancesAsync(view.Name, firstInstance.Node, cancellationToken)
             )
             : null;
-        if (
-            HealthLink.Worst(view.Concerned(instances)) is ({ } instance, { } check)
-            && await OutputAsync(reads, view.Set, instance.Node, check.Id) is [_, ..] output
-        )
-        {
-            InstanceCheck[] checks =
-            [
-                .. instance.Checks.Select(one => one == check ? one with { Output = output } : one),
-            ];
-            instances[Array.IndexOf(instances, instance)] = instance with { Checks = checks };
-        }
+        await RefreshWorstCheckAsync(reads, view, instances);
 
-        // A name that only routes has no instance to hide. Only the request for its proxies shows that the token cannot
+        // A virtual service has no instance to hide. Only the request for its proxies shows that the token cannot
         // read it.
         view = view with { Proxies = await proxies };
         bool isDenied =
-            instances is [] && reads.Unread.Any(static one => one.Link == ServiceLink.Health && one.Failure.IsDenied);
+            instances is []
+            && reads.Unread.Any(static failedRead =>
+                failedRead.Link == ServiceLink.Health && failedRead.Failure.IsDenied
+            );
         return view with
         {
-            Name = instances is [{ Service: { } registered }, ..] ? registered : view.Name,
+            Name = instances is [{ Service: { } registeredName }, ..] ? registeredName : view.Name,
             Instances = instances,
             IsComplete = isComplete && !isDenied,
-            IsPublic = visible is null ? null : visible.Length > 0,
+            IsPublic = publicInstances is null ? null : publicInstances.Length > 0,
         };
     }
 
     // The catalog gets the output of a check minutes after the agent that runs it.
-    private static async Task<string?> OutputAsync(
+    private static async Task RefreshWorstCheckAsync(ServiceReads reads, ServiceView view, CatalogInstance[] instances)
+    {
+        if (HealthLink.Worst(view.Concerned(instances)) is not ({ } instance, { } worstCheck))
+        {
+            return;
+        }
+
+        string? output = await ReadCheckOutputAsync(reads, view.Set, instance.Node, worstCheck.Id);
+        if (string.IsNullOrEmpty(output))
+        {
+            return;
+        }
+
+        InstanceCheck[] checks =
+        [
+            .. instance.Checks.Select(check => check == worstCheck ? check with { Output = output } : check),
+        ];
+        instances[Array.IndexOf(instances, instance)] = instance with { Checks = checks };
+    }
+
+    private static async Task<string?> ReadCheckOutputAsync(
         ServiceReads reads,
         PetSetObservation set,
         string node,
-        string check
-    ) =>
-        set.Pods.FirstOrDefault(pod => pod.Ready && ServerMatcher.MemberFor(pod, set.Consul!.Members)?.Name == node)
-            is { } server
-            ? await reads.TryAsync(null, cancellationToken =>
-                reads.Cluster.Agent(set.Workload, server).CheckOutputAsync(check, cancellationToken)
-            )
-            : null;
-
-    private static async Task<ServiceView?> OfPodAsync(ServiceReads reads, PetSetObservation set, NamedPod named)
+        string checkId
+    )
     {
-        if (
-            await reads.ListAsync(
-                ServiceLink.Pod,
-                KubernetesResource.Pods,
-                named.Namespace,
-                null,
-                $"metadata.name={named.Name}"
-            )
-            is not [var json]
-        )
+        ObservedPod? server = set.Pods.FirstOrDefault(pod =>
+            pod.Ready && ServerMatcher.MemberFor(pod, set.Consul!.Members)?.Name == node
+        );
+        if (server is null)
+        {
+            return null;
+        }
+
+        return await reads.TryAsync(null, cancellationToken =>
+            reads.Cluster.Agent(set.Workload, server).CheckOutputAsync(checkId, cancellationToken)
+        );
+    }
+
+    private static async Task<ServiceView?> FindServiceOfPodAsync(
+        ServiceReads reads,
+        PetSetObservation set,
+        NamedPod podId
+    )
+    {
+        IReadOnlyList<JsonElement>? pods = await reads.ListAsync(
+            ServiceLink.Pod,
+            KubernetesResource.Pods,
+            podId.Namespace,
+            null,
+            $"metadata.name={podId.Name}"
+        );
+        if (pods is not [var json])
         {
             return null;
         }
@@ -169,7 +199,7 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         IReadOnlyList<JsonElement>? services = await reads.ListAsync(
             ServiceLink.Pod,
             KubernetesResource.Services,
-            named.Namespace,
+            podId.Namespace,
             null,
             null
         );
@@ -187,10 +217,11 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
             .. pod.Services ?? [],
             .. ServicePodFinder.NameLabels.Select(label => json.TextOrNull("metadata", "labels", label)),
         ];
-        return new(set, names.OfType<string>().FirstOrDefault(named.Name)) { Asked = pod, Pods = [pod] };
+        string serviceName = names.OfType<string>().FirstOrDefault(podId.Name);
+        return new ServiceView(set, serviceName) { Asked = pod, Pods = [pod] };
     }
 
-    private async Task<ConsulPetSetCheck> ServersAsync(
+    private async Task<ConsulPetSetCheck> DiagnoseServersAsync(
         PetSetObservation set,
         ObservedFailure? failure,
         CancellationToken cancellationToken
@@ -206,19 +237,18 @@ internal sealed class ServiceChecker(ClusterConnection cluster)
         }
 
         ReadAhead.End();
-        ConsulPetSetCheck first = (await new PetSetChecker(cluster).RunAsync(set.Workload, cancellationToken))[0];
+        ConsulPetSetCheck firstCheck = (await new PetSetChecker(cluster).RunAsync(set.Workload, cancellationToken))[0];
         string problem = failure?.Message
             ?? (set.Consul is null ? "No server responds." : "The servers have no leader.");
-        return first.Result == CheckResult.Failed
-            ? first with
-            {
-                Name = nameof(ServiceLink.Servers),
-                Detail = $"{problem} {first.Detail}",
-            }
-            : ServiceChecks.Result(
-                ServiceLink.Servers,
-                CheckVerdict.Failed(problem, new Suggestion.Show($"Test-ConsulPetSet {set.Workload.Name}")),
-                set
-            );
+        if (firstCheck.Result == CheckResult.Failed)
+        {
+            return firstCheck with { Name = nameof(ServiceLink.Servers), Detail = $"{problem} {firstCheck.Detail}" };
+        }
+
+        return ServiceChecks.Result(
+            ServiceLink.Servers,
+            CheckVerdict.Failed(problem, new Suggestion.Show($"Test-ConsulPetSet {set.Workload.Name}")),
+            set
+        );
     }
 }

@@ -12,7 +12,7 @@ internal static class ServiceJson
     {
         JsonElement service = entry.Find("Service") ?? default;
         ServiceInstance instance = CatalogEntries.Instance(service);
-        return new(
+        return new CatalogInstance(
             instance.Id,
             entry.Text("Node", "Node"),
             service.TextOrNull("Address") ?? entry.Text("Node", "Address"),
@@ -28,40 +28,48 @@ internal static class ServiceJson
             IsTransparent = service.Text("Proxy", "Mode") == "transparent",
             Upstreams =
             [
-                .. from one in service.Items("Proxy", "Upstreams")
-                where !one.Is("CentrallyConfigured")
+                .. from upstream in service.Items("Proxy", "Upstreams")
+                where !upstream.Is("CentrallyConfigured")
                 select (
-                    Target(one.Text("DestinationName"), one.TextOrNull("DestinationPeer"), one, datacenter),
-                    one.Count("LocalBindPort")
+                    ParseTarget(
+                        upstream.Text("DestinationName"),
+                        upstream.TextOrNull("DestinationPeer"),
+                        upstream,
+                        datacenter
+                    ),
+                    upstream.Count("LocalBindPort")
                 ),
             ],
-            Checks =
-            [
-                .. from one in entry.Items("Checks")
-                let output = one.TextOrNull("Output") ?? one.Text("Notes")
-                select new InstanceCheck(
-                    one.Text("CheckID"),
-                    one.Text("Name"),
-                    one.Text("Status"),
-                    output,
-                    one.Text("ServiceID").Length == 0,
-                    one.Text("Type")
-                ),
-            ],
+            Checks = [.. entry.Items("Checks").Select(ParseCheck)],
         };
+    }
+
+    private static InstanceCheck ParseCheck(JsonElement check)
+    {
+        string output = check.TextOrNull("Output") ?? check.Text("Notes");
+        bool isNodeCheck = check.Text("ServiceID").Length == 0;
+        return new InstanceCheck(
+            check.Text("CheckID"),
+            check.Text("Name"),
+            check.Text("Status"),
+            output,
+            isNodeCheck,
+            check.Text("Type")
+        );
     }
 
     public static AccessSettings Settings(JsonElement self)
     {
         JsonElement settings = self.Find("DebugConfig") ?? default;
-        bool allows = settings.TextOrNull("DefaultIntentionPolicy") is { } policy
+        bool allowsByDefault = settings.TextOrNull("DefaultIntentionPolicy") is { } policy
             ? policy == "allow"
             : !ConsulClient.DeniesByDefault(settings);
-        return new(
+        bool isMeshDisabled = settings.Find("ConnectEnabled") is { ValueKind: JsonValueKind.False };
+        return new AccessSettings(
             settings.Is("ACLsEnabled"),
-            allows,
+            allowsByDefault,
             settings.Is("DNSOnlyPassing"),
-            settings.Find("ConnectEnabled")?.ValueKind != JsonValueKind.False
+            !isMeshDisabled
         );
     }
 
@@ -79,28 +87,37 @@ internal static class ServiceJson
             JsonElement node = chain.Find("Nodes", name) ?? default;
             if (node.Find("Resolver") is { } resolver)
             {
-                return [new(Named(resolver.Text("Target")), [.. resolver.Texts("Failover", "Targets").Select(Named)])];
+                return
+                [
+                    new(
+                        GetTargetById(resolver.Text("Target")),
+                        [.. resolver.Texts("Failover", "Targets").Select(GetTargetById)]
+                    ),
+                ];
             }
 
-            // Consul ends each router with a route to the service itself, which a name that only routes never uses.
+            // Consul ends each router with a route to the service itself, which a virtual service never uses.
             JsonElement[] routes = [.. node.Items("Routes")];
             IEnumerable<JsonElement> splits = node.Items("Splits")
-                .Where(static split => split.Find("Weight")?.GetDouble() > 0);
-            return routes
-                .Concat(splits)
-                .SelectMany(
-                    (next, index) =>
-                        Follow(next.Text("NextNode"))
-                            .Select(route =>
-                                index > 0 && index == routes.Length - 1 ? route with { IsRest = true } : route
-                            )
-                );
+                .Where(static split => split.Find("Weight") is { } weight && weight.GetDouble() > 0);
+            JsonElement[] branches = [.. routes, .. splits];
+            var results = new List<ServiceRoute>();
+            for (int index = 0; index < branches.Length; index++)
+            {
+                bool isCatchAll = index > 0 && index == routes.Length - 1;
+                foreach (ServiceRoute route in Follow(branches[index].Text("NextNode")))
+                {
+                    results.Add(isCatchAll ? route with { IsRest = true } : route);
+                }
+            }
+
+            return results;
         }
 
-        RouteTarget Named(string id)
+        RouteTarget GetTargetById(string id)
         {
             JsonElement target = chain.Find("Targets", id) ?? default;
-            return Target(target.Text("Service"), target.TextOrNull("Peer"), target, chain.Text("Datacenter")) with
+            return ParseTarget(target.Text("Service"), target.TextOrNull("Peer"), target, chain.Text("Datacenter")) with
             {
                 Subset = target.TextOrNull("ServiceSubset"),
                 Filter = target.TextOrNull("Subset", "Filter"),
@@ -117,7 +134,9 @@ internal static class ServiceJson
             rule.Text("Action") == "allow",
             [
                 .. rule.Items("Permissions")
-                    .Select(static one => (one.Text("Action") == "allow", Requests(one.Find("HTTP") ?? default))),
+                    .Select(static permission =>
+                        (permission.Text("Action") == "allow", DescribeRequests(permission.Find("HTTP") ?? default))
+                    ),
             ]
         )
         {
@@ -125,8 +144,8 @@ internal static class ServiceJson
             [
                 .. rule.Items("Permissions")
                     .Prepend(rule)
-                    .SelectMany(static one => one.Items("JWT", "Providers"))
-                    .Select(static one => one.Text("Name"))
+                    .SelectMany(static item => item.Items("JWT", "Providers"))
+                    .Select(static provider => provider.Text("Name"))
                     .Distinct(),
             ],
         };
@@ -134,31 +153,31 @@ internal static class ServiceJson
     public static TokenGrants Grants(JsonElement token)
     {
         return new(
-            Names("ServiceIdentities", "ServiceName"),
-            Names("NodeIdentities", "NodeName"),
-            [.. Names("Policies", "Name"), .. Names("Roles", "Name"), .. Names("TemplatedPolicies", "TemplateName")]
+            GetNames("ServiceIdentities", "ServiceName"),
+            GetNames("NodeIdentities", "NodeName"),
+            [
+                .. GetNames("Policies", "Name"),
+                .. GetNames("Roles", "Name"),
+                .. GetNames("TemplatedPolicies", "TemplateName"),
+            ]
         );
 
-        string[] Names(string list, string name) => [.. token.Items(list).Select(one => one.Text(name))];
+        string[] GetNames(string list, string name) => [.. token.Items(list).Select(grant => grant.Text(name))];
     }
 
     // The value of a header can be a secret.
-    private static string Requests(JsonElement match)
+    private static string DescribeRequests(JsonElement match)
     {
         string path = match.TextOrNull("PathExact") ?? match.TextOrNull("PathRegex") ?? $"{match.Text("PathPrefix")}*";
-        return string.Join(
-            ' ',
-            match
-                .Texts("Methods")
-                .Append(path)
-                .Concat(match.Items("Header").Select(static one => $"by the header {one.Text("Name")}"))
-        );
+        IEnumerable<string> headers = match
+            .Items("Header")
+            .Select(static header => $"by the header {header.Text("Name")}");
+        return string.Join(' ', match.Texts("Methods").Append(path).Concat(headers));
     }
 
-    private static RouteTarget Target(string service, string? peer, JsonElement item, string? datacenter) =>
-        new(
-            service,
-            peer is not null || item.Text("Datacenter") == datacenter ? null : item.TextOrNull("Datacenter"),
-            peer
-        );
+    private static RouteTarget ParseTarget(string service, string? peer, JsonElement item, string? datacenter)
+    {
+        bool isOtherDatacenter = peer is null && item.Text("Datacenter") != datacenter;
+        return new RouteTarget(service, isOtherDatacenter ? item.TextOrNull("Datacenter") : null, peer);
+    }
 }

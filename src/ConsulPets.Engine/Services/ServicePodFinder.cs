@@ -11,107 +11,128 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
 {
     public static readonly string[] NameLabels = ["app.kubernetes.io/name", "app"];
 
-    private const int MostNames = 20;
+    private const int MaxNameLookups = 20;
 
     // The API server searches all Pods for each address.
-    private const int MostAddresses = 5;
+    private const int MaxAddressLookups = 5;
 
     private readonly ServicePodReader reader = new(view.Set.Taken);
 
     public async Task<ServiceView> AddAsync()
     {
-        List<JsonElement> found = await CandidatesAsync();
-        ServicePod[] candidates = [.. found.Select(pod => reader.Read(pod, null))];
-        CatalogInstance[] open =
+        List<JsonElement> podObjects = await FindCandidatesAsync();
+        ServicePod[] candidates = [.. podObjects.Select(pod => reader.Read(pod, null))];
+        CatalogInstance[] unmatchedInstances =
         [
-            .. view
-                .Instances.Where(instance => !candidates.Any(pod => !pod.HasEnded && pod.Owns(instance)))
-                .OrderBy(static instance => instance.IsCritical),
+            .. view.Instances.Where(instance => !candidates.Any(pod => IsLiveOwner(pod, instance))),
         ];
-        CatalogInstance[] asked =
+        CatalogInstance[] instancesByPriority =
         [
-            .. open.Where(static instance => instance.Pod is not null).Take(MostNames),
-            .. open.Where(HasPodAddress).Take(MostAddresses),
+            .. unmatchedInstances.Where(static instance => !instance.IsCritical),
+            .. unmatchedInstances.Where(static instance => instance.IsCritical),
         ];
-        var withoutPod = new List<CatalogInstance>();
-        foreach (
-            (CatalogInstance instance, IReadOnlyList<JsonElement>? answer) in asked.Zip(
-                await Task.WhenAll(asked.Select(OwnersAsync))
-            )
-        )
+        CatalogInstance[] instancesToLookUp =
+        [
+            .. instancesByPriority.Where(static instance => instance.Pod is not null).Take(MaxNameLookups),
+            .. instancesByPriority.Where(HasPodAddress).Take(MaxAddressLookups),
+        ];
+        var instancesWithoutPod = new List<CatalogInstance>();
+        IReadOnlyList<JsonElement>?[] answers = await Task.WhenAll(instancesToLookUp.Select(FindOwnersAsync));
+        foreach ((CatalogInstance instance, IReadOnlyList<JsonElement>? answer) in instancesToLookUp.Zip(answers))
         {
-            JsonElement[] owners =
-            [
-                .. (answer ?? []).Where(json =>
-                    reader.Read(json, null) is { HasEnded: false } pod && pod.Owns(instance)
-                ),
-            ];
-            found.AddRange(owners.Where(pod => instance.Pod is not null || !pod.Is("spec", "hostNetwork")));
+            JsonElement[] owners = [.. (answer ?? []).Where(json => IsLiveOwner(reader.Read(json, null), instance))];
+            podObjects.AddRange(owners.Where(pod => instance.Pod is not null || !pod.Is("spec", "hostNetwork")));
             if (answer is not null && owners.Length == 0)
             {
-                withoutPod.Add(instance);
+                instancesWithoutPod.Add(instance);
             }
         }
 
-        ServicePod[][] spaces = await Task.WhenAll(
-            found.DistinctBy(static pod => pod.Uid()).GroupBy(static pod => pod.Namespace()).Select(RelatedAsync)
+        ServicePod[][] podsByNamespace = await Task.WhenAll(
+            podObjects
+                .DistinctBy(static pod => pod.Uid())
+                .GroupBy(static pod => pod.Namespace())
+                .Select(SelectRelatedPodsAsync)
         );
-        return view with { Pods = [.. spaces.SelectMany(static pods => pods)], WithoutPod = withoutPod };
+        return view with
+        {
+            Pods = [.. podsByNamespace.SelectMany(static pods => pods)],
+            WithoutPod = instancesWithoutPod,
+        };
     }
 
+    private static bool IsLiveOwner(ServicePod pod, CatalogInstance instance) => !pod.HasEnded && pod.Owns(instance);
+
     // Another namespace can have an application with the same name that does not use these servers.
-    private async Task<ServicePod[]> RelatedAsync(IGrouping<string, JsonElement> space)
+    private async Task<ServicePod[]> SelectRelatedPodsAsync(IGrouping<string, JsonElement> namespacePods)
     {
-        ServicePod[] pods = [.. space.Select(pod => reader.Read(pod, null))];
+        ServicePod[] pods = [.. namespacePods.Select(pod => reader.Read(pod, null))];
         if (pods.Any(pod => pod.IsInjected && !(pod.IsReady && IsRegistered(pod))))
         {
             IReadOnlyList<JsonElement>? services = await reads.ListAsync(
                 ServiceLink.Pod,
                 KubernetesResource.Services,
-                space.Key,
+                namespacePods.Key,
                 null,
                 null
             );
-            pods = [.. space.Select(pod => reader.Read(pod, services))];
+            pods = [.. namespacePods.Select(pod => reader.Read(pod, services))];
         }
 
         bool isRelated = view.Instances.Count == 0 || pods.Any(IsRegistered);
-        return [.. pods.Where(pod => IsRegistered(pod) || (pod.IsInjected ? JoinsService(pod) : isRelated))];
+        return [.. pods.Where(BelongsToService)];
 
-        bool IsRegistered(ServicePod pod) => view.Instances.Any(pod.Owns);
+        bool BelongsToService(ServicePod pod)
+        {
+            if (IsRegistered(pod))
+            {
+                return true;
+            }
 
-        bool JoinsService(ServicePod pod) =>
-            !view.UsesOtherServers(pod)
-            && (
-                pod.Names.Count > 0
-                    ? view.Instances.Count == 0 || pod.Names.Contains(view.Name)
-                    : pod.Services is not [_, ..] || pod.Services.Contains(view.Name)
-            );
+            return pod.IsInjected ? JoinsService(pod) : isRelated;
+        }
     }
 
-    private async Task<List<JsonElement>> CandidatesAsync()
+    private bool IsRegistered(ServicePod pod) => view.Instances.Any(pod.Owns);
+
+    private bool JoinsService(ServicePod pod)
     {
-        (string? Space, string Name)[] named =
+        if (view.UsesOtherServers(pod))
+        {
+            return false;
+        }
+
+        if (pod.Names.Count > 0)
+        {
+            return view.Instances.Count == 0 || pod.Names.Contains(view.Name);
+        }
+
+        return pod.Services is null or [] || pod.Services.Contains(view.Name);
+    }
+
+    private async Task<List<JsonElement>> FindCandidatesAsync()
+    {
+        (string? Namespace, string Name)[] services =
         [
             .. view
                 .Instances.Where(static instance => instance.Pod is not null)
                 .Select(instance => (instance.Pod?.Namespace, instance.KubernetesService ?? view.Name))
                 .Distinct(),
         ];
-        if (named.Length == 0)
+        if (services.Length == 0)
         {
-            named = [(view.Name == "consul" ? view.Set.Workload.Namespace : null, view.Name)];
+            services = [(view.Name == "consul" ? view.Set.Workload.Namespace : null, view.Name)];
         }
 
         JsonElement[][] lists = await Task.WhenAll(
-            named
-                .Where(static one => DiscoveryLink.IsDnsLabel(one.Name))
-                .Select(one => SelectedAsync(one.Space, one.Name))
+            services
+                .Where(static service => DiscoveryLink.IsDnsLabel(service.Name))
+                .Select(service => FindSelectedPodsAsync(service.Namespace, service.Name))
         );
         return [.. lists.SelectMany(static list => list)];
     }
 
-    private async Task<JsonElement[]> SelectedAsync(string? namespaceName, string name)
+    private async Task<JsonElement[]> FindSelectedPodsAsync(string? namespaceName, string name)
     {
         IReadOnlyList<JsonElement>? services = await reads.ListAsync(
             ServiceLink.Pod,
@@ -122,36 +143,39 @@ internal sealed class ServicePodFinder(ServiceReads reads, ServiceView view)
         );
         if (services is null && namespaceName is null)
         {
-            return await SelectedAsync(view.Set.Workload.Namespace, name);
+            return await FindSelectedPodsAsync(view.Set.Workload.Namespace, name);
         }
 
-        JsonElement[] pods = await PodsAsync(
-            from service in services ?? []
-            let selector = service.Map("spec", "selector")
-            where selector.Count > 0
-            select (
-                (string?)service.Namespace(),
-                string.Join(',', selector.Select(static label => $"{label.Key}={label.Value}"))
-            )
-        );
+        var selectors = new List<(string? Namespace, string Labels)>();
+        foreach (JsonElement service in services ?? [])
+        {
+            Dictionary<string, string> selector = service.Map("spec", "selector");
+            if (selector.Count > 0)
+            {
+                string labels = string.Join(',', selector.Select(static label => $"{label.Key}={label.Value}"));
+                selectors.Add((service.Namespace(), labels));
+            }
+        }
+
+        JsonElement[] pods = await ListPodsAsync(selectors);
 
         // All parts of HashiCorp's chart have the label app=consul.
         return pods.Length > 0 || name == "consul"
             ? pods
-            : await PodsAsync(NameLabels.Select(label => (namespaceName, $"{label}={name}")));
+            : await ListPodsAsync(NameLabels.Select(label => (namespaceName, $"{label}={name}")));
     }
 
-    private async Task<JsonElement[]> PodsAsync(IEnumerable<(string? Space, string Labels)> selectors)
+    private async Task<JsonElement[]> ListPodsAsync(IEnumerable<(string? Namespace, string Labels)> selectors)
     {
         IReadOnlyList<JsonElement>?[] lists = await Task.WhenAll(
-            selectors.Select(one =>
-                reads.ListAsync(ServiceLink.Pod, KubernetesResource.Pods, one.Space, one.Labels, null)
+            selectors.Select(selector =>
+                reads.ListAsync(ServiceLink.Pod, KubernetesResource.Pods, selector.Namespace, selector.Labels, null)
             )
         );
         return [.. lists.SelectMany(static list => list ?? [])];
     }
 
-    private Task<IReadOnlyList<JsonElement>?> OwnersAsync(CatalogInstance instance) =>
+    private Task<IReadOnlyList<JsonElement>?> FindOwnersAsync(CatalogInstance instance) =>
         instance.Pod is { } pod
             ? reads.ListAsync(
                 ServiceLink.Pod,

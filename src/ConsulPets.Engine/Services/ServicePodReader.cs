@@ -8,96 +8,115 @@ namespace ConsulPets.Engine.Services;
 internal sealed class ServicePodReader(DateTimeOffset now)
 {
     private const string Prefix = "consul.hashicorp.com/";
-    private static readonly TimeSpan LongestInit = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxInitDuration = TimeSpan.FromMinutes(1);
 
-    private readonly MeshPodReader mesh = new();
+    private readonly MeshPodReader meshReader = new();
 
     /// <param name="services">The Services of its namespace. Null if they were not read.</param>
     public ServicePod Read(JsonElement pod, IEnumerable<JsonElement>? services)
     {
-        (Dictionary<string, string> labels, Dictionary<string, string> annotations) = (pod.Labels(), pod.Annotations());
+        Dictionary<string, string> labels = pod.Labels();
+        Dictionary<string, string> annotations = pod.Annotations();
         JsonElement[] containers = [.. pod.Items("spec", "containers"), .. pod.Items("spec", "initContainers")];
         string? names = annotations.GetValueOrDefault($"{Prefix}connect-service")
             ?? annotations.GetValueOrDefault($"{Prefix}gateway-consul-service-name");
-        (string? container, string? problem) = ProblemOf(pod);
+        (string? container, string? problem) = FindProblem(pod);
         bool hasEnded = pod.Text("status", "phase") is "Succeeded" or "Failed";
-        return new(
+        return new ServicePod(
             new(pod.Namespace(), pod.Name(), pod.Uid()),
             pod.TextOrNull("spec", "serviceAccountName") ?? "default",
             pod.TextOrNull("status", "podIP")
         )
         {
-            Mesh = mesh.Read(pod),
+            Mesh = meshReader.Read(pod),
             IsInjected =
                 labels.ContainsKey(MeshPodReader.InjectedLabel) || annotations.ContainsKey(MeshPodReader.InjectedLabel),
-            WantsInjection = bool.TryParse(annotations.GetValueOrDefault($"{Prefix}connect-inject"), out bool wants)
-                ? wants
+            WantsInjection = bool.TryParse(
+                annotations.GetValueOrDefault($"{Prefix}connect-inject"),
+                out bool wantsInjection
+            )
+                ? wantsInjection
                 : null,
             Names = names?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [],
-            Services = services?.Where(Selects).Select(static service => service.Name()).ToArray(),
-            Ports =
-            [
-                .. from one in containers
-                where !one.Text("name").StartsWith("consul", StringComparison.Ordinal)
-                from port in one.Items("ports")
-                select port.Count("containerPort"),
-            ],
+            Services = services?.Where(RegistersPod).Select(static service => service.Name()).ToArray(),
+            Ports = [.. containers.Where(IsApplication).SelectMany(GetPorts)],
             Created = pod.Created(),
-            IsReady = Condition(pod, "Ready").Text("status") == "True",
+            IsReady = FindCondition(pod, "Ready").Text("status") == "True",
             IsEnding = hasEnded || pod.IsDeleting(),
             HasEnded = hasEnded,
-            HasLoginCommand = containers.Any(static one =>
-                one.CommandLine().Contains("acl/login", StringComparison.Ordinal)
-                || one.CommandLine().Contains("consul login", StringComparison.Ordinal)
-            ),
+            HasLoginCommand = containers.Any(HasLoginCommand),
             Problem = problem,
             Container = container ?? containers.FirstOrDefault().Text("name"),
         };
 
-        bool Selects(JsonElement service) =>
+        bool RegistersPod(JsonElement service) =>
             MeshReader.Registers(service, labels, annotations.GetValueOrDefault($"{Prefix}kubernetes-service"));
     }
 
-    private (string? Container, string? Problem) ProblemOf(JsonElement pod)
+    private (string? Container, string? Problem) FindProblem(JsonElement pod)
     {
-        JsonElement scheduled = Condition(pod, "PodScheduled");
-        if (scheduled.Text("status") == "False")
+        JsonElement scheduledCondition = FindCondition(pod, "PodScheduled");
+        if (scheduledCondition.Text("status") == "False")
         {
-            return (null, $"no node accepts it: {scheduled.Text("message")}");
+            return (null, $"no node accepts it: {scheduledCondition.Text("message")}");
         }
 
-        return Of("initContainerStatuses", isInit: true)
-            .Concat(Of("containerStatuses", isInit: false))
-            .FirstOrDefault();
+        bool isPending = pod.Text("status", "phase") == "Pending";
+        foreach (JsonElement status in pod.Items("status", "initContainerStatuses"))
+        {
+            if (FindContainerProblem(status, blocksStart: isPending) is { } problem)
+            {
+                return (status.Text("name"), $"its init container '{status.Text("name")}' {problem}");
+            }
+        }
 
-        IEnumerable<(string, string)> Of(string list, bool isInit) =>
-            from status in pod.Items("status", list)
-            let state = status.Is("ready") ? null : StateOf(status, isInit && pod.Text("status", "phase") == "Pending")
-            where state is not null
-            select (status.Text("name"), $"its {(isInit ? "init " : null)}container '{status.Text("name")}' {state}");
+        foreach (JsonElement status in pod.Items("status", "containerStatuses"))
+        {
+            if (FindContainerProblem(status, blocksStart: false) is { } problem)
+            {
+                return (status.Text("name"), $"its container '{status.Text("name")}' {problem}");
+            }
+        }
+
+        return (null, null);
     }
 
-    private string? StateOf(JsonElement status, bool blocksStart)
+    private string? FindContainerProblem(JsonElement status, bool blocksStart)
     {
-        DateTimeOffset? started = status.Time("state", "running", "startedAt");
-        JsonElement end = status.Find("state", "terminated") ?? status.Find("lastState", "terminated") ?? default;
-        if (end.Count("exitCode") != 0 && (started is null || blocksStart))
+        if (status.Is("ready"))
         {
-            return $"fails with exit code {end.Count("exitCode")} ({end.Text("reason")})";
+            return null;
         }
 
-        if (
-            status.Text("state", "waiting", "reason")
-            is not ("" or "PodInitializing" or "ContainerCreating")
-                and var reason
-        )
+        DateTimeOffset? startTime = status.Time("state", "running", "startedAt");
+        JsonElement termination = status.Find("state", "terminated")
+            ?? status.Find("lastState", "terminated")
+            ?? default;
+        if (termination.Count("exitCode") != 0 && (startTime is null || blocksStart))
+        {
+            return $"fails with exit code {termination.Count("exitCode")} ({termination.Text("reason")})";
+        }
+
+        string reason = status.Text("state", "waiting", "reason");
+        if (reason is not ("" or "PodInitializing" or "ContainerCreating"))
         {
             return $"waits with {reason}";
         }
 
-        return blocksStart && now - started > LongestInit ? "has not finished after a minute" : null;
+        bool isOverdue = startTime is not null && now - startTime.Value > MaxInitDuration;
+        return blocksStart && isOverdue ? "has not finished after a minute" : null;
     }
 
-    private static JsonElement Condition(JsonElement pod, string type) =>
-        pod.Items("status", "conditions").FirstOrDefault(one => one.Text("type") == type);
+    private static bool IsApplication(JsonElement container) =>
+        !container.Text("name").StartsWith("consul", StringComparison.Ordinal);
+
+    private static IEnumerable<int> GetPorts(JsonElement container) =>
+        container.Items("ports").Select(static port => port.Count("containerPort"));
+
+    private static bool HasLoginCommand(JsonElement container) =>
+        container.CommandLine().Contains("acl/login", StringComparison.Ordinal)
+        || container.CommandLine().Contains("consul login", StringComparison.Ordinal);
+
+    private static JsonElement FindCondition(JsonElement pod, string type) =>
+        pod.Items("status", "conditions").FirstOrDefault(condition => condition.Text("type") == type);
 }

@@ -5,16 +5,16 @@ using ConsulPets.Services;
 
 namespace ConsulPets.Engine.Services;
 
-/// <summary>Sends the requests for one service, and remembers which link lacks an answer.</summary>
+/// <summary>Sends the requests for one service, and remembers for which checks a request has failed.</summary>
 internal sealed class ServiceReads(
     ClusterConnection cluster,
     PetSetObservation set,
     CancellationToken cancellationToken
 )
 {
-    private static readonly TimeSpan LongestPart = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(1);
 
-    private Task<bool>? reportsHiding;
+    private Task<bool>? reportsAclFiltering;
 
     public ClusterConnection Cluster => cluster;
 
@@ -23,13 +23,13 @@ internal sealed class ServiceReads(
     public ConcurrentQueue<(ServiceLink Link, ObservedFailure Failure)> Unread { get; } = new();
 
     /// <summary>Returns null if the read fails.</summary>
-    /// <param name="link">The link that then reports the failure. Null if the read only adds evidence.</param>
+    /// <param name="link">The check that then reports the failure. Null if the read only adds evidence.</param>
     public async Task<T?> TryAsync<T>(ServiceLink? link, Func<CancellationToken, Task<T>> read)
         where T : class
     {
         Fact<T> fact = await ClusterConnection.ReadAsync<T>(
             async timeoutToken => await read(timeoutToken),
-            LongestPart,
+            ReadTimeout,
             cancellationToken
         );
         if (fact.Failure is { } failure)
@@ -59,16 +59,16 @@ internal sealed class ServiceReads(
     /// <returns>The instances, and whether ACLs are known to hide none.</returns>
     public async Task<(CatalogInstance[] Instances, bool IsComplete)> InstancesAsync(
         string service,
-        bool ofMesh = false,
+        bool meshOnly = false,
         string options = ""
     )
     {
-        reportsHiding ??= Agent.ReportsHidingAsync(set.Consul!.Members, cancellationToken);
-        (JsonElement list, bool isFiltered) = await Agent.InstancesAsync(service, ofMesh, options, cancellationToken);
+        reportsAclFiltering ??= Agent.ReportsHidingAsync(set.Consul!.Members, cancellationToken);
+        (JsonElement list, bool isFiltered) = await Agent.InstancesAsync(service, meshOnly, options, cancellationToken);
 
         // A token that sees no member sees no node, and does not show the version of the servers.
-        bool isComplete = await reportsHiding && !isFiltered && set.Consul!.Members.Count > 0;
-        return ([.. list.Items().Select(one => ServiceJson.Instance(one, set.Consul!.Datacenter))], isComplete);
+        bool isComplete = await reportsAclFiltering && !isFiltered && set.Consul!.Members.Count > 0;
+        return ([.. list.Items().Select(entry => ServiceJson.Instance(entry, set.Consul!.Datacenter))], isComplete);
     }
 
     /// <summary>Returns null if the read fails, or if ACLs can be why there are no instances.</summary>
@@ -79,23 +79,35 @@ internal sealed class ServiceReads(
         string options = ""
     )
     {
-        Tuple<CatalogInstance[], bool>? found = await TryAsync(link, async _ =>
+        Tuple<CatalogInstance[], bool>? result = await TryAsync(link, async _ =>
             (await InstancesAsync(service, ofMesh, options)).ToTuple()
         );
-        return found is ([], false) ? null : found?.Item1;
+        if (result is null)
+        {
+            return null;
+        }
+
+        (CatalogInstance[] instances, bool isComplete) = result;
+        return instances.Length > 0 || isComplete ? instances : null;
     }
 
     /// <summary>Returns the names in the catalog, if the server has the memory for that.</summary>
-    public async Task<string[]> NamesAsync(string query = "") =>
-        await new LargeReader(cluster, set).ReadOptionalAsync(
+    public async Task<string[]> NamesAsync(string query = "")
+    {
+        string[]? names = await new LargeReader(cluster, set).ReadOptionalAsync(
             "names of the services",
             static sizes => sizes.Catalog / 4,
-            async (agent, timeoutToken) =>
-                (await agent.LookUpAsync($"catalog/services{query}", "service:read", timeoutToken))
-                    .Map()
-                    .Keys.ToArray(),
+            ReadCatalogAsync,
             cancellationToken
-        ) ?? [];
+        );
+        return names ?? [];
+
+        async Task<string[]> ReadCatalogAsync(ConsulClient agent, CancellationToken timeoutToken)
+        {
+            JsonElement services = await agent.LookUpAsync($"catalog/services{query}", "service:read", timeoutToken);
+            return [.. services.Map().Keys];
+        }
+    }
 
     /// <summary>Returns the end of the last hour of a log.</summary>
     public async Task<List<(DateTimeOffset Time, string Text)>> LogAsync(
@@ -105,9 +117,9 @@ internal sealed class ServiceReads(
         string container
     )
     {
-        return await TryAsync(link, LinesAsync) ?? [];
+        return await TryAsync(link, ReadLinesAsync) ?? [];
 
-        async Task<List<(DateTimeOffset, string)>> LinesAsync(CancellationToken cancellationToken)
+        async Task<List<(DateTimeOffset, string)>> ReadLinesAsync(CancellationToken cancellationToken)
         {
             var lines = new List<(DateTimeOffset, string)>();
             (string, string?)[] options =
@@ -119,7 +131,7 @@ internal sealed class ServiceReads(
             ];
             await foreach (string line in cluster.Api.LogAsync(namespaceName, pod, options, cancellationToken))
             {
-                if (line.Split(' ', 2) is [var stamp, var text] && LogParser.TimeOf(stamp) is { } time)
+                if (line.Split(' ', 2) is [var timestamp, var text] && LogParser.TimeOf(timestamp) is { } time)
                 {
                     lines.Add((time, text));
                 }
