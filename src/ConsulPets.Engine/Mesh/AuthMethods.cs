@@ -4,12 +4,12 @@ using ConsulPets.Mesh;
 namespace ConsulPets.Engine.Mesh;
 
 /// <summary>
-/// An auth method verifies each login with the token of a ServiceAccount. That token ends with its account, and a
-/// restore brings it back.
+/// An auth method verifies each login with the token of a ServiceAccount. That token becomes invalid when its account
+/// is deleted, and a restore can bring back such a token.
 /// </summary>
 internal static class AuthMethods
 {
-    private const string Claim = "kubernetes.io/serviceaccount/";
+    private const string ClaimPrefix = "kubernetes.io/serviceaccount/";
 
     public static string[] UsedIn(MeshView view) =>
         [.. view.Pods.Where(view.LogsInHere).Select(static pod => pod.AuthMethod!).Distinct()];
@@ -23,20 +23,20 @@ internal static class AuthMethods
         CancellationToken cancellationToken
     )
     {
-        var broken = new List<string>();
+        var brokenMethods = new List<string>();
         foreach (string name in UsedIn(view))
         {
-            JsonElement method = methods.FirstOrDefault(one => one.Text("Name") == name);
+            JsonElement method = methods.FirstOrDefault(candidate => candidate.Text("Name") == name);
             if (
                 method.ValueKind == JsonValueKind.Undefined
                 || await cluster.TryAsync(name, () => IsAccountGoneAsync(cluster.Api, method, cancellationToken))
             )
             {
-                broken.Add(name);
+                brokenMethods.Add(name);
             }
         }
 
-        return broken;
+        return brokenMethods;
     }
 
     private static async Task<bool> IsAccountGoneAsync(
@@ -45,31 +45,33 @@ internal static class AuthMethods
         CancellationToken cancellationToken
     )
     {
-        JsonElement claims = ClaimsOf(method.Text("Config", "ServiceAccountJWT"));
-        if (claims.TextOrNull($"{Claim}service-account.uid") is not { } uid)
+        JsonElement claims = ParseClaims(method.Text("Config", "ServiceAccountJWT"));
+        if (claims.TextOrNull($"{ClaimPrefix}service-account.uid") is not { } uid)
         {
             return false;
         }
 
-        (string namespaceName, string name) = (
-            claims.Text($"{Claim}namespace"),
-            claims.Text($"{Claim}service-account.name")
+        string namespaceName = claims.Text($"{ClaimPrefix}namespace");
+        string name = claims.Text($"{ClaimPrefix}service-account.name");
+        JsonElement? account = await api.FindInListAsync(
+            KubernetesResource.ServiceAccounts,
+            namespaceName,
+            name,
+            cancellationToken
         );
-        return (
-                await api.FindInListAsync(KubernetesResource.ServiceAccounts, namespaceName, name, cancellationToken)
-            )?.Uid() != uid;
+        return account is null || account.Value.Uid() != uid;
     }
 
-    private static JsonElement ClaimsOf(string token)
+    private static JsonElement ParseClaims(string token)
     {
         try
         {
             string claims = (token.Split('.').ElementAtOrDefault(1) ?? string.Empty)
                 .Replace('-', '+')
                 .Replace('_', '/');
-            return JsonSerializer.Deserialize<JsonElement>(
-                Convert.FromBase64String(claims.PadRight((claims.Length + 3) / 4 * 4, '='))
-            );
+            int paddedLength = (claims.Length + 3) / 4 * 4;
+            byte[] json = Convert.FromBase64String(claims.PadRight(paddedLength, '='));
+            return JsonSerializer.Deserialize<JsonElement>(json);
         }
         catch (Exception exception) when (exception is FormatException or JsonException)
         {

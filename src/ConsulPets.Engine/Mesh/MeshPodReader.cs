@@ -16,10 +16,10 @@ internal sealed class MeshPodReader
     public const string GatewayLabel = "gateway.consul.hashicorp.com/managed";
 
     // Thousands of Pods have the same certificates.
-    private readonly Dictionary<string, string[]?> keys = [];
+    private readonly Dictionary<string, string[]?> publicKeysByPem = [];
 
-    /// <summary>Returns null unless the Pod has a lasting process that connects to Consul servers.</summary>
-    public MeshPod? Read(JsonElement pod) => Read(pod, pod, WorkloadOf(pod));
+    /// <summary>Returns null unless the Pod has a long-running process that connects to Consul servers.</summary>
+    public MeshPod? Read(JsonElement pod) => Read(pod, pod, GetWorkload(pod));
 
     /// <summary>Returns the Pod that a Deployment would create.</summary>
     public MeshPod? ReadTemplate(JsonElement deployment) =>
@@ -30,52 +30,68 @@ internal sealed class MeshPodReader
     /// </summary>
     public static MeshTrust? TrustOf(string pem, string secret)
     {
-        var all = new X509Certificate2Collection();
+        var certificates = new X509Certificate2Collection();
         try
         {
-            all.ImportFromPem(pem);
+            certificates.ImportFromPem(pem);
         }
         catch (CryptographicException)
         {
             return null;
         }
 
-        return all.Count == 0
-            ? null
-            : new([.. all.Select(static ca => ca.GetPublicKeyString())], secret, all.Min(static ca => ca.NotBefore));
+        if (certificates.Count == 0)
+        {
+            return null;
+        }
+
+        return new MeshTrust(
+            [.. certificates.Select(static ca => ca.GetPublicKeyString())],
+            secret,
+            certificates.Min(static ca => ca.NotBefore)
+        );
     }
 
     private MeshPod? Read(JsonElement item, JsonElement pod, MeshWorkload workload)
     {
         Dictionary<string, string> labels = pod.Labels();
-        MeshRole role = RoleOf(pod, labels);
-        JsonElement[] containers = [.. pod.Items("spec", "containers"), .. pod.Items("spec", "initContainers")];
-        JsonElement client =
-            role == MeshRole.Sidecar
-                ? containers.FirstOrDefault(static one =>
-                    one.Text("name").StartsWith("consul-dataplane", StringComparison.Ordinal)
-                )
-                : pod.Items("spec", "containers").FirstOrDefault(static one => ServersOf(one) is not null);
-        if (ServersOf(client) is not { } servers || (role, workload.Kind) is (MeshRole.Component, "Job"))
+        MeshRole role = GetRole(pod, labels);
+        JsonElement client = FindClientContainer(pod, role);
+        string? servers = FindServerAddress(client);
+        bool isComponentJob = role == MeshRole.Component && workload.Kind == "Job";
+        if (servers is null || isComponentJob)
         {
             return null;
         }
 
         JsonElement status = pod.Items("status", "containerStatuses")
             .Concat(pod.Items("status", "initContainerStatuses"))
-            .FirstOrDefault(one => one.Text("name") == client.Text("name"));
+            .FirstOrDefault(container => container.Text("name") == client.Text("name"));
         string[] arguments = [.. client.Texts("args")];
-        Dictionary<string, string> login = LoginMetadata(client, arguments);
+        Dictionary<string, string> login = ReadLoginMetadata(client, arguments);
         string? gateway = login.GetValueOrDefault("gateway");
         bool namesPod = login.ContainsKey("pod");
-        return new(new(item.Namespace(), item.Name(), item.Uid()), workload, role, servers)
+        string? authMethod = null;
+        if (namesPod || gateway is not null)
+        {
+            authMethod = FindOption(arguments, "-login-auth-method")
+                ?? FindVariable(client, "CONSUL_LOGIN_AUTH_METHOD");
+        }
+
+        bool hasPodEnded = pod.Text("status", "phase") is "Succeeded" or "Failed";
+        bool hasJobEnded = workload.Kind == "Job" && status.Number("state", "terminated", "exitCode") is 0;
+        string? caPem = pod.Items("spec", "initContainers")
+            .Select(static container => FindVariable(container, "CONSUL_CACERT_PEM"))
+            .OfType<string>()
+            .FirstOrDefault();
+        JsonElement caVolume = pod.Items("spec", "volumes")
+            .FirstOrDefault(static volume => volume.Text("name") == "consul-ca-cert");
+        return new MeshPod(new NamedPod(item.Namespace(), item.Name(), item.Uid()), workload, role, servers)
         {
             Labels = labels,
-            AuthMethod =
-                namesPod || gateway is not null
-                    ? Option(arguments, "-login-auth-method") ?? Variable(client, "CONSUL_LOGIN_AUTH_METHOD")
-                    : null,
-            LoginDatacenter = Option(arguments, "-login-datacenter") ?? Variable(client, "CONSUL_LOGIN_DATACENTER"),
+            AuthMethod = authMethod,
+            LoginDatacenter = FindOption(arguments, "-login-datacenter")
+                ?? FindVariable(client, "CONSUL_LOGIN_DATACENTER"),
             Gateway = gateway,
             Component = NamedPod.OfComponent(login.GetValueOrDefault("component")),
             HasNamelessToken = namesPod && login["pod"].EndsWith('/'),
@@ -83,43 +99,52 @@ internal sealed class MeshPodReader
             Started = status.Time("state", "running", "startedAt"),
             Restarts = status.Count("restartCount"),
             IsReady = status.Is("ready"),
-            IsEnding =
-                item.IsDeleting()
-                || pod.Text("status", "phase") is "Succeeded" or "Failed"
-                || (workload.Kind == "Job" && status.Number("state", "terminated", "exitCode") == 0),
-            CAKeys = KeysOf(
-                pod.Items("spec", "initContainers")
-                    .Select(static one => Variable(one, "CONSUL_CACERT_PEM"))
-                    .OfType<string>()
-                    .FirstOrDefault()
-            ),
-            CASecret = pod.Items("spec", "volumes")
-                .FirstOrDefault(static one => one.Text("name") == "consul-ca-cert")
-                .TextOrNull("secret", "secretName"),
+            IsEnding = item.IsDeleting() || hasPodEnded || hasJobEnded,
+            CAKeys = GetPublicKeys(caPem),
+            CASecret = caVolume.TextOrNull("secret", "secretName"),
         };
     }
 
-    private string[]? KeysOf(string? pem)
+    private static JsonElement FindClientContainer(JsonElement pod, MeshRole role)
+    {
+        IEnumerable<JsonElement> containers = pod.Items("spec", "containers");
+        if (role != MeshRole.Sidecar)
+        {
+            return containers.FirstOrDefault(static container => FindServerAddress(container) is not null);
+        }
+
+        return containers
+            .Concat(pod.Items("spec", "initContainers"))
+            .FirstOrDefault(static container =>
+                container.Text("name").StartsWith("consul-dataplane", StringComparison.Ordinal)
+            );
+    }
+
+    private string[]? GetPublicKeys(string? pem)
     {
         if (pem is null)
         {
             return null;
         }
 
-        return keys.TryGetValue(pem, out string[]? known)
-            ? known
-            : keys[pem] = TrustOf(pem, string.Empty)?.Keys.ToArray();
+        if (!publicKeysByPem.TryGetValue(pem, out string[]? publicKeys))
+        {
+            publicKeys = TrustOf(pem, string.Empty)?.Keys.ToArray();
+            publicKeysByPem[pem] = publicKeys;
+        }
+
+        return publicKeys;
     }
 
     // Returns what the process writes into the description of its token. Variables in the values are not expanded.
-    private static Dictionary<string, string> LoginMetadata(JsonElement container, string[] arguments)
+    private static Dictionary<string, string> ReadLoginMetadata(JsonElement container, string[] arguments)
     {
         string?[] sources =
         [
-            Variable(container, "CONSUL_LOGIN_META"),
-            Variable(container, "DP_CREDENTIAL_LOGIN_META1"),
-            Variable(container, "DP_CREDENTIAL_LOGIN_META2"),
-            Option(arguments, "-login-meta"),
+            FindVariable(container, "CONSUL_LOGIN_META"),
+            FindVariable(container, "DP_CREDENTIAL_LOGIN_META1"),
+            FindVariable(container, "DP_CREDENTIAL_LOGIN_META2"),
+            FindOption(arguments, "-login-meta"),
         ];
         var metadata = new Dictionary<string, string>();
         foreach (string pair in sources.OfType<string>().SelectMany(source => source.Split(',')))
@@ -133,7 +158,7 @@ internal sealed class MeshPodReader
         return metadata;
     }
 
-    private static MeshRole RoleOf(JsonElement pod, Dictionary<string, string> labels) =>
+    private static MeshRole GetRole(JsonElement pod, Dictionary<string, string> labels) =>
         labels.GetValueOrDefault("component") switch
         {
             _ when labels.ContainsKey(GatewayLabel) => MeshRole.ApiGateway,
@@ -145,9 +170,9 @@ internal sealed class MeshPodReader
         };
 
     // The name of a ReplicaSet shows its Deployment, so no permission for either is needed.
-    private static MeshWorkload WorkloadOf(JsonElement pod)
+    private static MeshWorkload GetWorkload(JsonElement pod)
     {
-        JsonElement owner = pod.Owners().FirstOrDefault(static one => one.Is("controller"));
+        JsonElement owner = pod.Owners().FirstOrDefault(static reference => reference.Is("controller"));
         string hash = $"-{pod.Text("metadata", "labels", "pod-template-hash")}";
         return (owner.Text("kind"), owner.Text("name")) switch
         {
@@ -161,26 +186,34 @@ internal sealed class MeshPodReader
         };
     }
 
-    private static string? ServersOf(JsonElement container) =>
-        Option(container.Texts("args"), "-addresses") ?? Variable(container, "CONSUL_ADDRESSES");
+    private static string? FindServerAddress(JsonElement container) =>
+        FindOption(container.Texts("args"), "-addresses") ?? FindVariable(container, "CONSUL_ADDRESSES");
 
-    private static string? Variable(JsonElement container, string name) =>
+    private static string? FindVariable(JsonElement container, string name) =>
         container
             .Items("env")
-            .FirstOrDefault(variable => variable.Find("name")?.ValueEquals(name) == true)
+            .FirstOrDefault(variable => variable.Find("name") is { } variableName && variableName.ValueEquals(name))
             .TextOrNull("value");
 
-    private static string? Option(IEnumerable<string> arguments, string name)
+    private static string? FindOption(IEnumerable<string> arguments, string name)
     {
         string prefix = $"{name}=";
-        return arguments
-            .SkipWhile(one => one != name && !one.StartsWith(prefix, StringComparison.Ordinal))
-            .Take(2)
-            .ToArray() switch
+        bool followsName = false;
+        foreach (string argument in arguments)
         {
-            [var joined, ..] when joined != name => joined[prefix.Length..],
-            [_, var value] => value,
-            _ => null,
-        };
+            if (followsName)
+            {
+                return argument;
+            }
+
+            if (argument.StartsWith(prefix, StringComparison.Ordinal))
+            {
+                return argument[prefix.Length..];
+            }
+
+            followsName = argument == name;
+        }
+
+        return null;
     }
 }

@@ -11,34 +11,34 @@ namespace ConsulPets.Engine.Mesh;
 /// </summary>
 internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation set)
 {
-    private static readonly TimeSpan BetweenViews = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan NextMetrics = TimeSpan.FromSeconds(11);
-    private static readonly TimeSpan LongestPart = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ConfirmationDelay = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MetricsDelay = TimeSpan.FromSeconds(11);
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(2);
 
     private readonly ObservedWorkload workload = set.Workload;
     private readonly MeshPodReader podReader = new();
     private readonly LargeReader reader = new(cluster, set);
-    private readonly List<(string, ObservedFailure?)> unread = [];
+    private readonly List<(string, ObservedFailure?)> failedReads = [];
 
     /// <summary>Whether the data has just been restored. Then only the leader is certain to have it.</summary>
     public bool FollowsRestore { get; init; }
 
-    private bool IsStale => !FollowsRestore && ReadOrder.Healthy(set).Length > 0;
+    private bool UsesStaleReads => !FollowsRestore && ReadOrder.Healthy(set).Length > 0;
 
     /// <summary>Returns the faults that two views have in common.</summary>
     public async Task<MeshFaults> FindFaultsAsync(CancellationToken cancellationToken)
     {
-        var first = MeshFaults.Of(await ReadAsync(cancellationToken));
-        if (!first.Exist)
+        var firstFaults = MeshFaults.Of(await ReadAsync(cancellationToken));
+        if (!firstFaults.Exist)
         {
-            return first;
+            return firstFaults;
         }
 
         // This releases the memory of the first view.
-        first = first with { View = new(first.View.Taken, null) };
+        firstFaults = firstFaults with { View = new(firstFaults.View.Taken, null) };
         cluster.OnWaiting?.Invoke("checking the mesh again");
-        await Task.Delay(BetweenViews, cluster.Clock, cancellationToken);
-        return MeshFaults.Of(await ReadAsync(cancellationToken)).ConfirmedBy(first);
+        await Task.Delay(ConfirmationDelay, cluster.Clock, cancellationToken);
+        return MeshFaults.Of(await ReadAsync(cancellationToken)).ConfirmedBy(firstFaults);
     }
 
     /// <summary>
@@ -55,7 +55,9 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         // With another CA, a Pod can trust the root of a chain that the Secret does not show.
         view = view with
         {
-            Trust = workload.Credentials.IsCAOfChart ? await PartAsync("the CA", TrustAsync, cancellationToken) : null,
+            Trust = workload.Credentials.IsCAOfChart
+                ? await TryReadAsync("the CA", ReadTrustAsync, cancellationToken)
+                : null,
         };
         if (
             set.Consul is not { HasLeader: true } consul
@@ -63,156 +65,152 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         )
         {
             // The tokens and entries of Consul Enterprise can be in any of its namespaces and partitions.
-            return view with
-            {
-                Unread =
-                [
-                    .. unread,
-                    (set.Consul is { HasLeader: true } ? "the data of Consul Enterprise" : "Consul's data", null),
-                ],
-            };
+            string missingPart = set.Consul is { HasLeader: true } ? "the data of Consul Enterprise" : "Consul's data";
+            return view with { Unread = [.. failedReads, (missingPart, null)] };
         }
 
-        // A server has just held both the previous and the restored data, and only its next metrics show how much room
-        // is left.
+        // A server has just held both the previous and the restored data, and only its next metrics show how much
+        // memory is left.
         if (FollowsRestore && set.Pods.Any(static pod => pod.MemoryLimit is not null))
         {
-            await Task.Delay(NextMetrics, cluster.Clock, cancellationToken);
+            await Task.Delay(MetricsDelay, cluster.Clock, cancellationToken);
         }
 
         // Without a mesh on these servers, the resources belong to another release.
-        var catalog = new CatalogEntries(cluster, set, reader, IsStale);
-        IReadOnlyList<MeshResource>? resources = view.Pods.All(static pod => pod.Role == MeshRole.Component)
-            ? null
-            : await PartAsync(
+        var catalog = new CatalogEntries(cluster, set, reader, UsesStaleReads);
+        IReadOnlyList<MeshResource>? resources = null;
+        if (view.Pods.Any(static pod => pod.Role != MeshRole.Component))
+        {
+            resources = await TryReadAsync(
                 "custom resources",
                 async timeoutToken => await MeshResourceReader.ListAsync(cluster.Api, ResourceKind.All, timeoutToken),
                 cancellationToken
             );
-        view = await PartAsync(
+        }
+
+        MeshView? viewWithLogins = await TryReadAsync(
             "login tokens",
             timeoutToken => AddLoginsAsync(view, catalog, timeoutToken),
             cancellationToken
-        ) ?? view;
+        );
+        view = viewWithLogins ?? view;
+
+        NamedPod[]? registeredPods = await TryReadAsync(
+            "service instances",
+            timeoutToken => FindRegisteredPodsAsync(catalog, timeoutToken),
+            cancellationToken
+        );
+        string[]? serversWithOldDomain = view.Injectors.Any()
+            ? await cluster.ReadOptionalAsync(FindServersWithOldDomainAsync, cancellationToken)
+            : null;
+        List<MeshEntry>? entries = resources is null
+            ? null
+            : await TryReadAsync("config entries", ReadConfigEntriesAsync, cancellationToken);
         view = view with
         {
-            Registered = await PartAsync(
-                "service instances",
-                timeoutToken => RegisteredAsync(catalog, timeoutToken),
-                cancellationToken
-            ),
-            WithOldDomain = view.Injectors.Any()
-                ? await cluster.ReadOptionalAsync(WithOldDomainAsync, cancellationToken) ?? []
-                : [],
+            Registered = registeredPods,
+            WithOldDomain = serversWithOldDomain ?? [],
             Resources = resources,
-            Entries = resources is null ? null : await PartAsync("config entries", EntriesAsync, cancellationToken),
+            Entries = entries,
         };
-        return await AddUnselectedAsync(view, cancellationToken) with { Unread = [.. unread] };
+        view = await AddUnselectedPodsAsync(view, cancellationToken);
+        return view with { Unread = [.. failedReads] };
     }
 
     /// <summary>Returns only the Pods and templates, and asks Consul nothing.</summary>
     public async Task<MeshView> ReadPodsAsync(CancellationToken cancellationToken)
     {
         ReadAhead.End();
-        unread.Clear();
+        failedReads.Clear();
         var view = new MeshView(cluster.Clock.GetUtcNow(), set.Consul?.Datacenter);
-        List<MeshPod>? all = await PartAsync(
+        List<MeshPod>? allPods = await TryReadAsync(
             "Pods in other namespaces",
-            timeoutToken => PodsAsync(null, timeoutToken),
+            timeoutToken => ListPodsAsync(null, timeoutToken),
             cancellationToken
         );
-        List<MeshPod> pods = all
-            ?? await PartAsync("Pods", timeoutToken => PodsAsync(workload.Namespace, timeoutToken), cancellationToken)
+        List<MeshPod> pods = allPods
+            ?? await TryReadAsync(
+                "Pods",
+                timeoutToken => ListPodsAsync(workload.Namespace, timeoutToken),
+                cancellationToken
+            )
             ?? [];
         List<MeshPod>? templates =
-            pods.Count == 0 ? null : await PartAsync("templates of API gateways", TemplatesAsync, cancellationToken);
+            pods.Count == 0
+                ? null
+                : await TryReadAsync("templates of API gateways", ListGatewayTemplatesAsync, cancellationToken);
         return view with
         {
             Pods = pods,
-            HasAllPods = all is not null,
+            HasAllPods = allPods is not null,
             Templates = templates ?? [],
-            Unread = [.. unread],
+            Unread = [.. failedReads],
         };
     }
 
     /// <summary>Returns whether the injector registers a Pod for a Kubernetes Service.</summary>
-    /// <param name="only">The only Service that the Pod accepts. Null for any.</param>
-    public static bool Registers(JsonElement service, IReadOnlyDictionary<string, string> labels, string? only) =>
-        service.Text("metadata", "labels", "consul.hashicorp.com/service-ignore").ToUpperInvariant()
-            is not ("1" or "T" or "TRUE")
-        && (only is null || only == service.Name())
-        && Selects(service, labels);
+    /// <param name="acceptedService">The only Service that the Pod accepts. Null for any.</param>
+    public static bool Registers(
+        JsonElement service,
+        IReadOnlyDictionary<string, string> labels,
+        string? acceptedService
+    )
+    {
+        string ignoreLabel = service.Text("metadata", "labels", "consul.hashicorp.com/service-ignore");
+        bool isIgnored = ignoreLabel.ToUpperInvariant() is "1" or "T" or "TRUE";
+        bool isAccepted = acceptedService is null || acceptedService == service.Name();
+        return !isIgnored && isAccepted && Selects(service, labels);
+    }
 
-    private async Task<T?> PartAsync<T>(
+    private async Task<T?> TryReadAsync<T>(
         string part,
         Func<CancellationToken, Task<T?>> read,
         CancellationToken cancellationToken
     )
         where T : class
     {
-        Fact<T> fact = await ClusterConnection.ReadAsync(read, LongestPart, cancellationToken);
+        Fact<T> fact = await ClusterConnection.ReadAsync(read, ReadTimeout, cancellationToken);
         if (fact.Value is null)
         {
-            unread.Add(
-                (
-                    fact.Failure?.ErrorId == ErrorId.ServerLacksMemory
-                        ? $"{part} (the server has too little free memory)"
-                        : part,
-                    fact.Failure
-                )
-            );
-            cluster.OnDetail?.Invoke($"cannot read {part}: {fact.Failure?.Message ?? "a part can be hidden"}");
+            bool lacksMemory = fact.Failure is { ErrorId: ErrorId.ServerLacksMemory };
+            string description = lacksMemory ? $"{part} (the server has too little free memory)" : part;
+            failedReads.Add((description, fact.Failure));
+
+            string reason = fact.Failure?.Message ?? "a part can be hidden";
+            cluster.OnDetail?.Invoke($"cannot read {part}: {reason}");
         }
 
         return fact.Value;
     }
 
-    private async Task<List<MeshPod>?> PodsAsync(string? namespaceName, CancellationToken cancellationToken)
+    private async Task<List<MeshPod>?> ListPodsAsync(string? namespaceName, CancellationToken cancellationToken)
     {
-        List<MeshPod> pods = await ListAsync(
-            KubernetesResource.Pods,
-            namespaceName,
-            "chart=consul-helm",
-            podReader.Read,
-            cancellationToken
-        );
+        List<MeshPod> pods = await ListByLabelAsync("chart=consul-helm");
 
         // Sidecars keep running while the injector has no Pod.
         if (pods.Count > 0 || workload.IsOfChart)
         {
-            pods.AddRange(
-                await ListAsync(
-                    KubernetesResource.Pods,
-                    namespaceName,
-                    $"{MeshPodReader.InjectedLabel}=injected",
-                    podReader.Read,
-                    cancellationToken
-                )
-            );
-            pods.AddRange(
-                await ListAsync(
-                    KubernetesResource.Pods,
-                    namespaceName,
-                    $"{MeshPodReader.GatewayLabel}=true",
-                    podReader.Read,
-                    cancellationToken
-                )
-            );
+            pods.AddRange(await ListByLabelAsync($"{MeshPodReader.InjectedLabel}=injected"));
+            pods.AddRange(await ListByLabelAsync($"{MeshPodReader.GatewayLabel}=true"));
         }
 
         return [.. pods.DistinctBy(static pod => pod.Id)];
+
+        Task<List<MeshPod>> ListByLabelAsync(string selector) =>
+            ListAsync(KubernetesResource.Pods, namespaceName, selector, podReader.Read, cancellationToken);
     }
 
-    private async Task<List<MeshPod>?> TemplatesAsync(CancellationToken cancellationToken) =>
-        await cluster.Api.ServedAsync("apps/v1", "Deployment", cancellationToken) is { } deployments
-            ? await ListAsync(
-                deployments,
-                null,
-                $"{MeshPodReader.GatewayLabel}=true",
-                podReader.ReadTemplate,
-                cancellationToken
-            )
-            : [];
+    private async Task<List<MeshPod>?> ListGatewayTemplatesAsync(CancellationToken cancellationToken)
+    {
+        KubernetesResource? deployments = await cluster.Api.ServedAsync("apps/v1", "Deployment", cancellationToken);
+        if (deployments is null)
+        {
+            return [];
+        }
+
+        string selector = $"{MeshPodReader.GatewayLabel}=true";
+        return await ListAsync(deployments, null, selector, podReader.ReadTemplate, cancellationToken);
+    }
 
     private async Task<List<MeshPod>> ListAsync(
         KubernetesResource resource,
@@ -232,27 +230,33 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
             Add,
             cancellationToken
         );
-        if (pods.Any(pod => ServiceOf(pod) != workload.ServiceName))
+        if (pods.Any(pod => GetServerService(pod) != workload.ServiceName))
         {
-            JsonElement[] services = await ServicesAsync(workload.Namespace, cancellationToken) ?? [];
-            string?[] ofSet =
+            JsonElement[] services = await ListServicesAsync(workload.Namespace, cancellationToken) ?? [];
+            string?[] serverServices =
             [
                 workload.ServiceName,
-                .. services.Where(one => Selects(one, workload.TemplateLabels)).Select(static one => one.Name()),
+                .. services
+                    .Where(service => Selects(service, workload.TemplateLabels))
+                    .Select(static service => service.Name()),
             ];
-            pods.RemoveAll(pod => !ofSet.Contains(ServiceOf(pod)));
+            pods.RemoveAll(pod => !serverServices.Contains(GetServerService(pod)));
         }
 
         return pods;
 
-        static string ServiceOf(MeshPod pod) => pod.Servers.Split('.')[0];
+        static string GetServerService(MeshPod pod) => pod.Servers.Split('.')[0];
 
         void Add(JsonElement item)
         {
-            if (
-                read(item) is { } pod
-                && (pod.Servers.Split('.').ElementAtOrDefault(1) ?? pod.Id.Namespace) == workload.Namespace
-            )
+            MeshPod? pod = read(item);
+            if (pod is null)
+            {
+                return;
+            }
+
+            string serverNamespace = pod.Servers.Split('.').ElementAtOrDefault(1) ?? pod.Id.Namespace;
+            if (serverNamespace == workload.Namespace)
             {
                 pods.Add(pod);
                 if (pods.Count % 1000 == 0)
@@ -263,22 +267,31 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         }
     }
 
-    private async Task<MeshTrust?> TrustAsync(CancellationToken cancellationToken) =>
-        MeshPodReader.TrustOf(
-            await new PetSetCredentials(cluster.Api, workload).CACertificateAsync(cancellationToken) ?? string.Empty,
-            $"{workload.Namespace}/{workload.Credentials.CACertificate!.Name}"
-        );
+    private async Task<MeshTrust?> ReadTrustAsync(CancellationToken cancellationToken)
+    {
+        string? pem = await new PetSetCredentials(cluster.Api, workload).CACertificateAsync(cancellationToken);
+        string secret = $"{workload.Namespace}/{workload.Credentials.CACertificate!.Name}";
+        return MeshPodReader.TrustOf(pem ?? string.Empty, secret);
+    }
 
-    private async Task<string[]> WithOldDomainAsync(CancellationToken cancellationToken)
+    private async Task<string[]> FindServersWithOldDomainAsync(CancellationToken cancellationToken)
     {
         ObservedPod[] servers = [.. set.Pods.Where(static pod => pod is { Ready: true, Deleting: false })];
-        string? current = await cluster.Agent(set).TrustDomainAsync(cached: false, cancellationToken);
-        string?[] cached = await Task.WhenAll(
+        string? currentDomain = await cluster.Agent(set).TrustDomainAsync(cached: false, cancellationToken);
+        string?[] cachedDomains = await Task.WhenAll(
             servers.Select(pod => cluster.Agent(workload, pod).TrustDomainAsync(cached: true, cancellationToken))
         );
-        return current is null
-            ? []
-            : [.. servers.Where((_, index) => (cached[index] ?? current) != current).Select(static pod => pod.Name)];
+        if (currentDomain is null)
+        {
+            return [];
+        }
+
+        return
+        [
+            .. servers
+                .Where((_, index) => cachedDomains[index] is not null && cachedDomains[index] != currentDomain)
+                .Select(static pod => pod.Name),
+        ];
     }
 
     private async Task<MeshView?> AddLoginsAsync(
@@ -287,15 +300,12 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         CancellationToken cancellationToken
     )
     {
-        string[] used = AuthMethods.UsedIn(view);
+        string[] usedMethods = AuthMethods.UsedIn(view);
         IReadOnlyList<JsonElement> methods =
-            used.Length == 0 ? [] : await cluster.Agent(set).KubernetesAuthMethodsAsync(cancellationToken);
+            usedMethods.Length == 0 ? [] : await cluster.Agent(set).KubernetesAuthMethodsAsync(cancellationToken);
         var tokens = new List<LoginToken>();
-        foreach (
-            string method in methods
-                .Select(static one => one.Text("Name"))
-                .Where(name => used.Contains(name) || !view.HasAllPods)
-        )
+        IEnumerable<string> methodNames = methods.Select(static method => method.Text("Name"));
+        foreach (string method in methodNames.Where(name => usedMethods.Contains(name) || !view.HasAllPods))
         {
             tokens.AddRange(await catalog.LoginsAsync(method, cancellationToken));
         }
@@ -307,71 +317,78 @@ internal sealed class MeshReader(ClusterConnection cluster, PetSetObservation se
         };
     }
 
-    private static async Task<NamedPod[]?> RegisteredAsync(CatalogEntries catalog, CancellationToken cancellationToken)
+    private static async Task<NamedPod[]?> FindRegisteredPodsAsync(
+        CatalogEntries catalog,
+        CancellationToken cancellationToken
+    )
     {
         IReadOnlyList<VirtualNode> nodes = await catalog.NodesAsync(cancellationToken);
-        return catalog.IsComplete
-            ?
-            [
-                .. nodes
-                    .SelectMany(static node => node.Instances)
-                    .Select(static instance => instance.Pod)
-                    .OfType<NamedPod>()
-                    .Distinct(),
-            ]
-            : null;
+        if (!catalog.IsComplete)
+        {
+            return null;
+        }
+
+        IEnumerable<ServiceInstance> instances = nodes.SelectMany(static node => node.Instances);
+        return [.. instances.Select(static instance => instance.Pod).OfType<NamedPod>().Distinct()];
     }
 
-    private async Task<List<MeshEntry>?> EntriesAsync(CancellationToken cancellationToken)
+    private async Task<List<MeshEntry>?> ReadConfigEntriesAsync(CancellationToken cancellationToken)
     {
         var entries = new List<MeshEntry>();
         bool isComplete = await cluster.Agent(set).ReportsHidingAsync(set.Consul!.Members, cancellationToken);
-        foreach (ResourceKind kind in ResourceKind.All.TakeWhile(_ => isComplete))
+        foreach (ResourceKind kind in ResourceKind.All)
         {
-            (JsonObject[]? found, bool isFiltered) = await reader.ReadAsync(
-                IsStale ? ReadOrder.First(set) : ReadOrder.Leader(set),
+            if (!isComplete)
+            {
+                break;
+            }
+
+            (JsonObject[]? kindEntries, bool isFiltered) = await reader.ReadAsync(
+                UsesStaleReads ? ReadOrder.First(set) : ReadOrder.Leader(set),
                 static sizes => sizes.Entries,
-                consul => consul.ConfigEntriesAsync(kind.Entry, null, IsStale, cancellationToken),
+                consul => consul.ConfigEntriesAsync(kind.Entry, null, UsesStaleReads, cancellationToken),
                 cancellationToken
             );
             isComplete = !isFiltered;
-            entries.AddRange((found ?? []).Select(entry => new MeshEntry(kind, entry)));
+            entries.AddRange((kindEntries ?? []).Select(entry => new MeshEntry(kind, entry)));
         }
 
         return isComplete ? entries : null;
     }
 
-    private async Task<MeshView> AddUnselectedAsync(MeshView view, CancellationToken cancellationToken)
+    private async Task<MeshView> AddUnselectedPodsAsync(MeshView view, CancellationToken cancellationToken)
     {
         var faults = MeshFaults.Of(view with { Entries = null });
-        IEnumerable<MeshPod> suspects = (view.Registered is null ? faults.WithoutToken : faults.Unregistered).Where(
-            static pod => pod.Role == MeshRole.Sidecar
-        );
-        var unselected = new HashSet<NamedPod>();
-        foreach (IGrouping<string, MeshPod> space in suspects.GroupBy(static pod => pod.Id.Namespace))
+        IEnumerable<MeshPod> faultySidecars = (
+            view.Registered is null ? faults.WithoutToken : faults.Unregistered
+        ).Where(static pod => pod.Role == MeshRole.Sidecar);
+        var unselectedPods = new HashSet<NamedPod>();
+        foreach (IGrouping<string, MeshPod> namespacePods in faultySidecars.GroupBy(static pod => pod.Id.Namespace))
         {
-            if (await ServicesAsync(space.Key, cancellationToken) is { } services)
+            if (await ListServicesAsync(namespacePods.Key, cancellationToken) is { } services)
             {
-                unselected.UnionWith(
-                    space
+                unselectedPods.UnionWith(
+                    namespacePods
                         .Where(pod => !services.Any(service => Registers(service, pod.Labels, pod.Service)))
                         .Select(static pod => pod.Id)
                 );
             }
             else if (!FollowsRestore)
             {
-                unread.Add(($"whether a Service selects {MeshFaults.Describe([.. space])}, which Consul lacks", null));
-                view = view with { Pods = [.. view.Pods.Except(space)] };
+                failedReads.Add(
+                    ($"whether a Service selects {MeshFaults.Describe([.. namespacePods])}, which Consul lacks", null)
+                );
+                view = view with { Pods = [.. view.Pods.Except(namespacePods)] };
             }
         }
 
         return view with
         {
-            Unselected = unselected,
+            Unselected = unselectedPods,
         };
     }
 
-    private Task<JsonElement[]?> ServicesAsync(string namespaceName, CancellationToken cancellationToken) =>
+    private Task<JsonElement[]?> ListServicesAsync(string namespaceName, CancellationToken cancellationToken) =>
         cluster.ReadOptionalAsync<JsonElement[]>(
             async timeoutToken =>
                 [.. await cluster.Api.ListAsync(KubernetesResource.Services, namespaceName, null, null, timeoutToken)],

@@ -14,39 +14,42 @@ internal static class MeshResourceReader
         CancellationToken cancellationToken
     )
     {
-        return [.. (await Task.WhenAll(kinds.Select(OfKindAsync))).SelectMany(static list => list)];
+        MeshResource[][] lists = await Task.WhenAll(kinds.Select(ListKindAsync));
+        return [.. lists.SelectMany(static list => list)];
 
-        async Task<MeshResource[]> OfKindAsync(ResourceKind kind) =>
-            await api.ServedAsync($"{ResourceKind.Group}/{ResourceKind.Version}", kind.Name, cancellationToken)
-                is { } served
-                ?
-                [
-                    .. (await api.ListAsync(served, null, null, null, cancellationToken)).Select(item =>
-                        Read(kind, item)
-                    ),
-                ]
-                : [];
+        async Task<MeshResource[]> ListKindAsync(ResourceKind kind)
+        {
+            KubernetesResource? resource = await api.ServedAsync(
+                $"{ResourceKind.Group}/{ResourceKind.Version}",
+                kind.Name,
+                cancellationToken
+            );
+            if (resource is null)
+            {
+                return [];
+            }
+
+            IReadOnlyList<JsonElement> items = await api.ListAsync(resource, null, null, null, cancellationToken);
+            return [.. items.Select(item => Read(kind, item))];
+        }
     }
 
     public static MeshResource Read(ResourceKind kind, JsonElement item)
     {
-        JsonElement synced = item.Items("status", "conditions")
+        JsonElement syncCondition = item.Items("status", "conditions")
             .FirstOrDefault(static condition => condition.Text("type") == "Synced");
-        string? entry =
+        string? entryName =
             kind == ResourceKind.Intentions
                 ? item.Text("spec", "destination", "name")
                 : item.TextOrNull("spec", "deployment", "gatewayName");
-        return new(
-            kind,
-            item.Namespace(),
-            item.Name(),
-            entry ?? item.Name(),
-            JsonNode.Parse(item.Find("spec")?.GetRawText() ?? "{}") as JsonObject ?? []
-        )
+        string specJson = item.Find("spec")?.GetRawText() ?? "{}";
+        JsonObject spec = JsonNode.Parse(specJson) as JsonObject ?? [];
+        return new MeshResource(kind, item.Namespace(), item.Name(), entryName ?? item.Name(), spec)
         {
             Generation = item.Number("metadata", "generation") ?? 0,
-            IsSynced = !item.IsDeleting() && bool.TryParse(synced.Text("status"), out bool isSynced) ? isSynced : null,
-            Reason = PlainText.Of(synced.Text("reason")),
+            IsSynced =
+                !item.IsDeleting() && bool.TryParse(syncCondition.Text("status"), out bool isSynced) ? isSynced : null,
+            Reason = PlainText.Of(syncCondition.Text("reason")),
         };
     }
 }
