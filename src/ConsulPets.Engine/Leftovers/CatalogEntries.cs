@@ -16,17 +16,17 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
 
     private readonly ConsulClient agent = cluster.Agent(set);
     private readonly ObservedPod server = stale ? ReadOrder.First(set) : ReadOrder.Leader(set);
-    private bool? reportsHiding;
+    private bool? reportsAclFiltering;
 
     /// <summary>Whether Consul has reported that ACLs hide entries.</summary>
     public bool IsFiltered { get; private set; }
 
     /// <summary>Whether ACLs are known to hide none of the nodes and instances that were read.</summary>
-    public bool IsComplete => reportsHiding == true && !IsFiltered;
+    public bool IsComplete => reportsAclFiltering == true && !IsFiltered;
 
     public async Task<IReadOnlyList<VirtualNode>> NodesAsync(CancellationToken cancellationToken)
     {
-        reportsHiding ??= await agent.ReportsHidingAsync(set.Consul!.Members, cancellationToken);
+        reportsAclFiltering ??= await agent.ReportsHidingAsync(set.Consul!.Members, cancellationToken);
         (JsonElement list, bool isFiltered) = await reader.ReadAsync(
             server,
             static sizes => sizes.Nodes,
@@ -38,27 +38,26 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
         [
             .. list.Items()
                 .Select(static node => node.Text("Node"))
-                .Where(static one => one.EndsWith(VirtualNode.Suffix, StringComparison.Ordinal)),
+                .Where(static name => name.EndsWith(VirtualNode.Suffix, StringComparison.Ordinal)),
         ];
         var nodes = new List<VirtualNode?>();
-        long largestNode = 0;
+        long maxNodeBytes = 0;
         while (nodes.Count < names.Length)
         {
-            // The first node shows how many of them fit into a piece.
+            // The first node shows how many of them fit into a batch.
             int count =
                 nodes.Count == 0
                     ? 1
-                    : (int)Math.Clamp(ReadSize.Piece / (largestNode + 1), 1, LargeReader.ParallelRequests);
-            string[] piece = [.. names.Skip(nodes.Count).Take(count)];
-            nodes.AddRange(
-                await reader.ReadAsync(
-                    server,
-                    sizes => piece.Length * Math.Max(sizes.Catalog / names.Length, largestNode),
-                    consul => Task.WhenAll(piece.Select(name => NodeAsync(consul, name, cancellationToken))),
-                    cancellationToken
-                )
+                    : (int)Math.Clamp(ReadSize.Piece / (maxNodeBytes + 1), 1, LargeReader.ParallelRequests);
+            string[] batch = [.. names.Skip(nodes.Count).Take(count)];
+            VirtualNode?[] batchNodes = await reader.ReadAsync(
+                server,
+                sizes => batch.Length * Math.Max(sizes.Catalog / names.Length, maxNodeBytes),
+                consul => Task.WhenAll(batch.Select(name => FindNodeAsync(consul, name, cancellationToken))),
+                cancellationToken
             );
-            largestNode = Math.Max(largestNode, reader.Received / piece.Length);
+            nodes.AddRange(batchNodes);
+            maxNodeBytes = Math.Max(maxNodeBytes, reader.Received / batch.Length);
             cluster.OnWaiting?.Invoke(
                 FormattableString.Invariant($"read the services of {nodes.Count} of {names.Length} nodes")
             );
@@ -70,16 +69,20 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     /// <returns>Null if the node does not exist.</returns>
     public async Task<VirtualNode?> NodeAsync(string name, CancellationToken cancellationToken)
     {
-        reportsHiding ??= await agent.ReportsHidingAsync(set.Consul!.Members, cancellationToken);
+        reportsAclFiltering ??= await agent.ReportsHidingAsync(set.Consul!.Members, cancellationToken);
         return await reader.ReadAsync(
             server,
             static sizes => sizes.Node,
-            consul => NodeAsync(consul, name, cancellationToken),
+            consul => FindNodeAsync(consul, name, cancellationToken),
             cancellationToken
         );
     }
 
-    private async Task<VirtualNode?> NodeAsync(ConsulClient consul, string name, CancellationToken cancellationToken)
+    private async Task<VirtualNode?> FindNodeAsync(
+        ConsulClient consul,
+        string name,
+        CancellationToken cancellationToken
+    )
     {
         bool isEnterprise = set.Consul!.Members.Any(static member => member is { IsServer: true, IsEnterprise: true });
         (JsonElement list, bool isFiltered) = await consul.NodeServicesAsync(
@@ -93,28 +96,30 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
             IsFiltered = true;
         }
 
-        return list.Find("Node") is { } node
-            ? new(
-                name,
-                node.Text("Address"),
-                node.Number("ModifyIndex") ?? 0,
-                [.. list.Items("Services").Select(Instance)],
-                reportsHiding == true && !isFiltered
-            )
-            : null;
+        if (list.Find("Node") is not { } node)
+        {
+            return null;
+        }
+
+        bool isComplete = reportsAclFiltering is true && !isFiltered;
+        return new VirtualNode(
+            name,
+            node.Text("Address"),
+            node.Number("ModifyIndex") ?? 0,
+            [.. list.Items("Services").Select(Instance)],
+            isComplete
+        );
     }
 
     /// <summary>Returns the tokens that Pods of this cluster got by a login.</summary>
     public async Task<IReadOnlyList<LoginToken>> TokensAsync(CancellationToken cancellationToken)
     {
         var tokens = new List<LoginToken>();
-        foreach (JsonElement found in await agent.KubernetesAuthMethodsAsync(cancellationToken))
+        foreach (JsonElement authMethod in await agent.KubernetesAuthMethodsAsync(cancellationToken))
         {
-            (string method, string host, string ca) = (
-                found.Text("Name"),
-                found.Text("Config", "Host"),
-                found.Text("Config", "CACert")
-            );
+            string method = authMethod.Text("Name");
+            string host = authMethod.Text("Config", "Host");
+            string ca = authMethod.Text("Config", "CACert");
             if (!await IsThisClusterAsync(host, ca, cancellationToken))
             {
                 cluster.OnDetail?.Invoke($"the auth method '{method}' is for another cluster: {host}");
@@ -122,11 +127,8 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
             }
 
             // A global token can come from a method with the same name in another datacenter.
-            tokens.AddRange(
-                (await LoginsAsync(method, cancellationToken)).Where(static token =>
-                    token is { IsGlobal: false, IsShared: false }
-                )
-            );
+            IEnumerable<LoginToken> methodTokens = await LoginsAsync(method, cancellationToken);
+            tokens.AddRange(methodTokens.Where(static token => token is { IsGlobal: false, IsShared: false }));
         }
 
         return tokens;
@@ -148,15 +150,15 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     public static ServiceInstance Instance(JsonElement service)
     {
         JsonElement meta = service.Find("Meta") ?? default;
-        bool isOfPod =
+        bool belongsToPod =
             meta.Text("managed-by") == "consul-k8s-endpoints-controller"
             || meta.Text("external-source") == "consul-api-gateway";
-        return new(
+        return new ServiceInstance(
             service.Text("ID"),
             service.Text("Service"),
             service.Text("Address"),
             service.Number("ModifyIndex") ?? 0,
-            isOfPod
+            belongsToPod
                 ? NamedPod.Parse($"{meta.Text("k8s-namespace")}/{meta.Text("pod-name")}", meta.Text("pod-uid"))
                 : null,
             service.TextOrNull("Proxy", "DestinationServiceID"),
@@ -169,20 +171,26 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
     {
         try
         {
-            JsonElement meta =
-                entry.Description?.StartsWith(LoginPrefix, StringComparison.Ordinal) == true
-                    ? JsonSerializer.Deserialize<JsonElement>(entry.Description[LoginPrefix.Length..])
-                    : default;
+            JsonElement meta = default;
+            if (entry.Description is not null && entry.Description.StartsWith(LoginPrefix, StringComparison.Ordinal))
+            {
+                meta = JsonSerializer.Deserialize<JsonElement>(entry.Description[LoginPrefix.Length..]);
+            }
+
             NamedPod? pod = NamedPod.Parse(meta.Text("pod"), meta.Text("pod-uid"));
             NamedPod? gateway = NamedPod.Parse(meta.Text("gateway"), null);
-            return (pod ?? gateway ?? NamedPod.OfComponent(meta.Text("component"))) is { } named
-                ? new(entry.AccessorID, now - entry.CreateTime, named)
-                {
-                    Created = entry.CreateTime,
-                    IsShared = pod is null,
-                    IsGlobal = !entry.Local,
-                }
-                : null;
+            NamedPod? owner = pod ?? gateway ?? NamedPod.OfComponent(meta.Text("component"));
+            if (owner is null)
+            {
+                return null;
+            }
+
+            return new LoginToken(entry.AccessorID, now - entry.CreateTime, owner)
+            {
+                Created = entry.CreateTime,
+                IsShared = pod is null,
+                IsGlobal = !entry.Local,
+            };
         }
         catch (JsonException)
         {
@@ -204,12 +212,13 @@ internal sealed class CatalogEntries(ClusterConnection cluster, PetSetObservatio
             return address == cluster.Api.Connection.Server;
         }
 
-        JsonElement? own = await cluster.Api.FindAsync(
+        JsonElement? configMap = await cluster.Api.FindAsync(
             KubernetesResource.ConfigMaps,
             set.Workload.Namespace,
             "kube-root-ca.crt",
             cancellationToken
         );
-        return PemText.Split(own?.Text("data", "ca.crt") ?? string.Empty).Intersect(PemText.Split(ca)).Any();
+        string clusterCA = configMap?.Text("data", "ca.crt") ?? string.Empty;
+        return PemText.Split(clusterCA).Intersect(PemText.Split(ca)).Any();
     }
 }

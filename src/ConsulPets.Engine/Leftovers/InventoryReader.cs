@@ -8,9 +8,9 @@ namespace ConsulPets.Engine.Leftovers;
 /// <summary>Reads which Pods and nodes exist.</summary>
 internal sealed class InventoryReader(ClusterConnection cluster)
 {
-    private const string NotActive = "status.phase!=Running,status.phase!=Pending";
+    private const string InactivePodSelector = "status.phase!=Running,status.phase!=Pending";
 
-    private static readonly KubernetesResource Reviews = new(
+    private static readonly KubernetesResource AccessReviews = new(
         "authorization.k8s.io",
         "v1",
         "selfsubjectaccessreviews",
@@ -21,9 +21,12 @@ internal sealed class InventoryReader(ClusterConnection cluster)
     /// <param name="withAgents">Whether to read whole objects, which only failed clients need.</param>
     public async Task<Inventory> ReadAsync(bool withAgents, CancellationToken cancellationToken)
     {
-        (HashSet<string> nodes, List<IPNetwork> networks, List<string> addresses) = ([], [], []);
-        (Dictionary<string, string> pods, List<AgentPod> agents) = ([], []);
-        HashSet<string> ended = [];
+        HashSet<string> nodes = [];
+        List<IPNetwork> networks = [];
+        List<string> addresses = [];
+        Dictionary<string, string> pods = [];
+        List<AgentPod> agents = [];
+        HashSet<string> endedPodUids = [];
         try
         {
             await cluster.Api.ForEachAsync(
@@ -50,22 +53,22 @@ internal sealed class InventoryReader(ClusterConnection cluster)
                 KubernetesResource.Pods,
                 null,
                 null,
-                NotActive,
+                InactivePodSelector,
                 false,
-                AddEnded,
+                AddEndedPod,
                 cancellationToken
             );
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
-            Advice role =
+            Advice advice =
                 exception.Advice + " The ClusterRole in module/rights/cleaner.yaml has the required permissions.";
-            throw new ConsulPetsException(exception.ErrorId, exception.Message, role, exception.Target, exception);
+            throw new ConsulPetsException(exception.ErrorId, exception.Message, advice, exception.Target, exception);
         }
 
-        return new(pods, nodes)
+        return new Inventory(pods, nodes)
         {
-            Ended = ended,
+            Ended = endedPodUids,
             Agents = agents,
             PodNetworks = networks,
             NodeAddresses = addresses,
@@ -85,11 +88,7 @@ internal sealed class InventoryReader(ClusterConnection cluster)
         void AddPod(JsonElement pod)
         {
             pods[$"{pod.Namespace()}/{pod.Name()}"] = pod.Uid();
-            if (
-                withAgents
-                && pod.Items("spec", "containers")
-                    .Any(static container => ConsulSigns.Points(container) >= ConsulSigns.Proof)
-            )
+            if (withAgents && RunsConsul(pod))
             {
                 agents.Add(new(pod.Name(), pod.TextOrNull("spec", "nodeName"), pod.TextOrNull("status", "podIP")));
             }
@@ -100,19 +99,27 @@ internal sealed class InventoryReader(ClusterConnection cluster)
             }
         }
 
-        void AddEnded(JsonElement pod) => ended.UnionWith(HasEnded(pod) ? [pod.Uid()] : []);
+        void AddEndedPod(JsonElement pod)
+        {
+            if (HasEnded(pod))
+            {
+                endedPodUids.Add(pod.Uid());
+            }
+        }
     }
 
-    /// <summary>Returns what exists of one Pod.</summary>
+    /// <summary>Returns an inventory with only this Pod, or an empty inventory if the Pod does not exist.</summary>
     public async Task<Inventory> ReadAsync(NamedPod pod, CancellationToken cancellationToken)
     {
-        JsonElement? found = await FindAsync(KubernetesResource.Pods, pod.Namespace, pod.Name, cancellationToken);
-        return found is { } item
-            ? new(new Dictionary<string, string> { [pod.FullName] = item.Uid() }, new HashSet<string>())
-            {
-                Ended = new HashSet<string>(HasEnded(item) ? [item.Uid()] : []),
-            }
-            : new(new Dictionary<string, string>(), new HashSet<string>());
+        JsonElement? podJson = await FindAsync(KubernetesResource.Pods, pod.Namespace, pod.Name, cancellationToken);
+        if (podJson is not { } item)
+        {
+            return new Inventory(new Dictionary<string, string>(), new HashSet<string>());
+        }
+
+        var pods = new Dictionary<string, string> { [pod.FullName] = item.Uid() };
+        HashSet<string> endedPodUids = HasEnded(item) ? [item.Uid()] : [];
+        return new Inventory(pods, new HashSet<string>()) { Ended = endedPodUids };
     }
 
     /// <summary>
@@ -126,12 +133,16 @@ internal sealed class InventoryReader(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        if (
-            await cluster.Api.ListAsync(resource, namespaceName, null, $"metadata.name={name}", cancellationToken)
-            is [var listed, ..]
-        )
+        IReadOnlyList<JsonElement> items = await cluster.Api.ListAsync(
+            resource,
+            namespaceName,
+            null,
+            $"metadata.name={name}",
+            cancellationToken
+        );
+        if (items.Count > 0)
         {
-            return listed;
+            return items[0];
         }
 
         try
@@ -140,7 +151,7 @@ internal sealed class InventoryReader(ClusterConnection cluster)
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
-            if (await HasOnlyListAsync(resource, namespaceName, name, cancellationToken))
+            if (await LacksGetPermissionAsync(resource, namespaceName, name, cancellationToken))
             {
                 return null;
             }
@@ -157,9 +168,9 @@ internal sealed class InventoryReader(ClusterConnection cluster)
         }
     }
 
-    // The role of version 0.4 cannot get. RBAC then has no opinion, whereas a proxy that hides an object allows or
-    // denies the request.
-    private async Task<bool> HasOnlyListAsync(
+    // The role of version 0.4 lacks the verb "get". RBAC then has no opinion, whereas a proxy that hides an object
+    // allows or denies the request.
+    private async Task<bool> LacksGetPermissionAsync(
         KubernetesResource resource,
         string? namespaceName,
         string name,
@@ -170,8 +181,8 @@ internal sealed class InventoryReader(ClusterConnection cluster)
             .SerializeToNode(
                 new
                 {
-                    apiVersion = Reviews.ApiVersion,
-                    kind = Reviews.Kind,
+                    apiVersion = AccessReviews.ApiVersion,
+                    kind = AccessReviews.Kind,
                     metadata = new { },
                     spec = new
                     {
@@ -187,10 +198,13 @@ internal sealed class InventoryReader(ClusterConnection cluster)
             )!
             .AsObject();
         JsonElement? result = await cluster.TryAsync("cannot check the permission", () =>
-            cluster.Api.TryOutCreateAsync(Reviews, review, cancellationToken)
+            cluster.Api.TryOutCreateAsync(AccessReviews, review, cancellationToken)
         );
         return result?.Find("status") is { } status && !status.Is("allowed") && !status.Is("denied");
     }
+
+    private static bool RunsConsul(JsonElement pod) =>
+        pod.Items("spec", "containers").Any(static container => ConsulSigns.Points(container) >= ConsulSigns.Proof);
 
     // consul-k8s removes the entries of a terminating Pod itself.
     private static bool HasEnded(JsonElement pod) =>

@@ -7,7 +7,7 @@ namespace ConsulPets.Engine.Leftovers;
 internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollection<string> kinds, bool isOnlyCluster)
 {
     private bool isFiltered;
-    private int unprovenNodes;
+    private int unverifiedNodeCount;
 
     /// <inheritdoc cref="LargeReader.Waits"/>
     public bool Waits { get; init; } = true;
@@ -24,7 +24,7 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
     {
         PetSetObservation set = await cluster.Observer.RepeatAsync(
             () => cluster.Observer.ObserveAsync(workload, new ConsulQuestions(EveryAgent: true), cancellationToken),
-            static found => found.Consul is { HasLeader: false } && WaitRules.CanRecoverSoon(found),
+            static observation => observation.Consul is { HasLeader: false } && WaitRules.CanRecoverSoon(observation),
             cancellationToken
         );
         return set.Consul is { HasLeader: true }
@@ -34,27 +34,25 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
 
     public async Task<IReadOnlyList<StalePet>> FindAsync(
         ObservedWorkload workload,
-        TimeSpan apart,
+        TimeSpan confirmationDelay,
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<Leftover> found = await FindOnceAsync(workload, cancellationToken);
-        if (found.Any(IsListed))
+        IReadOnlyList<Leftover> leftovers = await FindOnceAsync(workload, cancellationToken);
+        if (leftovers.Any(ShouldList))
         {
-            long first = cluster.Clock.GetTimestamp();
-            cluster.OnWaiting?.Invoke($"checking {Phrases.Count(found.Count(IsListed), "item")} again");
-            await Task.Delay(apart, cluster.Clock, cancellationToken);
-            found = LeftoverRules.Confirm(
-                found,
-                await FindOnceAsync(workload, cancellationToken),
-                cluster.Clock.GetElapsedTime(first)
-            );
+            long firstTimestamp = cluster.Clock.GetTimestamp();
+            cluster.OnWaiting?.Invoke($"checking {Phrases.Count(leftovers.Count(ShouldList), "item")} again");
+            await Task.Delay(confirmationDelay, cluster.Clock, cancellationToken);
+            IReadOnlyList<Leftover> laterLeftovers = await FindOnceAsync(workload, cancellationToken);
+            leftovers = LeftoverRules.Confirm(leftovers, laterLeftovers, cluster.Clock.GetElapsedTime(firstTimestamp));
         }
 
-        if (found.Count(leftover => !IsListed(leftover)) is > 0 and var others)
+        int unlistedCount = leftovers.Count(leftover => !ShouldList(leftover));
+        if (unlistedCount > 0)
         {
             cluster.OnWarning?.Invoke(
-                $"Not listed: {Phrases.Count(others, "item")} of '{workload.FullName}' on nodes that this "
+                $"Not listed: {Phrases.Count(unlistedCount, "item")} of '{workload.FullName}' on nodes that this "
                     + "Kubernetes cluster does not have. Such items might belong to another Kubernetes cluster. "
                     + "If no other Kubernetes cluster registers services in this Consul cluster, add -SingleCluster."
             );
@@ -67,18 +65,18 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
                     + "the token needs node:read and service:read."
             );
         }
-        else if (unprovenNodes > 0 && isOnlyCluster && kinds.Contains(StalePetKind.Node))
+        else if (unverifiedNodeCount > 0 && isOnlyCluster && kinds.Contains(StalePetKind.Node))
         {
             cluster.OnWarning?.Invoke(
-                $"Not listed: {Phrases.Count(unprovenNodes, "node")} of '{workload.FullName}', because ACLs "
+                $"Not listed: {Phrases.Count(unverifiedNodeCount, "node")} of '{workload.FullName}', because ACLs "
                     + "might hide service instances on such nodes. To find empty nodes, use a management token."
             );
         }
 
-        return [.. found.Where(IsListed).Select(static leftover => leftover.Item)];
+        return [.. leftovers.Where(ShouldList).Select(static leftover => leftover.Item)];
     }
 
-    private bool IsListed(Leftover leftover) => leftover.IsOurs || isOnlyCluster;
+    private bool ShouldList(Leftover leftover) => leftover.IsOurs || isOnlyCluster;
 
     private async Task<IReadOnlyList<Leftover>> FindOnceAsync(
         ObservedWorkload workload,
@@ -89,7 +87,7 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
         var catalog = new CatalogEntries(
             cluster,
             set,
-            new(cluster, set) { Waits = Waits },
+            new LargeReader(cluster, set) { Waits = Waits },
             stale: ReadOrder.Healthy(set).Length > 0
         );
         IReadOnlyList<VirtualNode> nodes = kinds.Any(static kind => kind is StalePetKind.Service or StalePetKind.Node)
@@ -113,7 +111,7 @@ internal sealed class LeftoverFinder(ClusterConnection cluster, IReadOnlyCollect
         }
 
         Inventory inventory = await new InventoryReader(cluster).ReadAsync(hasClients, cancellationToken);
-        unprovenNodes = nodes.Count(node => !node.IsComplete && !inventory.Nodes.Contains(node.KubernetesNode));
+        unverifiedNodeCount = nodes.Count(node => !node.IsComplete && !inventory.Nodes.Contains(node.KubernetesNode));
         return [.. LeftoverRules.Find(set, new(nodes, tokens), inventory, kinds)];
     }
 }

@@ -16,20 +16,20 @@ internal sealed class LeftoverRemover(ClusterConnection cluster, PetSetObservati
 
     /// <summary>Checks for -WhatIf that an item still exists, and that its Pod is still dead.</summary>
     /// <returns>False if the item was already removed.</returns>
-    public async Task<bool> CheckAsync(StalePet stale, CancellationToken cancellationToken)
+    public async Task<bool> CheckAsync(StalePet item, CancellationToken cancellationToken)
     {
-        bool exists = stale.Kind switch
+        bool exists = item.Kind switch
         {
-            StalePetKind.Service => (await InstancesAsync(stale, cancellationToken)).Any(instance =>
-                Is(instance, stale)
+            StalePetKind.Service => (await ReadInstancesAsync(item, cancellationToken)).Any(instance =>
+                IsSameInstance(instance, item)
             ),
-            StalePetKind.Token => (await TokensAsync(cancellationToken)).Contains(stale.Name),
-            StalePetKind.Node => await catalog.NodeAsync(stale.Name, cancellationToken) is not null,
-            _ => set.Consul!.Members.Any(member => member.Name == stale.Name),
+            StalePetKind.Token => (await ReadAccessorIdsAsync(cancellationToken)).Contains(item.Name),
+            StalePetKind.Node => await catalog.NodeAsync(item.Name, cancellationToken) is not null,
+            _ => set.Consul!.Members.Any(member => member.Name == item.Name),
         };
-        if (exists && stale.Kind is StalePetKind.Service or StalePetKind.Token)
+        if (exists && item.Kind is StalePetKind.Service or StalePetKind.Token)
         {
-            await CheckPodAsync(stale, cancellationToken);
+            await EnsurePodIsDeadAsync(item, cancellationToken);
         }
 
         return exists;
@@ -37,163 +37,182 @@ internal sealed class LeftoverRemover(ClusterConnection cluster, PetSetObservati
 
     /// <returns>False if the item was already removed.</returns>
     /// <exception cref="ConsulPetsException">MemberNotStale, StaleMemberNotRemoved, and others.</exception>
-    public Task<bool> RemoveAsync(StalePet stale, CancellationToken cancellationToken) =>
-        stale.Kind switch
+    public Task<bool> RemoveAsync(StalePet item, CancellationToken cancellationToken) =>
+        item.Kind switch
         {
-            StalePetKind.Service => RemoveServiceAsync(stale, cancellationToken),
-            StalePetKind.Node => RemoveNodeAsync(stale, cancellationToken),
-            StalePetKind.Token => RemoveTokenAsync(stale, cancellationToken),
-            _ => RemoveClientAsync(stale, cancellationToken),
+            StalePetKind.Service => RemoveServiceAsync(item, cancellationToken),
+            StalePetKind.Node => RemoveNodeAsync(item, cancellationToken),
+            StalePetKind.Token => RemoveTokenAsync(item, cancellationToken),
+            _ => RemoveClientAsync(item, cancellationToken),
         };
 
-    private async Task<bool> RemoveServiceAsync(StalePet stale, CancellationToken cancellationToken)
+    private async Task<bool> RemoveServiceAsync(StalePet item, CancellationToken cancellationToken)
     {
-        IReadOnlyList<ServiceInstance> all = await InstancesAsync(stale, cancellationToken);
-        if (all.FirstOrDefault(one => Is(one, stale)) is not { } instance)
+        IReadOnlyList<ServiceInstance> instances = await ReadInstancesAsync(item, cancellationToken);
+        if (instances.FirstOrDefault(entry => IsSameInstance(entry, item)) is not { } instance)
         {
             return false;
         }
 
-        await CheckPodAsync(stale, cancellationToken);
+        await EnsurePodIsDeadAsync(item, cancellationToken);
         IEnumerable<object> deletions = LeftoverRules
-            .WithSidecars(instance with { Index = stale.Index }, all.Except([instance]))
-            .Select(one => new
+            .WithSidecars(instance with { Index = item.Index }, instances.Except([instance]))
+            .Select(entry => new
             {
                 Service = new
                 {
                     Verb = "delete-cas",
-                    stale.Node,
+                    item.Node,
                     Service = new
                     {
-                        ID = one.Id,
-                        one.Service,
-                        one.Namespace,
-                        ModifyIndex = one.Index,
+                        ID = entry.Id,
+                        entry.Service,
+                        entry.Namespace,
+                        ModifyIndex = entry.Index,
                     },
                 },
             });
-        return await agent.ChangeCatalogAsync(deletions, cancellationToken)
-            ? true
-            : throw NotStale(stale, "it was changed or removed after the search");
+        bool wasDeleted = await agent.ChangeCatalogAsync(deletions, cancellationToken);
+        if (!wasDeleted)
+        {
+            throw CreateNotStaleError(item, "it was changed or removed after the search");
+        }
+
+        return true;
     }
 
     // A new instance does not change the index of its node. But none can come while the Kubernetes node is missing.
-    private async Task<bool> RemoveNodeAsync(StalePet stale, CancellationToken cancellationToken)
+    private async Task<bool> RemoveNodeAsync(StalePet item, CancellationToken cancellationToken)
     {
-        if (await catalog.NodeAsync(stale.Name, cancellationToken) is not { } node)
+        if (await catalog.NodeAsync(item.Name, cancellationToken) is not { } node)
         {
             return false;
         }
 
-        if (node is not { Instances: [], IsComplete: true })
+        if (node.Instances.Count > 0)
         {
-            throw NotStale(
-                stale,
-                node.Instances.Count > 0
-                    ? $"it has {Phrases.Count(node.Instances.Count, "service instance")}"
-                    : "ACLs might hide service instances on it"
-            );
+            throw CreateNotStaleError(item, $"it has {Phrases.Count(node.Instances.Count, "service instance")}");
+        }
+
+        if (!node.IsComplete)
+        {
+            throw CreateNotStaleError(item, "ACLs might hide service instances on it");
         }
 
         object deletion = new
         {
-            Node = new { Verb = "delete-cas", Node = new { Node = node.Name, ModifyIndex = stale.Index } },
+            Node = new { Verb = "delete-cas", Node = new { Node = node.Name, ModifyIndex = item.Index } },
         };
-        return await kubernetes.FindAsync(KubernetesResource.Nodes, null, node.KubernetesNode, cancellationToken)
-                is not null
-                ? throw NotStale(stale, "its Kubernetes node exists")
-            : await agent.ChangeCatalogAsync([deletion], cancellationToken) ? true
-            : throw NotStale(stale, "it was changed or removed after the search");
+        if (
+            await kubernetes.FindAsync(KubernetesResource.Nodes, null, node.KubernetesNode, cancellationToken)
+            is not null
+        )
+        {
+            throw CreateNotStaleError(item, "its Kubernetes node exists");
+        }
+
+        bool wasDeleted = await agent.ChangeCatalogAsync([deletion], cancellationToken);
+        if (!wasDeleted)
+        {
+            throw CreateNotStaleError(item, "it was changed or removed after the search");
+        }
+
+        return true;
     }
 
     // Old versions of Consul confirm the deletion of a token that does not exist. So one list shows which are left.
-    private async Task<bool> RemoveTokenAsync(StalePet stale, CancellationToken cancellationToken)
+    private async Task<bool> RemoveTokenAsync(StalePet item, CancellationToken cancellationToken)
     {
-        if (!(await TokensAsync(cancellationToken)).Remove(stale.Name))
+        HashSet<string> accessorIds = await ReadAccessorIdsAsync(cancellationToken);
+        if (!accessorIds.Remove(item.Name))
         {
             return false;
         }
 
-        await CheckPodAsync(stale, cancellationToken);
-        await agent.DeleteTokenAsync(stale.Name, cancellationToken);
+        await EnsurePodIsDeadAsync(item, cancellationToken);
+        await agent.DeleteTokenAsync(item.Name, cancellationToken);
         return true;
     }
 
     // The first request changes a failed member to left, and the next one removes it. The leader then removes its node
     // with the services.
-    private async Task<bool> RemoveClientAsync(StalePet stale, CancellationToken cancellationToken)
+    private async Task<bool> RemoveClientAsync(StalePet item, CancellationToken cancellationToken)
     {
         inventory ??= await kubernetes.ReadAsync(withAgents: true, cancellationToken);
         bool wasListed = false;
-        await new ClusterWaiter(cluster.Clock, ClientTimeout)
+        var waiter = new ClusterWaiter(cluster.Clock, ClientTimeout)
         {
             Pause = static () => TimeSpan.FromMilliseconds(250),
-        }.WaitAsync(
+        };
+        await waiter.WaitAsync(
             async () =>
             {
-                PetSetObservation now = await LeftoverFinder.ObserveAsync(cluster, set.Workload, cancellationToken);
-                if (now.Consul!.Members.FirstOrDefault(member => member.Name == stale.Name) is not { } member)
+                PetSetObservation observation = await LeftoverFinder.ObserveAsync(
+                    cluster,
+                    set.Workload,
+                    cancellationToken
+                );
+                if (observation.Consul!.Members.FirstOrDefault(member => member.Name == item.Name) is not { } member)
                 {
                     return null;
                 }
 
-                if (
-                    member.NodeId != stale.NodeId
-                    || (
-                        member.Status != ConsulMemberStatus.Left
-                        && !LeftoverRules.Clients(now, inventory).Any(leftover => leftover.Item.Name == stale.Name)
-                    )
-                )
+                if (member.NodeId != item.NodeId || !IsStillDead(member, observation, inventory))
                 {
-                    throw NotStale(stale, "it is alive again, or a Pod might start it again");
+                    throw CreateNotStaleError(item, "it is alive again, or a Pod might start it again");
                 }
 
                 wasListed = true;
-                await StaleRemover.ForceLeaveAsync(cluster, now, stale.Name, cancellationToken);
-                return stale.Name;
+                await StaleRemover.ForceLeaveAsync(cluster, observation, item.Name, cancellationToken);
+                return item.Name;
             },
             name => new ConsulPetsException(
                 ErrorId.StaleMemberNotRemoved,
                 $"Consul still lists '{name}' after its removal.",
-                Search(stale, "Retry. To check what is stale"),
-                stale
+                CreateSearchAdvice(item, "Retry. To check what is stale"),
+                item
             ),
             cancellationToken
         );
         return wasListed;
     }
 
-    private async Task<IReadOnlyList<ServiceInstance>> InstancesAsync(
-        StalePet stale,
+    private async Task<IReadOnlyList<ServiceInstance>> ReadInstancesAsync(
+        StalePet item,
         CancellationToken cancellationToken
-    ) => (await catalog.NodeAsync(stale.Node ?? string.Empty, cancellationToken))?.Instances ?? [];
+    ) => (await catalog.NodeAsync(item.Node ?? string.Empty, cancellationToken))?.Instances ?? [];
 
-    private static bool Is(ServiceInstance instance, StalePet stale) =>
-        instance.Id == stale.Name && instance.Pod?.FullName == stale.Pod;
+    private static bool IsStillDead(ObservedMember member, PetSetObservation observation, Inventory inventory) =>
+        member.Status == ConsulMemberStatus.Left
+        || LeftoverRules.Clients(observation, inventory).Any(leftover => leftover.Item.Name == member.Name);
 
-    private async Task<HashSet<string>> TokensAsync(CancellationToken cancellationToken) =>
+    private static bool IsSameInstance(ServiceInstance instance, StalePet item) =>
+        instance.Id == item.Name && instance.Pod?.FullName == item.Pod;
+
+    private async Task<HashSet<string>> ReadAccessorIdsAsync(CancellationToken cancellationToken) =>
         tokens ??= [.. (await catalog.TokensAsync(cancellationToken)).Select(static token => token.AccessorId)];
 
-    private async Task CheckPodAsync(StalePet stale, CancellationToken cancellationToken)
+    private async Task EnsurePodIsDeadAsync(StalePet item, CancellationToken cancellationToken)
     {
-        NamedPod pod = NamedPod.Parse(stale.Pod, stale.PodUid) ?? throw NotStale(stale, "it names no Pod");
-        if (LeftoverRules.Reason(pod, await kubernetes.ReadAsync(pod, cancellationToken)) is null)
+        NamedPod pod = NamedPod.Parse(item.Pod, item.PodUid) ?? throw CreateNotStaleError(item, "it names no Pod");
+        Inventory podInventory = await kubernetes.ReadAsync(pod, cancellationToken);
+        if (LeftoverRules.Reason(pod, podInventory) is null)
         {
-            throw NotStale(stale, $"the Pod {pod.FullName} exists");
+            throw CreateNotStaleError(item, $"the Pod {pod.FullName} exists");
         }
     }
 
-    private static ConsulPetsException NotStale(StalePet stale, string reason) =>
+    private static ConsulPetsException CreateNotStaleError(StalePet item, string reason) =>
         new(
             ErrorId.MemberNotStale,
-            $"The {stale.Kind} '{stale.Name}' was not removed, because {reason}.",
-            Search(stale, "To list what is stale"),
-            stale
+            $"The {item.Kind} '{item.Name}' was not removed, because {reason}.",
+            CreateSearchAdvice(item, "To list what is stale"),
+            item
         );
 
     // Only -SingleCluster finds nodes.
-    private static Advice Search(StalePet stale, string purpose) =>
-        stale.Kind == StalePetKind.Node
-            ? Advice.Run(purpose, $"Find-StalePet {stale.PetSet} -Kind Service, Node -SingleCluster")
-            : Advice.Run(purpose, $"Find-StalePet {stale.PetSet} -Kind {stale.Kind}");
+    private static Advice CreateSearchAdvice(StalePet item, string purpose) =>
+        item.Kind == StalePetKind.Node
+            ? Advice.Run(purpose, $"Find-StalePet {item.PetSet} -Kind Service, Node -SingleCluster")
+            : Advice.Run(purpose, $"Find-StalePet {item.PetSet} -Kind {item.Kind}");
 }
