@@ -7,12 +7,20 @@ namespace ConsulPets.Engine.Reports;
 internal static class CIJob
 {
     // GitHub drops the whole summary of a step above 1 MiB.
-    private const int LargestSummary = 1_000_000;
+    private const int MaxSummaryBytes = 1_000_000;
 
-    public static CISystem Current =>
-        IsTrue("GITHUB_ACTIONS") ? CISystem.GitHub
-        : IsTrue("TF_BUILD") ? CISystem.Azure
-        : CISystem.None;
+    public static CISystem Current
+    {
+        get
+        {
+            if (IsTrue("GITHUB_ACTIONS"))
+            {
+                return CISystem.GitHub;
+            }
+
+            return IsTrue("TF_BUILD") ? CISystem.Azure : CISystem.None;
+        }
+    }
 
     /// <summary>Whether any pipeline runs this process. GitLab and most others set CI.</summary>
     public static bool IsRunning =>
@@ -38,11 +46,11 @@ internal static class CIJob
                 return JobLog.UploadSummary(path);
             }
 
-            if (Current == CISystem.GitHub && UserFile.FromVariable("GITHUB_STEP_SUMMARY") is { } summary)
+            if (Current == CISystem.GitHub && UserFile.FromVariable("GITHUB_STEP_SUMMARY") is { } summaryPath)
             {
                 byte[] text = Encoding.UTF8.GetBytes($"\n{MarkdownReport.Render(report)}");
-                await using var file = new FileStream(summary, FileMode.Append);
-                if (file.Length + text.Length > LargestSummary)
+                await using var file = new FileStream(summaryPath, FileMode.Append);
+                if (file.Length + text.Length > MaxSummaryBytes)
                 {
                     return "The report is too large for the job summary. To save it as a file, use -ReportPath.";
                 }

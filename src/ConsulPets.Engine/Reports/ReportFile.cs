@@ -26,14 +26,12 @@ internal static class ReportFile
         UserFile.WriteAsync(
             path,
             overwrites: true,
-            async temporary =>
+            async temporaryPath =>
             {
                 Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-                await File.WriteAllTextAsync(
-                    temporary,
-                    FormatOf(path)(report).Replace("\r\n", "\n", StringComparison.Ordinal),
-                    cancellationToken
-                );
+                Func<Report, string> render = FormatOf(path);
+                string text = render(report).Replace("\r\n", "\n", StringComparison.Ordinal);
+                await File.WriteAllTextAsync(temporaryPath, text, cancellationToken);
                 return path;
             },
             ErrorId.ReportUnwritable,
