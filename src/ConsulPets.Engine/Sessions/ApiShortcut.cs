@@ -13,10 +13,10 @@ internal sealed class ApiShortcut(
     CancellationToken cancellationToken
 ) : IDisposable
 {
-    private readonly CancellationTokenSource ending = CancellationTokenSource.CreateLinkedTokenSource(
+    private readonly CancellationTokenSource cancellation = CancellationTokenSource.CreateLinkedTokenSource(
         cancellationToken
     );
-    private (AgentConnection Agent, Task<ConsulApiResponse> Response)? early;
+    private (AgentConnection Agent, Task<ConsulApiResponse> Response)? earlyRequest;
 
     public Action<string>? OnEarly { get; init; }
 
@@ -26,21 +26,23 @@ internal sealed class ApiShortcut(
     /// </returns>
     public async Task<ConsulApiResponse?> TryAsync()
     {
-        if (
-            memory.Server is not ({ CanBeRemembered: true } agent, var found)
-            || (request.IsWrite && Stopwatch.GetElapsedTime(found) > PodRoute.Proof)
-        )
+        if (memory.Server is not ({ CanBeRemembered: true } agent, var foundAt))
+        {
+            return null;
+        }
+
+        if (request.IsWrite && Stopwatch.GetElapsedTime(foundAt) > PodRoute.Proof)
         {
             return null;
         }
 
         memory.Server = null;
         OnEarly?.Invoke($"{request} to {agent.Name}, which answered the last request");
-        early = (agent, send(new ConsulClient(agent), ending.Token));
+        earlyRequest = (agent, send(new ConsulClient(agent), cancellation.Token));
         try
         {
-            ConsulApiResponse? response = request.IsWrite ? await early.Value.Response : null;
-            memory.Server = response is null ? null : (agent, found);
+            ConsulApiResponse? response = request.IsWrite ? await earlyRequest.Value.Response : null;
+            memory.Server = response is null ? null : (agent, foundAt);
             return response;
         }
         catch (ConsulPetsException exception) when (HadNoEffect(exception))
@@ -54,36 +56,36 @@ internal sealed class ApiShortcut(
     /// </summary>
     public async Task<ConsulApiResponse> SendAsync(ConsulClient server)
     {
-        (AgentConnection Agent, long Found) current = (
+        (AgentConnection Agent, long Found) currentServer = (
             await server.PinAsync(cancellationToken),
             Stopwatch.GetTimestamp()
         );
         try
         {
-            if (early is var (agent, response) && agent.IsSameAs(current.Agent))
+            if (earlyRequest is var (agent, response) && agent.IsSameAs(currentServer.Agent))
             {
-                memory.Server = current;
+                memory.Server = currentServer;
                 return await response;
             }
         }
-        catch (ConsulPetsException exception) when (IsWorthRepeating(exception))
+        catch (ConsulPetsException exception) when (ShouldRetry(exception))
         {
             memory.Server = null;
         }
 
         ConsulApiResponse result = await send(server, cancellationToken);
-        memory.Server = current;
+        memory.Server = currentServer;
         return result;
     }
 
     public void Dispose()
     {
-        ending.Cancel();
-        ending.Dispose();
+        cancellation.Cancel();
+        cancellation.Dispose();
     }
 
     // A denied read can succeed with the recovery token.
-    private bool IsWorthRepeating(ConsulPetsException exception) =>
+    private bool ShouldRetry(ConsulPetsException exception) =>
         HadNoEffect(exception) && !(request.IsWrite && exception.ErrorId == ErrorId.ConsulPermissionDenied);
 
     private static bool HadNoEffect(ConsulPetsException exception) =>
@@ -95,17 +97,24 @@ internal sealed class ApiShortcut(
         || (exception.ErrorId == ErrorId.PodUnreachable && WasNotConnected(exception));
 
     // A port-forward reports a refused connection only as text.
-    private static bool WasNotConnected(Exception? exception) =>
-        exception
-            is HttpRequestException
+    private static bool WasNotConnected(Exception? exception)
+    {
+        if (exception is null)
+        {
+            return false;
+        }
+
+        if (
+            exception is HttpRequestException
             {
                 HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.SecureConnectionError
             }
-        || (
-            exception is not null
-            && (
-                exception.Message.Contains("connection refused", StringComparison.Ordinal)
-                || WasNotConnected(exception.InnerException)
-            )
-        );
+        )
+        {
+            return true;
+        }
+
+        return exception.Message.Contains("connection refused", StringComparison.Ordinal)
+            || WasNotConnected(exception.InnerException);
+    }
 }

@@ -8,11 +8,11 @@ namespace ConsulPets.Engine.Sessions;
 /// </summary>
 internal sealed class CommandMemory
 {
-    private const int MostEntries = 256;
+    private const int MaxEntries = 256;
     private static readonly TimeSpan Lifetime = TimeSpan.FromMinutes(10);
-    private static readonly ConcurrentDictionary<object, CommandMemory> All = new();
+    private static readonly ConcurrentDictionary<object, CommandMemory> Entries = new();
 
-    private long used = Stopwatch.GetTimestamp();
+    private long lastUsedAt = Stopwatch.GetTimestamp();
 
     public ReadHistory Reads { get; } = new();
 
@@ -24,17 +24,17 @@ internal sealed class CommandMemory
     /// <param name="key">Everything that decides where the command sends requests, and with which credentials.</param>
     public static CommandMemory Of(object key)
     {
-        if (All.Count > MostEntries)
+        if (Entries.Count > MaxEntries)
         {
-            All.Clear();
+            Entries.Clear();
         }
 
-        CommandMemory memory = All.AddOrUpdate(
+        CommandMemory memory = Entries.AddOrUpdate(
             key,
             static _ => new(),
-            static (_, known) => Stopwatch.GetElapsedTime(known.used) < Lifetime ? known : new()
+            static (_, entry) => Stopwatch.GetElapsedTime(entry.lastUsedAt) < Lifetime ? entry : new()
         );
-        memory.used = Stopwatch.GetTimestamp();
+        memory.lastUsedAt = Stopwatch.GetTimestamp();
         return memory;
     }
 }

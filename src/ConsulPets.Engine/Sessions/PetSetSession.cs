@@ -21,17 +21,17 @@ internal sealed record SessionRequest(
     /// Returns a current connection to the same context. The kubeconfig can have a new token or another current context
     /// by now.
     /// </summary>
-    public async Task<KubernetesConnection> OpenAsync(CancellationToken cancellationToken) =>
-        await KubernetesConnection.OpenAsync(Connection.Choice, cancellationToken) is var current
-        && current.Context == Connection.Context
-            ? current
-            : await KubernetesConnection.OpenAsync(
-                Connection.Choice with
-                {
-                    Context = Connection.Context,
-                },
-                cancellationToken
-            );
+    public async Task<KubernetesConnection> OpenAsync(CancellationToken cancellationToken)
+    {
+        KubernetesConnection connection = await KubernetesConnection.OpenAsync(Connection.Choice, cancellationToken);
+        if (connection.Context == Connection.Context)
+        {
+            return connection;
+        }
+
+        ClusterChoice choice = Connection.Choice with { Context = Connection.Context };
+        return await KubernetesConnection.OpenAsync(choice, cancellationToken);
+    }
 }
 
 /// <summary>
@@ -43,15 +43,15 @@ internal sealed class PetSetSession : IDisposable
     private readonly SessionRequest request;
     private readonly ConcurrentDictionary<(string Pod, ConsulPort Port, ConsulTls Tls), HttpClient> portForwards =
         new();
-    private readonly DateTimeOffset opened;
-    private volatile string? lastPet;
+    private readonly DateTimeOffset openedAt;
+    private volatile string? lastServer;
     private int isClosed;
 
-    internal PetSetSession(int id, SessionRequest request, DateTimeOffset opened)
+    internal PetSetSession(int id, SessionRequest request, DateTimeOffset openedAt)
     {
         Id = id;
         this.request = request;
-        this.opened = opened;
+        this.openedAt = openedAt;
     }
 
     public int Id { get; }
@@ -108,16 +108,16 @@ internal sealed class PetSetSession : IDisposable
                 : new AgentConnection(
                     pod.Name,
                     request.Via,
-                    cancellationToken => ClientAsync(credentials, pod, skipVerification, cancellationToken),
+                    cancellationToken => GetHttpClientAsync(credentials, pod, skipVerification, cancellationToken),
                     token,
                     credentials
                 );
-        agent.OnResponse = () => lastPet = pod.Name;
+        agent.OnResponse = () => lastServer = pod.Name;
         agent.OmitsPassword = request.OmitsPassword;
         return agent;
     }
 
-    private async Task<HttpClient> ClientAsync(
+    private async Task<HttpClient> GetHttpClientAsync(
         PetSetCredentials credentials,
         ObservedPod pod,
         bool skipVerification,
@@ -147,12 +147,12 @@ internal sealed class PetSetSession : IDisposable
         }
 
         // The certificate of the set's servers cannot contain the Pods' IP addresses, which change.
-        return AgentHttpClient.To(
-            ConsulAddress.Of(
-                pod,
-                tls.ServerName is null && tls.CACertificates is not null ? tls with { ServerName = "localhost" } : tls
-            )
-        );
+        if (tls.ServerName is null && tls.CACertificates is not null)
+        {
+            tls = tls with { ServerName = "localhost" };
+        }
+
+        return AgentHttpClient.To(ConsulAddress.Of(pod, tls));
     }
 
     public ConsulSession ToSession() =>
@@ -164,11 +164,11 @@ internal sealed class PetSetSession : IDisposable
             Context = Connection.Context,
             KubeConfig = Connection.Choice.KubeConfig,
             Via = request.Via.ToString(),
-            Pet = lastPet,
+            Pet = lastServer,
             Datacenter = Datacenter,
             HasToken = !string.IsNullOrEmpty(request.Token),
             IsOpen = IsOpen,
-            Opened = opened.LocalDateTime,
+            Opened = openedAt.LocalDateTime,
         };
 
     /// <summary>Closes the session and all its port-forwards.</summary>

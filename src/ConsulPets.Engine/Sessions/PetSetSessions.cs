@@ -7,14 +7,14 @@ namespace ConsulPets.Engine.Sessions;
 internal static class PetSetSessions
 {
     private static readonly object Gate = new();
-    private static readonly List<PetSetSession> Open = [];
-    private static int last;
+    private static readonly List<PetSetSession> OpenSessions = [];
+    private static int lastId;
 
     public static IReadOnlyList<PetSetSession> Of(Guid owner)
     {
         lock (Gate)
         {
-            return Open.FindAll(session => session.Owner == owner);
+            return OpenSessions.FindAll(session => session.Owner == owner);
         }
     }
 
@@ -22,7 +22,7 @@ internal static class PetSetSessions
     {
         lock (Gate)
         {
-            return Open.FindLast(session => session.Owner == owner);
+            return OpenSessions.FindLast(session => session.Owner == owner);
         }
     }
 
@@ -31,7 +31,9 @@ internal static class PetSetSessions
     {
         lock (Gate)
         {
-            return Open.FindLast(session => session.Owner == owner && session.IsWith(connection, namespaceName, name));
+            return OpenSessions.FindLast(session =>
+                session.Owner == owner && session.IsWith(connection, namespaceName, name)
+            );
         }
     }
 
@@ -40,7 +42,7 @@ internal static class PetSetSessions
     {
         lock (Gate)
         {
-            return Open.Find(candidate => candidate.Id == session.Id) ?? throw Closed(session);
+            return OpenSessions.Find(candidate => candidate.Id == session.Id) ?? throw Closed(session);
         }
     }
 
@@ -57,13 +59,13 @@ internal static class PetSetSessions
 
     /// <summary>Creates a session that no command uses before <see cref="Add"/>. Sends nothing.</summary>
     public static PetSetSession Prepare(SessionRequest request, TimeProvider clock) =>
-        new(Interlocked.Increment(ref last), request, clock.GetUtcNow());
+        new(Interlocked.Increment(ref lastId), request, clock.GetUtcNow());
 
     public static void Add(PetSetSession session)
     {
         lock (Gate)
         {
-            Open.Add(session);
+            OpenSessions.Add(session);
         }
     }
 
@@ -73,10 +75,10 @@ internal static class PetSetSessions
         PetSetSession? session;
         lock (Gate)
         {
-            session = Open.Find(candidate => candidate.Id == id);
+            session = OpenSessions.Find(candidate => candidate.Id == id);
             if (session is not null)
             {
-                Open.Remove(session);
+                OpenSessions.Remove(session);
             }
         }
 

@@ -32,7 +32,7 @@ internal sealed class SessionRoute(
 
     public bool WithholdsToken(ObservedWorkload workload) =>
         token is null
-        && (session ?? PetSetSessions.With(owner, api.Connection, workload.Namespace, workload.Name)) is null
+        && FindSession(workload) is null
         && ConsulAddress.HasTokenInEnvironment
         && IsOnlyFound(workload.Namespace);
 
@@ -52,23 +52,25 @@ internal sealed class SessionRoute(
             );
         }
 
-        return (session ?? PetSetSessions.With(owner, api.Connection, workload.Namespace, workload.Name))?.To(
-            api,
-            workload,
-            pod,
-            token,
-            skipVerification
-        )
-            ?? AgentConnection.ThroughApiServer(
-                api,
-                workload.Namespace,
-                pod,
-                token ?? (IsOnlyFound(workload.Namespace) ? null : defaultToken),
-                credentials.GetOrAdd(
-                    (workload.Uid, workload.Credentials),
-                    static (_, set) => new PetSetCredentials(set.api, set.workload),
-                    (api, workload)
-                )
-            );
+        if (FindSession(workload) is { } activeSession)
+        {
+            return activeSession.To(api, workload, pod, token, skipVerification);
+        }
+
+        string? aclToken = token;
+        if (aclToken is null && !IsOnlyFound(workload.Namespace))
+        {
+            aclToken = defaultToken;
+        }
+
+        PetSetCredentials setCredentials = credentials.GetOrAdd(
+            (workload.Uid, workload.Credentials),
+            static (_, set) => new PetSetCredentials(set.api, set.workload),
+            (api, workload)
+        );
+        return AgentConnection.ThroughApiServer(api, workload.Namespace, pod, aclToken, setCredentials);
     }
+
+    private PetSetSession? FindSession(ObservedWorkload workload) =>
+        session ?? PetSetSessions.With(owner, api.Connection, workload.Namespace, workload.Name);
 }
