@@ -26,9 +26,9 @@ internal static class JsonList
         CancellationToken cancellationToken
     )
     {
-        return ReadTokensAsync(json, Item, cancellationToken);
+        return ReadTokensAsync(json, TryReadItem, cancellationToken);
 
-        bool Item(ref Utf8JsonReader reader, ReadOnlyMemory<byte> text)
+        bool TryReadItem(ref Utf8JsonReader reader, ReadOnlyMemory<byte> text)
         {
             int start = (int)reader.TokenStartIndex;
             if (reader.CurrentDepth > 0 || reader.TokenType == JsonTokenType.StartObject)
@@ -54,41 +54,50 @@ internal static class JsonList
     {
         byte[] buffer = ArrayPool<byte>.Shared.Rent(64 * 1024);
         var state = new JsonReaderState(new() { MaxDepth = JsonObjects.Deep.MaxDepth });
-        int filled = 0;
-        long total = 0;
-        for (bool isLast = false; !isLast; )
+        int bufferedBytes = 0;
+        long totalBytes = 0;
+        bool isFinalBlock = false;
+        while (!isFinalBlock)
         {
-            filled += await json.ReadAtLeastAsync(
-                buffer.AsMemory(filled),
-                buffer.Length - filled,
+            bufferedBytes += await json.ReadAtLeastAsync(
+                buffer.AsMemory(bufferedBytes),
+                buffer.Length - bufferedBytes,
                 throwOnEndOfStream: false,
                 cancellationToken
             );
-            isLast = filled < buffer.Length;
-            int used = Split(buffer.AsMemory(0, filled), isLast, ref state, handler);
-            filled -= used;
-            total += used;
+            isFinalBlock = bufferedBytes < buffer.Length;
+            int consumedBytes = ReadCompleteTokens(buffer.AsMemory(0, bufferedBytes), isFinalBlock, ref state, handler);
+            bufferedBytes -= consumedBytes;
+            totalBytes += consumedBytes;
 
-            byte[] next = ArrayPool<byte>.Shared.Rent(filled > buffer.Length / 2 ? 2 * buffer.Length : buffer.Length);
-            buffer.AsSpan(used, filled).CopyTo(next);
+            byte[] nextBuffer = ArrayPool<byte>.Shared.Rent(
+                bufferedBytes > buffer.Length / 2 ? 2 * buffer.Length : buffer.Length
+            );
+            buffer.AsSpan(consumedBytes, bufferedBytes).CopyTo(nextBuffer);
             ArrayPool<byte>.Shared.Return(buffer, clearArray: true);
-            buffer = next;
+            buffer = nextBuffer;
         }
 
         ArrayPool<byte>.Shared.Return(buffer, clearArray: true);
-        return total;
+        return totalBytes;
     }
 
     // Returns the number of bytes up to the end of the last complete item.
-    private static int Split(ReadOnlyMemory<byte> json, bool isLast, ref JsonReaderState state, TokenHandler handler)
+    private static int ReadCompleteTokens(
+        ReadOnlyMemory<byte> json,
+        bool isFinalBlock,
+        ref JsonReaderState state,
+        TokenHandler handler
+    )
     {
-        var reader = new Utf8JsonReader(json.Span, isLast, state);
-        int used = 0;
+        var reader = new Utf8JsonReader(json.Span, isFinalBlock, state);
+        int consumedBytes = 0;
         while (reader.Read() && handler(ref reader, json))
         {
-            (used, state) = ((int)reader.BytesConsumed, reader.CurrentState);
+            consumedBytes = (int)reader.BytesConsumed;
+            state = reader.CurrentState;
         }
 
-        return used;
+        return consumedBytes;
     }
 }

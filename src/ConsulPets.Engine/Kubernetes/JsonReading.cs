@@ -25,13 +25,13 @@ internal static class JsonReading
 
     /// <summary>Returns the text at a path; empty if there is none.</summary>
     public static string Text(this JsonElement element, params ReadOnlySpan<string> path) =>
-        element.Find(path) is { ValueKind: JsonValueKind.String } found ? found.GetString()! : string.Empty;
+        element.Find(path) is { ValueKind: JsonValueKind.String } value ? value.GetString()! : string.Empty;
 
     public static string? TextOrNull(this JsonElement element, params ReadOnlySpan<string> path) =>
         element.Text(path) is { Length: > 0 } text ? text : null;
 
     public static long? Number(this JsonElement element, params ReadOnlySpan<string> path) =>
-        element.Find(path) is { ValueKind: JsonValueKind.Number } found && found.TryGetInt64(out long number)
+        element.Find(path) is { ValueKind: JsonValueKind.Number } value && value.TryGetInt64(out long number)
             ? number
             : null;
 
@@ -68,9 +68,9 @@ internal static class JsonReading
     public static Dictionary<string, string> Map(this JsonElement element, params ReadOnlySpan<string> path)
     {
         var map = new Dictionary<string, string>(StringComparer.Ordinal);
-        if (element.Find(path) is { ValueKind: JsonValueKind.Object } found)
+        if (element.Find(path) is { ValueKind: JsonValueKind.Object } value)
         {
-            foreach (JsonProperty property in found.EnumerateObject())
+            foreach (JsonProperty property in value.EnumerateObject())
             {
                 map[property.Name] =
                     property.Value.ValueKind == JsonValueKind.String

@@ -32,19 +32,23 @@ internal static class JsonWriting
             return;
         }
 
-        using var escaped = new MemoryStream();
-        escaped.WriteByte((byte)'"');
-        for (ReadOnlySpan<char> rest = text; !rest.IsEmpty; )
+        using var escapedText = new MemoryStream();
+        escapedText.WriteByte((byte)'"');
+        ReadOnlySpan<char> remainingText = text;
+        while (!remainingText.IsEmpty)
         {
-            int length =
-                rest.Length <= ChunkLength
-                    ? rest.Length
-                    : ChunkLength - (char.IsHighSurrogate(rest[ChunkLength - 1]) ? 1 : 0);
-            escaped.Write(JsonEncodedText.Encode(rest[..length], writer.Options.Encoder).EncodedUtf8Bytes);
-            rest = rest[length..];
+            int length = Math.Min(remainingText.Length, ChunkLength);
+            bool splitsSurrogatePair = length < remainingText.Length && char.IsHighSurrogate(remainingText[length - 1]);
+            if (splitsSurrogatePair)
+            {
+                length--;
+            }
+
+            escapedText.Write(JsonEncodedText.Encode(remainingText[..length], writer.Options.Encoder).EncodedUtf8Bytes);
+            remainingText = remainingText[length..];
         }
 
-        escaped.WriteByte((byte)'"');
-        writer.WriteRawValue(escaped.GetBuffer().AsSpan(0, (int)escaped.Length), skipInputValidation: true);
+        escapedText.WriteByte((byte)'"');
+        writer.WriteRawValue(escapedText.GetBuffer().AsSpan(0, (int)escapedText.Length), skipInputValidation: true);
     }
 }

@@ -6,7 +6,7 @@ namespace ConsulPets.Engine.Kubernetes;
 /// <content>The kinds that the cluster serves.</content>
 internal sealed partial class KubernetesApi
 {
-    private static readonly KubernetesResource[] Known =
+    private static readonly KubernetesResource[] KnownResources =
     [
         KubernetesResource.StatefulSets,
         KubernetesResource.DaemonSets,
@@ -34,18 +34,22 @@ internal sealed partial class KubernetesApi
         CancellationToken cancellationToken
     )
     {
-        if (Array.Find(Known, resource => resource.ApiVersion == apiVersion && resource.Kind == kind) is { } known)
+        if (
+            Array.Find(KnownResources, resource => resource.ApiVersion == apiVersion && resource.Kind == kind) is
+            { } knownResource
+        )
         {
-            return known;
+            return knownResource;
         }
 
         // Kubernetes 1.20 has PodDisruptionBudgets and CronJobs only as beta versions, with the same fields.
-        return await ServedAsync(apiVersion, kind, cancellationToken)
-            ?? (
-                apiVersion is "policy/v1" or "batch/v1"
-                    ? await ServedAsync($"{apiVersion}beta1", kind, cancellationToken)
-                    : null
-            )
+        KubernetesResource? servedResource = await ServedAsync(apiVersion, kind, cancellationToken);
+        if (servedResource is null && apiVersion is "policy/v1" or "batch/v1")
+        {
+            servedResource = await ServedAsync($"{apiVersion}beta1", kind, cancellationToken);
+        }
+
+        return servedResource
             ?? throw new ConsulPetsException(
                 ErrorId.ManifestKindNotServed,
                 $"The cluster does not serve the kind {kind} of '{apiVersion}'.",

@@ -15,7 +15,7 @@ internal sealed partial class KubernetesApi
     {
         using HttpResponseMessage response = await SendAsync(
             HttpMethod.Get,
-            $"{KubernetesResource.Pods.Path(namespaceName, pod)}/log{Query(options)}",
+            $"{KubernetesResource.Pods.Path(namespaceName, pod)}/log{BuildQuery(options)}",
             null,
             cancellationToken
         );

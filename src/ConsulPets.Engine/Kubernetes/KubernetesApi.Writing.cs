@@ -15,11 +15,11 @@ internal sealed partial class KubernetesApi
         CancellationToken cancellationToken
     )
     {
-        (string? place, string name) = Named(manifest);
-        var call = new KubernetesCall("create", resource.QualifiedName, place, name);
+        (string? namespaceName, string name) = GetNamespaceAndName(manifest);
+        var call = new KubernetesCall("create", resource.QualifiedName, namespaceName, name);
         return await TryWriteAsync(
             HttpMethod.Post,
-            resource.Path(place),
+            resource.Path(namespaceName),
             manifest,
             "application/json",
             call,
@@ -36,19 +36,19 @@ internal sealed partial class KubernetesApi
         CancellationToken cancellationToken
     )
     {
-        (string? place, string name) = Named(manifest);
+        (string? namespaceName, string name) = GetNamespaceAndName(manifest);
         using var content = new StringContent(manifest.ToJsonString(), Encoding.UTF8, "application/json");
-        string query = Query(("fieldManager", FieldManager), ("dryRun", "All"));
+        string query = BuildQuery(("fieldManager", FieldManager), ("dryRun", "All"));
         using HttpResponseMessage response = await SendAsync(
             HttpMethod.Post,
-            resource.Path(place) + query,
+            resource.Path(namespaceName) + query,
             content,
             cancellationToken
         );
         return response.StatusCode == HttpStatusCode.Conflict
             ? null
             : await ReadAsync(
-                new KubernetesCall("create", resource.QualifiedName, place, name),
+                new KubernetesCall("create", resource.QualifiedName, namespaceName, name),
                 response,
                 cancellationToken
             );
@@ -62,11 +62,11 @@ internal sealed partial class KubernetesApi
         CancellationToken cancellationToken
     )
     {
-        (string? place, string name) = Named(manifest);
-        var call = new KubernetesCall("update", resource.QualifiedName, place, name);
+        (string? namespaceName, string name) = GetNamespaceAndName(manifest);
+        var call = new KubernetesCall("update", resource.QualifiedName, namespaceName, name);
         return await TryWriteAsync(
             HttpMethod.Put,
-            resource.Path(place, name),
+            resource.Path(namespaceName, name),
             manifest,
             "application/json",
             call,
@@ -162,7 +162,7 @@ internal sealed partial class KubernetesApi
         using var content = new StringContent(patch.ToJsonString(), Encoding.UTF8, "application/merge-patch+json");
         using HttpResponseMessage response = await SendAsync(
             HttpMethod.Patch,
-            resource.Path(namespaceName, name) + Query(("fieldManager", FieldManager), ("dryRun", "All")),
+            resource.Path(namespaceName, name) + BuildQuery(("fieldManager", FieldManager), ("dryRun", "All")),
             content,
             cancellationToken
         );
@@ -173,21 +173,21 @@ internal sealed partial class KubernetesApi
         );
     }
 
-    private static (string? Namespace, string Name) Named(JsonObject manifest) =>
+    private static (string? Namespace, string Name) GetNamespaceAndName(JsonObject manifest) =>
         ((string?)manifest["metadata"]!["namespace"], manifest.Name());
 
     private async Task<JsonElement?> TryWriteAsync(
         HttpMethod method,
         string path,
         JsonObject body,
-        string type,
+        string contentType,
         KubernetesCall call,
         CancellationToken cancellationToken,
         bool dryRun = false
     )
     {
-        using var content = new StringContent(body.ToJsonString(), Encoding.UTF8, type);
-        string query = Query(("fieldManager", FieldManager), ("dryRun", dryRun ? "All" : null));
+        using var content = new StringContent(body.ToJsonString(), Encoding.UTF8, contentType);
+        string query = BuildQuery(("fieldManager", FieldManager), ("dryRun", dryRun ? "All" : null));
         using HttpResponseMessage response = await SendAsync(method, path + query, content, cancellationToken);
         if (
             response.StatusCode == HttpStatusCode.Conflict

@@ -14,7 +14,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
 
     private const int PageSize = 500;
     private const int ThrottledRetries = 3;
-    private static readonly TimeSpan LongestRetryAfter = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxRetryAfter = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
     public KubernetesConnection Connection { get; } = connection;
@@ -50,8 +50,8 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         string name,
         CancellationToken cancellationToken
     ) =>
-        await ListAsync(resource, namespaceName, null, $"metadata.name={name}", cancellationToken) is [{ } found]
-            ? found
+        await ListAsync(resource, namespaceName, null, $"metadata.name={name}", cancellationToken) is [{ } item]
+            ? item
             : null;
 
     public async Task<IReadOnlyList<JsonElement>> ListAsync(
@@ -88,16 +88,16 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
     )
     {
         var call = new KubernetesCall("list", resource.QualifiedName, namespaceName, null);
-        string next = string.Empty;
+        string continueToken = string.Empty;
         do
         {
             string path =
                 resource.Path(namespaceName)
-                + Query(
+                + BuildQuery(
                     ("labelSelector", labelSelector),
                     ("fieldSelector", fieldSelector),
                     ("limit", PageSize.ToString(System.Globalization.CultureInfo.InvariantCulture)),
-                    ("continue", next)
+                    ("continue", continueToken)
                 );
             using HttpResponseMessage response = await SendAsync(
                 HttpMethod.Get,
@@ -113,8 +113,8 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
                 throw KubernetesErrors.Unreachable(Connection, "the response is not a list of a Kubernetes API server");
             }
 
-            next = page.Next;
-        } while (next.Length > 0);
+            continueToken = page.Next;
+        } while (continueToken.Length > 0);
     }
 
     /// <summary>Watches a kind until the server ends the watch. The first events are the existing objects.</summary>
@@ -130,7 +130,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         var call = new KubernetesCall("watch", resource.QualifiedName, namespaceName, null);
         string path =
             resource.Path(namespaceName)
-            + Query(
+            + BuildQuery(
                 ("watch", "true"),
                 ("resourceVersion", "0"),
                 ("labelSelector", labelSelector),
@@ -170,10 +170,10 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         CancellationToken cancellationToken
     )
     {
-        (string? namespaceName, string name) = Named(manifest);
+        (string? namespaceName, string name) = GetNamespaceAndName(manifest);
         string path =
             resource.Path(namespaceName, name)
-            + Query(
+            + BuildQuery(
                 ("fieldManager", FieldManager),
                 ("force", force ? "true" : "false"),
                 ("dryRun", dryRun ? "All" : null)
@@ -200,7 +200,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         bool keepsDependents = false
     )
     {
-        using StringContent content = DeleteOptions(keepsDependents ? "Orphan" : "Background", uid);
+        using StringContent content = CreateDeleteOptions(keepsDependents ? "Orphan" : "Background", uid);
         using HttpResponseMessage response = await SendAsync(
             HttpMethod.Delete,
             resource.Path(namespaceName, name),
@@ -241,7 +241,9 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         using var content = new StringContent(eviction.ToJsonString(), Encoding.UTF8, "application/json");
         using HttpResponseMessage response = await SendAsync(
             HttpMethod.Post,
-            KubernetesResource.Pods.Path(namespaceName, pod) + "/eviction" + Query(("dryRun", dryRun ? "All" : null)),
+            KubernetesResource.Pods.Path(namespaceName, pod)
+                + "/eviction"
+                + BuildQuery(("dryRun", dryRun ? "All" : null)),
             content,
             cancellationToken
         );
@@ -258,13 +260,12 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         }
 
         JsonElement answer = await ReadAsync(new KubernetesCall("get", group, null, null), response, cancellationToken);
-        string preferred = answer.Text("preferredVersion", "version");
+        string preferredVersion = answer.Text("preferredVersion", "version");
+        string[] versions = [.. answer.Items("versions").Select(static version => version.Text("version"))];
         return
         [
-            .. answer
-                .Items("versions")
-                .Select(static version => version.Text("version"))
-                .OrderByDescending(version => version == preferred),
+            .. versions.Where(version => version == preferredVersion),
+            .. versions.Where(version => version != preferredVersion),
         ];
     }
 
@@ -286,7 +287,7 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
             : null;
     }
 
-    private static StringContent DeleteOptions(string propagation, string? uid)
+    private static StringContent CreateDeleteOptions(string propagation, string? uid)
     {
         var options = new JsonObject
         {
@@ -318,19 +319,19 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
                 : "application/json"
         );
         OnRequest?.Invoke($"{method} {path}");
-        bool isLongLog = Has("/log?") && (Has("follow=") || !Has("tailLines="));
-        bool isEndless = Has("watch=true") || isLongLog;
-        HttpSender send = Sender(Connection);
-        HttpResponseMessage response = await (
-            method == HttpMethod.Get && !isEndless
-                ? ReadAhead.SendAsync(Connection, request, send, cancellationToken)
-                : send(request, cancellationToken)
-        );
-        if (
-            retries == 0
-            || response is not { StatusCode: HttpStatusCode.TooManyRequests, Headers.RetryAfter.Delta: { } pause }
-            || pause > LongestRetryAfter
-        )
+        bool isLongLog = PathContains("/log?") && (PathContains("follow=") || !PathContains("tailLines="));
+        bool isStreaming = PathContains("watch=true") || isLongLog;
+        HttpSender send = CreateSender(Connection);
+        HttpResponseMessage response =
+            method == HttpMethod.Get && !isStreaming
+                ? await ReadAhead.SendAsync(Connection, request, send, cancellationToken)
+                : await send(request, cancellationToken);
+        if (retries == 0 || response.StatusCode != HttpStatusCode.TooManyRequests)
+        {
+            return response;
+        }
+
+        if (response.Headers.RetryAfter?.Delta is not { } pause || pause > MaxRetryAfter)
         {
             return response;
         }
@@ -352,10 +353,10 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         response.Dispose();
         return await SendAsync(method, path, content, cancellationToken, retries - 1, onlyMetadata);
 
-        bool Has(string text) => path.Contains(text, StringComparison.Ordinal);
+        bool PathContains(string text) => path.Contains(text, StringComparison.Ordinal);
     }
 
-    private static HttpSender Sender(KubernetesConnection connection) =>
+    private static HttpSender CreateSender(KubernetesConnection connection) =>
         (request, token) => connection.SendAsync(request, RequestTimeout, token);
 
     private Task<JsonElement> ReadAsync(
@@ -405,14 +406,14 @@ internal sealed partial class KubernetesApi(KubernetesConnection connection)
         }
     }
 
-    private static string Query(params (string Name, string? Value)[] parameters)
+    private static string BuildQuery(params (string Name, string? Value)[] parameters)
     {
-        string[] specified =
+        string[] pairs =
         [
             .. parameters
                 .Where(static pair => !string.IsNullOrEmpty(pair.Value))
                 .Select(static pair => $"{pair.Name}={Uri.EscapeDataString(pair.Value!)}"),
         ];
-        return specified.Length == 0 ? string.Empty : "?" + string.Join('&', specified);
+        return pairs.Length == 0 ? string.Empty : "?" + string.Join('&', pairs);
     }
 }

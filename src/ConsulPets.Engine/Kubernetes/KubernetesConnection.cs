@@ -14,7 +14,7 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
     private static readonly ConcurrentDictionary<
         ClusterChoice,
         (string Stamp, KubernetesConnection Connection)
-    > Opened = new();
+    > OpenConnections = new();
     private static readonly ProductInfoHeaderValue UserAgent = new(
         "ConsulPets",
         typeof(KubernetesConnection).Assembly.GetName().Version?.ToString(3)
@@ -35,7 +35,9 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
 
     public bool OmitsCredentials => access.OmitsCredentials;
 
-    /// <summary>Returns what completes the commands that a message about this namespace suggests.</summary>
+    /// <summary>
+    /// Returns the namespace, context, and kubeconfig to add to the commands that a message suggests.
+    /// </summary>
     public CommandScope ScopeOf(string? namespaceName) =>
         new(namespaceName == Namespace ? null : namespaceName, Choice.Context, Choice.KubeConfig);
 
@@ -48,18 +50,18 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
             files.Select(static file => FormattableString.Invariant($"{file}@{File.GetLastWriteTimeUtc(file).Ticks}"))
         );
         if (
-            Opened.TryGetValue(choice, out (string Stamp, KubernetesConnection Connection) known)
-            && known.Stamp == stamp
+            OpenConnections.TryGetValue(choice, out (string Stamp, KubernetesConnection Connection) cacheEntry)
+            && cacheEntry.Stamp == stamp
         )
         {
-            return known.Connection;
+            return cacheEntry.Connection;
         }
 
         // Reading a file can block, for example on a network drive.
         ClusterAccess access = await Task.Run(() => KubeConfigLoader.Load(choice), cancellationToken)
             .WaitAsync(cancellationToken);
         var connection = new KubernetesConnection(access, choice);
-        Opened[choice] = (stamp, connection);
+        OpenConnections[choice] = (stamp, connection);
         return connection;
     }
 
@@ -88,8 +90,8 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
 
         try
         {
-            ClusterCredentials used = await access.Credentials.GetAsync(null, cancellationToken);
-            HttpResponseMessage response = await SendAsync(request, used, timeout, cancellationToken);
+            ClusterCredentials credentials = await access.Credentials.GetAsync(null, cancellationToken);
+            HttpResponseMessage response = await SendAsync(request, credentials, timeout, cancellationToken);
             if (response.StatusCode != HttpStatusCode.Unauthorized)
             {
                 return response;
@@ -97,29 +99,33 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
 
             // Credentials can end early, for example if the clocks differ. A rejected request had no effect, but a
             // stream cannot be sent twice.
-            ClusterCredentials renewed = await access.Credentials.GetAsync(used, cancellationToken);
-            bool canRetry = !renewed.IsSameAs(used) && request.Content is null or ByteArrayContent;
-            return canRetry ? await SendAsync(request, renewed, timeout, cancellationToken) : response;
+            ClusterCredentials renewedCredentials = await access.Credentials.GetAsync(credentials, cancellationToken);
+            bool canRetry = !renewedCredentials.IsSameAs(credentials) && request.Content is null or ByteArrayContent;
+            return canRetry ? await SendAsync(request, renewedCredentials, timeout, cancellationToken) : response;
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
-            TimeSpan limit = exception.InnerException is TimeoutException ? ClusterEndpoint.ConnectTimeout : timeout;
+            TimeSpan exceededTimeout =
+                exception.InnerException is TimeoutException ? ClusterEndpoint.ConnectTimeout : timeout;
             throw KubernetesErrors.Unreachable(
                 this,
-                FormattableString.Invariant($"no response within {limit.TotalSeconds:0} seconds"),
+                FormattableString.Invariant($"no response within {exceededTimeout.TotalSeconds:0} seconds"),
                 exception
             );
         }
         catch (HttpRequestException exception)
         {
-            if (ExpiredCertificate() is { } expired)
+            if (ExpiredCertificate() is { } certificate)
             {
-                throw KubernetesErrors.ClientCertificateExpired(this, expired, exception);
+                throw KubernetesErrors.ClientCertificateExpired(this, certificate, exception);
             }
 
-            throw CertificateNotTrustedException.In(exception) is { } notTrusted
-                ? KubernetesErrors.CertificateNotTrusted(this, notTrusted)
-                : KubernetesErrors.Unreachable(this, exception.InnerException?.Message ?? exception.Message, exception);
+            if (CertificateNotTrustedException.In(exception) is { } trustError)
+            {
+                throw KubernetesErrors.CertificateNotTrusted(this, trustError);
+            }
+
+            throw KubernetesErrors.Unreachable(this, exception.InnerException?.Message ?? exception.Message, exception);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -142,8 +148,8 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
         CancellationToken cancellationToken
     )
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(timeout);
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutSource.CancelAfter(timeout);
         if (credentials.Authorization is { } authorization)
         {
             request.Headers.Remove("Authorization");
@@ -151,11 +157,11 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
         }
 
         RequestGuard.Pass();
-        HttpResponseMessage response = await ClientFor(credentials.Certificate).SendAsync(request, deadline.Token);
+        HttpResponseMessage response = await GetClient(credentials.Certificate).SendAsync(request, timeoutSource.Token);
         if (response.StatusCode == HttpStatusCode.Unauthorized)
         {
             // This frees the connection, in case a retry replaces the response.
-            await response.Content.LoadIntoBufferAsync().WaitAsync(deadline.Token);
+            await response.Content.LoadIntoBufferAsync().WaitAsync(timeoutSource.Token);
         }
 
         return response;
@@ -164,7 +170,7 @@ internal sealed class KubernetesConnection(ClusterAccess access, ClusterChoice c
     // A TLS connection keeps its certificate, and the API server checks it for each request. So a new certificate needs
     // new connections. The previous client is not disposed, because requests can still use it. Its connections close
     // when they are idle.
-    private HttpMessageInvoker ClientFor(ClientCertificate? certificate)
+    private HttpMessageInvoker GetClient(ClientCertificate? certificate)
     {
         lock (gate)
         {

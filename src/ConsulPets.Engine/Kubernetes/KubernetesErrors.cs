@@ -22,12 +22,12 @@ internal sealed record KubernetesCall(string Verb, string Resource, string? Name
 /// <summary>Creates the errors of the Kubernetes API, with the message of the Status object.</summary>
 internal static class KubernetesErrors
 {
-    private const string NeedsHttps =
+    private const string HttpsAdvice =
         "Credentials are never sent over http://. Change the server in the kubeconfig to an address with https://.";
 
     // The names under which single changes are recorded. With "kubectl" and "kubectl-client-side-apply", a person
     // applies a manifest, and can do so again.
-    private static readonly string[] Edits =
+    private static readonly string[] EditFieldManagers =
     [
         KubernetesApi.FieldManager,
         "kubectl-set",
@@ -51,17 +51,17 @@ internal static class KubernetesErrors
         switch (code)
         {
             case HttpStatusCode.Unauthorized:
-                return Unauthorized(connection);
+                return CreateUnauthorizedError(connection);
             case HttpStatusCode.Forbidden
                 when status is null || message.Contains("user \"", StringComparison.OrdinalIgnoreCase):
-                return Forbidden(call, message, connection.OmitsCredentials);
+                return CreateForbiddenError(call, message, connection.OmitsCredentials);
             case HttpStatusCode.NotFound
-                when status?.TextOrNull("details", "kind") == "namespaces" && call.Namespace is { } missing:
+                when status?.TextOrNull("details", "kind") == "namespaces" && call.Namespace is { } namespaceName:
                 return new(
                     ErrorId.KubernetesNotFound,
-                    $"The namespace '{missing}' does not exist.",
+                    $"The namespace '{namespaceName}' does not exist.",
                     Advice
-                        .Run("Check -Namespace. To create the namespace", $"kubectl create namespace {missing}")
+                        .Run("Check -Namespace. To create the namespace", $"kubectl create namespace {namespaceName}")
                         .In(connection.ScopeOf(null)),
                     call.Target
                 );
@@ -72,8 +72,8 @@ internal static class KubernetesErrors
                     "Check the name and -Namespace.",
                     call.Target
                 );
-            case HttpStatusCode.Conflict when Conflicts(status) is { Count: > 0 } conflicts:
-                return FieldConflict(call.Target, conflicts);
+            case HttpStatusCode.Conflict when ParseConflicts(status) is { Count: > 0 } conflicts:
+                return CreateFieldConflictError(call.Target, conflicts);
             case HttpStatusCode.Conflict:
                 return new(
                     ErrorId.KubernetesConflict,
@@ -96,10 +96,7 @@ internal static class KubernetesErrors
                 );
             // A budget that the controller has not processed yet has no cause in older versions, only this message.
             case HttpStatusCode.TooManyRequests
-                when message.Contains("disruption budget", StringComparison.Ordinal)
-                    || status
-                        ?.Items("details", "causes")
-                        .Any(static cause => cause.Text("reason") == "DisruptionBudget") == true:
+                when message.Contains("disruption budget", StringComparison.Ordinal) || HasBudgetCause(status):
                 return new(
                     ErrorId.DisruptionBudgetExceeded,
                     $"A PodDisruptionBudget does not allow the eviction of '{call.Name}' now.",
@@ -137,7 +134,7 @@ internal static class KubernetesErrors
     ) =>
         new(
             ErrorId.ClusterUnreachable,
-            $"Cannot connect to {ServerOf(connection)}: {problem.TrimEnd('.')}.",
+            $"Cannot connect to {DescribeServer(connection)}: {problem.TrimEnd('.')}.",
             Advice
                 .Run("Check the network and the kubeconfig. To test the connection", $"kubectl cluster-info")
                 .In(connection.ScopeOf(null)),
@@ -154,7 +151,7 @@ internal static class KubernetesErrors
     ) =>
         new(
             ErrorId.ClusterCertificateNotTrusted,
-            $"The certificate of {ServerOf(connection)} is not trusted: {cause.Message}.",
+            $"The certificate of {DescribeServer(connection)} is not trusted: {cause.Message}.",
             "Check 'certificate-authority', 'server', and 'tls-server-name' in the kubeconfig.",
             connection.Server.ToString(),
             cause
@@ -173,7 +170,7 @@ internal static class KubernetesErrors
             ErrorId.ClientCertificateExpired,
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"The client certificate{Of(connection)} ({certificate.Subject}) expired on "
+                $"The client certificate{DescribeContext(connection)} ({certificate.Subject}) expired on "
                     + $"{certificate.NotAfter:yyyy-MM-dd HH:mm}."
             ),
             "Get a new kubeconfig from the cluster's administrator or provider.",
@@ -187,7 +184,7 @@ internal static class KubernetesErrors
     public static ConsulPetsException CredentialsFailed(KubernetesConnection connection, Exception cause) =>
         new(
             ErrorId.CredentialPluginFailed,
-            $"Cannot get the credentials{Of(connection)}: {cause.Message.TrimEnd('.')}.",
+            $"Cannot get the credentials{DescribeContext(connection)}: {cause.Message.TrimEnd('.')}.",
             "Run the exec command of the kubeconfig to see its output, or check the token file.",
             connection.Context ?? connection.Server.ToString(),
             cause
@@ -196,25 +193,35 @@ internal static class KubernetesErrors
             EndsCommand = true,
         };
 
-    private static ConsulPetsException Unauthorized(KubernetesConnection connection) =>
-        connection.ExpiredCertificate() is { } expired
-            ? ClientCertificateExpired(connection, expired, null)
-            : new ConsulPetsException(
-                ErrorId.KubernetesUnauthorized,
-                $"Cannot sign in to {ServerOf(connection)}. The credentials "
-                    + $"{(connection.OmitsCredentials ? "were not sent" : "are wrong or have expired")}.",
-                connection.OmitsCredentials
-                    ? NeedsHttps
-                    : "Sign in to the cluster again, or use -Context to choose another account.",
-                connection.Context ?? connection.Server.ToString()
-            )
-            {
-                EndsCommand = true,
-            };
+    private static bool HasBudgetCause(JsonElement? status) =>
+        status is not null
+        && status.Value.Items("details", "causes").Any(static cause => cause.Text("reason") == "DisruptionBudget");
 
-    private static ConsulPetsException Forbidden(KubernetesCall call, string message, bool omitsCredentials)
+    private static ConsulPetsException CreateUnauthorizedError(KubernetesConnection connection)
     {
-        string place = call.Namespace is null ? "in the cluster" : $"in namespace '{call.Namespace}'";
+        if (connection.ExpiredCertificate() is { } certificate)
+        {
+            return ClientCertificateExpired(connection, certificate, null);
+        }
+
+        string problem = connection.OmitsCredentials ? "were not sent" : "are wrong or have expired";
+        string action = connection.OmitsCredentials
+            ? HttpsAdvice
+            : "Sign in to the cluster again, or use -Context to choose another account.";
+        return new ConsulPetsException(
+            ErrorId.KubernetesUnauthorized,
+            $"Cannot sign in to {DescribeServer(connection)}. The credentials {problem}.",
+            action,
+            connection.Context ?? connection.Server.ToString()
+        )
+        {
+            EndsCommand = true,
+        };
+    }
+
+    private static ConsulPetsException CreateForbiddenError(KubernetesCall call, string message, bool omitsCredentials)
+    {
+        string scope = call.Namespace is null ? "in the cluster" : $"in namespace '{call.Namespace}'";
 
         // A WebSocket starts with GET. Since Kubernetes 1.35, it also needs create.
         (string action, string verbs) = call.Resource is "pods/exec" or "pods/portforward"
@@ -222,8 +229,8 @@ internal static class KubernetesErrors
             : (call.Verb, $"verb '{call.Verb}'");
         return new ConsulPetsException(
             ErrorId.KubernetesForbidden,
-            $"Your account is not allowed to {action} {call.Resource} {place}: {message}.",
-            omitsCredentials ? NeedsHttps : $"Ask an administrator for the {verbs} on '{call.Resource}' {place}.",
+            $"Your account is not allowed to {action} {call.Resource} {scope}: {message}.",
+            omitsCredentials ? HttpsAdvice : $"Ask an administrator for the {verbs} on '{call.Resource}' {scope}.",
             call.Name is null ? call.Resource : $"{call.Resource}/{call.Name}"
         );
     }
@@ -231,7 +238,7 @@ internal static class KubernetesErrors
     // Kubernetes identifies a manager by name and operation. So server-side apply also reports fields that this module
     // wrote with a merge patch. A person who changed a field with kubectl does not manage it either, and nothing would
     // revert the next change.
-    private static ConsulPetsException FieldConflict(
+    private static ConsulPetsException CreateFieldConflictError(
         string target,
         IReadOnlyList<(string Field, string Manager)> conflicts
     )
@@ -240,26 +247,30 @@ internal static class KubernetesErrors
             ", ",
             conflicts.Select(static conflict => $"{conflict.Field} ({conflict.Manager})")
         );
-        return conflicts.All(static conflict =>
-            Edits.Any(manager => conflict.Manager.StartsWith($"\"{manager}\"", StringComparison.Ordinal))
-        )
-            ? new(
+        bool areAllEdits = conflicts.All(static conflict =>
+            EditFieldManagers.Any(manager => conflict.Manager.StartsWith($"\"{manager}\"", StringComparison.Ordinal))
+        );
+        if (areAllEdits)
+        {
+            return new ConsulPetsException(
                 ErrorId.OwnFieldConflict,
                 $"Another command changed fields of '{target}': {fields}.",
                 "Change the pet set with Update-ConsulPetSet or Resize-ConsulPetSet.",
                 target
-            )
-            : new(
-                ErrorId.FieldConflict,
-                $"Another tool manages fields of '{target}': {fields}.",
-                "Change the fields with that tool, or use -Force to take them over.",
-                target
             );
+        }
+
+        return new ConsulPetsException(
+            ErrorId.FieldConflict,
+            $"Another tool manages fields of '{target}': {fields}.",
+            "Change the fields with that tool, or use -Force to take them over.",
+            target
+        );
     }
 
     // causes: [{ "reason": "FieldManagerConflict", "message": "conflict with \"helm\" using apps/v1", "field":
     // ".spec.replicas" }]
-    private static List<(string Field, string Manager)> Conflicts(JsonElement? status) =>
+    private static List<(string Field, string Manager)> ParseConflicts(JsonElement? status) =>
         [
             .. (status?.Items("details", "causes") ?? [])
                 .Where(static cause => cause.Text("reason") == "FieldManagerConflict")
@@ -284,9 +295,9 @@ internal static class KubernetesErrors
         }
     }
 
-    private static string ServerOf(KubernetesConnection connection) =>
-        $"the API server {connection.Server.GetLeftPart(UriPartial.Authority)}{Of(connection)}";
+    private static string DescribeServer(KubernetesConnection connection) =>
+        $"the API server {connection.Server.GetLeftPart(UriPartial.Authority)}{DescribeContext(connection)}";
 
-    private static string Of(KubernetesConnection connection) =>
+    private static string DescribeContext(KubernetesConnection connection) =>
         connection.Context is null ? string.Empty : $" of context '{connection.Context}'";
 }

@@ -108,7 +108,7 @@ internal sealed record KubernetesResource(
             IsNamespaced && namespaceName is not null
                 ? $"/namespaces/{Uri.EscapeDataString(namespaceName)}"
                 : string.Empty;
-        string last = name is null ? string.Empty : $"/{Uri.EscapeDataString(name)}";
-        return $"{root}{scope}/{Plural}{last}";
+        string nameSegment = name is null ? string.Empty : $"/{Uri.EscapeDataString(name)}";
+        return $"{root}{scope}/{Plural}{nameSegment}";
     }
 }

@@ -9,8 +9,8 @@ namespace ConsulPets.Engine.Kubernetes;
 /// </summary>
 internal sealed class LimitedParser(
     string text,
-    Func<Mark, string, Exception> invalid,
-    Func<string, Exception> tooLarge
+    Func<Mark, string, Exception> createSyntaxError,
+    Func<string, Exception> createSizeError
 ) : IParser
 {
     public const int MaxValues = 1_000_000;
@@ -18,7 +18,9 @@ internal sealed class LimitedParser(
 
     private readonly Parser parser = new(new Scanner(new StringReader(text), skipComments: true));
     private readonly Dictionary<AnchorName, Size> anchors = [];
-    private readonly List<Size> open = [new()]; // The whole text, and the mappings and lists around the current value.
+
+    // The whole text, and the mappings and lists around the current value.
+    private readonly List<Size> openNodes = [new()];
 
     public ParsingEvent? Current => parser.Current;
 
@@ -31,38 +33,44 @@ internal sealed class LimitedParser(
                 anchors.Clear();
                 break;
             case Scalar scalar:
-                Add(anchors[scalar.Anchor] = new() { Values = 1, Characters = scalar.Value.Length });
+                anchors[scalar.Anchor] = new Size { Values = 1, Characters = scalar.Value.Length };
+                Add(anchors[scalar.Anchor]);
                 break;
             case NodeEvent start:
-                Add(anchors[start.Anchor] = new() { Values = 1, Levels = 1 });
-                open.Add(anchors[start.Anchor]);
+                anchors[start.Anchor] = new Size { Values = 1, Levels = 1 };
+                Add(anchors[start.Anchor]);
+                openNodes.Add(anchors[start.Anchor]);
                 break;
             case MappingEnd or SequenceEnd:
-                open.RemoveAt(open.Count - 1);
+                openNodes.RemoveAt(openNodes.Count - 1);
                 break;
             case AnchorAlias { Value: var name, Start: var mark }:
                 Size target = anchors.GetValueOrDefault(name)
-                    ?? throw invalid(mark, $"no anchor '&{name}' precedes this alias");
-                Add(
-                    open.Contains(target)
-                        ? throw invalid(mark, $"the alias '*{name}' is inside its own anchor, which makes it endless")
-                        : target
-                );
+                    ?? throw createSyntaxError(mark, $"no anchor '&{name}' precedes this alias");
+                if (openNodes.Contains(target))
+                {
+                    throw createSyntaxError(
+                        mark,
+                        $"the alias '*{name}' is inside its own anchor, which makes it endless"
+                    );
+                }
+
+                Add(target);
                 break;
         }
 
-        return open[0] switch
+        return openNodes[0] switch
         {
-            { Levels: > MaxDepth + 1 } => throw invalid(
+            { Levels: > MaxDepth + 1 } => throw createSyntaxError(
                 Current!.Start,
                 $"the values are nested more than {MaxDepth} levels deep"
             ),
-            { Values: > MaxValues } when Current is AnchorAlias => throw invalid(
+            { Values: > MaxValues } when Current is AnchorAlias => throw createSyntaxError(
                 Current.Start,
                 $"the aliases expand to more than {MaxValues} values"
             ),
-            { Values: > MaxValues } => throw tooLarge($"The text has more than {MaxValues} values"),
-            { Characters: > UserFile.MaxLength } => throw tooLarge(
+            { Values: > MaxValues } => throw createSizeError($"The text has more than {MaxValues} values"),
+            { Characters: > UserFile.MaxLength } => throw createSizeError(
                 $"The aliases expand to more than {UserFile.MaxLength} characters"
             ),
             _ => hasMore,
@@ -71,11 +79,11 @@ internal sealed class LimitedParser(
 
     private void Add(Size size)
     {
-        for (int level = 0; level < open.Count; level++)
+        for (int level = 0; level < openNodes.Count; level++)
         {
-            open[level].Values += size.Values;
-            open[level].Characters += size.Characters;
-            open[level].Levels = Math.Max(open[level].Levels, open.Count - level + size.Levels);
+            openNodes[level].Values += size.Values;
+            openNodes[level].Characters += size.Characters;
+            openNodes[level].Levels = Math.Max(openNodes[level].Levels, openNodes.Count - level + size.Levels);
         }
     }
 

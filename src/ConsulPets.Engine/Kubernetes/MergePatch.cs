@@ -12,19 +12,19 @@ internal static class MergePatch
     public static JsonObject Between(JsonObject from, JsonObject to)
     {
         var patch = new JsonObject();
-        foreach (string removed in from.Select(static field => field.Key).Where(name => !to.ContainsKey(name)))
+        foreach (string removedField in from.Select(static field => field.Key).Where(name => !to.ContainsKey(name)))
         {
-            patch[removed] = null;
+            patch[removedField] = null;
         }
 
         foreach ((string name, JsonNode? value) in to)
         {
             if (from[name] is JsonObject oldObject && value is JsonObject newObject)
             {
-                JsonObject inner = Between(oldObject, newObject);
-                if (inner.Count > 0)
+                JsonObject nestedPatch = Between(oldObject, newObject);
+                if (nestedPatch.Count > 0)
                 {
-                    patch[name] = inner;
+                    patch[name] = nestedPatch;
                 }
             }
             else if (!from.ContainsKey(name) || !JsonNode.DeepEquals(from[name], value))

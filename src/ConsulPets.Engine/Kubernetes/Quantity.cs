@@ -26,13 +26,16 @@ internal static class Quantity
     }
 
     /// <summary>Returns a size; null if it is missing or invalid.</summary>
-    public static long? Bytes(string? text) =>
-        text is not null && Parse(text) is > 0 and < long.MaxValue / 4 and decimal bytes ? (long)bytes : null;
+    public static long? Bytes(string? text)
+    {
+        decimal bytes = Parse(text) ?? 0;
+        return bytes > 0 && bytes < long.MaxValue / 4 ? (long)bytes : null;
+    }
 
     /// <exception cref="ConsulPetsException">InvalidArgument.</exception>
     public static void CheckVolumeSize(string size)
     {
-        if (Parse(size) is not >= MinSize)
+        if (Parse(size) is null or < MinSize)
         {
             throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
@@ -55,12 +58,18 @@ internal static class Quantity
     {
         foreach (string field in (string[])["requests", "limits"])
         {
-            foreach ((string resource, string amount) in Amounts(resources, field))
+            foreach ((string resource, string amount) in GetAmounts(resources, field))
             {
-                string? problem =
-                    Parse(amount) is null or < 0 ? "is not a valid quantity in Kubernetes"
-                    : field == "limits" ? Mistake(resource, amount)
-                    : null;
+                string? problem = null;
+                if (Parse(amount) is null or < 0)
+                {
+                    problem = "is not a valid quantity in Kubernetes";
+                }
+                else if (field == "limits")
+                {
+                    problem = FindUnitMistake(resource, amount);
+                }
+
                 if (problem is not null)
                 {
                     throw new ConsulPetsException(
@@ -76,17 +85,17 @@ internal static class Quantity
 
     /// <summary>Returns a line for each request that looks mistyped. A container starts with such a request.</summary>
     public static IEnumerable<string> RequestNotes(JsonNode? resources) =>
-        from request in Amounts(resources, "requests")
-        let mistake = Mistake(request.Resource, request.Amount)
+        from request in GetAmounts(resources, "requests")
+        let mistake = FindUnitMistake(request.Resource, request.Amount)
         where mistake is not null
         select $"The value '{request.Amount}' of requests.{request.Resource} in -Resources {mistake}. {SizeAdvice}";
 
-    private static IEnumerable<(string Resource, string Amount)> Amounts(JsonNode? resources, string field) =>
+    private static IEnumerable<(string Resource, string Amount)> GetAmounts(JsonNode? resources, string field) =>
         from pair in (resources as JsonObject)?[field] as JsonObject ?? []
         where pair.Value is not null
         select (pair.Key, $"{pair.Value}");
 
-    private static string? Mistake(string resource, string amount) =>
+    private static string? FindUnitMistake(string resource, string amount) =>
         Parse(amount) switch
         {
             > 0 and < MinSize when resource is "memory" or "ephemeral-storage" && amount.EndsWith('m') =>

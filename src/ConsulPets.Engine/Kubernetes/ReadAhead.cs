@@ -21,13 +21,13 @@ internal sealed class ReadHistory
 /// </remarks>
 internal sealed class ReadAhead : IDisposable
 {
-    private const int MostReads = 64;
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
+    private const int MaxReads = 64;
+    private static readonly TimeSpan MaxResponseAge = TimeSpan.FromSeconds(1);
     private static readonly AsyncLocal<ReadAhead?> Current = new();
 
     private readonly ReadHistory history;
     private readonly List<(object Key, Func<CancellationToken, Task<HttpResponseMessage>> Send)> reads = [];
-    private readonly List<(object Key, Task<HttpResponseMessage> Response, Task<long> Arrival)> early = [];
+    private readonly List<(object Key, Task<HttpResponseMessage> Response, Task<long> Arrival)> earlyReads = [];
     private bool isEnded;
 
     public ReadAhead(ReadHistory history, CancellationToken cancellationToken)
@@ -37,9 +37,8 @@ internal sealed class ReadAhead : IDisposable
         foreach ((object key, Func<CancellationToken, Task<HttpResponseMessage>> send) in history.Reads)
         {
             Task<HttpResponseMessage> response = send(cancellationToken);
-            early.Add(
-                (key, response, response.ContinueWith(static _ => Stopwatch.GetTimestamp(), TaskScheduler.Default))
-            );
+            Task<long> arrival = response.ContinueWith(static _ => Stopwatch.GetTimestamp(), TaskScheduler.Default);
+            earlyReads.Add((key, response, arrival));
         }
     }
 
@@ -58,23 +57,35 @@ internal sealed class ReadAhead : IDisposable
         HttpRequestMessage request,
         HttpSender send,
         CancellationToken cancellationToken
-    ) => Current.Value?.Take(target, request, send)?.WaitAsync(cancellationToken) ?? send(request, cancellationToken);
+    )
+    {
+        Task<HttpResponseMessage>? earlyResponse = Current.Value?.TakeEarlyResponse(target, request, send);
+        return earlyResponse is null ? send(request, cancellationToken) : earlyResponse.WaitAsync(cancellationToken);
+    }
 
     public void Dispose()
     {
         lock (reads)
         {
             isEnded = true;
-            history.Reads = [.. reads.Take(MostReads)];
-            early.ForEach(static unused => unused.Response.ContinueWith(Discard, TaskScheduler.Default));
-            early.Clear();
+            history.Reads = [.. reads.Take(MaxReads)];
+            earlyReads.ForEach(static read => read.Response.ContinueWith(Discard, TaskScheduler.Default));
+            earlyReads.Clear();
         }
 
-        static void Discard(Task<HttpResponseMessage> response) =>
-            (response.IsCompletedSuccessfully ? response.Result : null)?.Dispose();
+        static void Discard(Task<HttpResponseMessage> response)
+        {
+            if (response.IsCompletedSuccessfully)
+            {
+                response.Result.Dispose();
+            }
+        }
     }
 
-    private Task<HttpResponseMessage>? Take(object target, HttpRequestMessage request, HttpSender send)
+    private static bool IsTooOld(Task<long> arrival) =>
+        arrival.IsCompleted && Stopwatch.GetElapsedTime(arrival.Result) > MaxResponseAge;
+
+    private Task<HttpResponseMessage>? TakeEarlyResponse(object target, HttpRequestMessage request, HttpSender send)
     {
         lock (reads)
         {
@@ -84,22 +95,19 @@ internal sealed class ReadAhead : IDisposable
             }
 
             object key = (target, request.RequestUri!.OriginalString, request.Headers.ToString());
-            HttpRequestMessage original = request.CopyFor(request.RequestUri);
-            reads.Add((key, token => send(original.CopyFor(original.RequestUri), token)));
+            HttpRequestMessage requestCopy = request.CopyFor(request.RequestUri);
+            reads.Add((key, token => send(requestCopy.CopyFor(requestCopy.RequestUri), token)));
 
             // If the observation had to wait, for example for a server that is down, the other responses are no longer
             // fresh.
-            int index = early.FindIndex(one =>
-                one.Key.Equals(key)
-                && !(one.Arrival.IsCompleted && Stopwatch.GetElapsedTime(one.Arrival.Result) > LongestWait)
-            );
+            int index = earlyReads.FindIndex(read => read.Key.Equals(key) && !IsTooOld(read.Arrival));
             if (index < 0)
             {
                 return null;
             }
 
-            Task<HttpResponseMessage> response = early[index].Response;
-            early.RemoveAt(index);
+            Task<HttpResponseMessage> response = earlyReads[index].Response;
+            earlyReads.RemoveAt(index);
             return response;
         }
     }

@@ -8,9 +8,9 @@ internal static class RequestGuard
 {
     private static readonly AsyncLocal<Action?> Current = new();
 
-    /// <summary>Sets the guard for the rest of the calling async method, and for everything that it calls.</summary>
-    public static void Set(Action guard) => Current.Value = guard;
+    /// <summary>Sets the check for the rest of the calling async method, and for everything that it calls.</summary>
+    public static void Set(Action check) => Current.Value = check;
 
-    /// <exception cref="ConsulPetsException">The guard refuses.</exception>
+    /// <exception cref="ConsulPetsException">The check refuses the request.</exception>
     public static void Pass() => Current.Value?.Invoke();
 }

@@ -12,7 +12,12 @@ internal sealed class CertificateNotTrustedException(string message) : Authentic
 {
     /// <summary>Finds this exception among the causes of another one.</summary>
     public static CertificateNotTrustedException? In(Exception? exception) =>
-        exception is null ? null : exception as CertificateNotTrustedException ?? In(exception.InnerException);
+        exception switch
+        {
+            null => null,
+            CertificateNotTrustedException error => error,
+            _ => In(exception.InnerException),
+        };
 }
 
 internal static class CertificateValidation
@@ -21,26 +26,30 @@ internal static class CertificateValidation
     /// Sets which CAs to trust. As in kubectl and consul, an intermediate CA is sufficient, while .NET alone requires
     /// the root.
     /// </summary>
-    /// <param name="authorities">The CAs; null or empty for those of the system.</param>
-    /// <param name="skip">Whether to accept any certificate.</param>
-    public static void Set(SslClientAuthenticationOptions tls, X509Certificate2Collection? authorities, bool skip)
+    /// <param name="caCertificates">The CAs; null or empty for those of the system.</param>
+    /// <param name="skipVerification">Whether to accept any certificate.</param>
+    public static void Set(
+        SslClientAuthenticationOptions tls,
+        X509Certificate2Collection? caCertificates,
+        bool skipVerification
+    )
     {
-        if (authorities is { Count: > 0 })
+        if (caCertificates is { Count: > 0 })
         {
             tls.CertificateChainPolicy = new X509ChainPolicy
             {
                 TrustMode = X509ChainTrustMode.CustomRootTrust,
                 RevocationMode = X509RevocationMode.NoCheck,
             };
-            tls.CertificateChainPolicy.CustomTrustStore.AddRange(authorities);
+            tls.CertificateChainPolicy.CustomTrustStore.AddRange(caCertificates);
         }
 
         tls.RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
         {
             if (
                 errors == SslPolicyErrors.None
-                || skip
-                || (errors == SslPolicyErrors.RemoteCertificateChainErrors && EndsIn(authorities, chain))
+                || skipVerification
+                || (errors == SslPolicyErrors.RemoteCertificateChainErrors && EndsInTrustedCA(caCertificates, chain))
             )
             {
                 return true;
@@ -50,17 +59,25 @@ internal static class CertificateValidation
                 ", ",
                 chain?.ChainStatus.Select(static status => status.Status.ToString()).Distinct() ?? []
             );
+            string details = chainProblems.Length > 0 ? $" ({chainProblems})" : string.Empty;
             throw new CertificateNotTrustedException(
-                $"{errors}{(chainProblems.Length > 0 ? $" ({chainProblems})" : string.Empty)}, "
+                $"{errors}{details}, "
                     + $"subject {certificate?.Subject}, valid until {certificate?.GetExpirationDateString()}"
             );
         };
     }
 
     // The missing root must be the only problem.
-    private static bool EndsIn(X509Certificate2Collection? authorities, X509Chain? chain) =>
-        authorities is not null
-        && chain is { ChainElements: [.., { Certificate: { } last }] }
-        && chain.ChainStatus.All(static status => status.Status == X509ChainStatusFlags.PartialChain)
-        && authorities.Any(authority => authority.RawDataMemory.Span.SequenceEqual(last.RawDataMemory.Span));
+    private static bool EndsInTrustedCA(X509Certificate2Collection? caCertificates, X509Chain? chain)
+    {
+        if (caCertificates is null || chain is null || chain.ChainElements.Count == 0)
+        {
+            return false;
+        }
+
+        X509Certificate2 topCertificate = chain.ChainElements[^1].Certificate;
+        bool lacksOnlyRoot = chain.ChainStatus.All(static status => status.Status == X509ChainStatusFlags.PartialChain);
+        return lacksOnlyRoot
+            && caCertificates.Any(ca => ca.RawDataMemory.Span.SequenceEqual(topCertificate.RawDataMemory.Span));
+    }
 }

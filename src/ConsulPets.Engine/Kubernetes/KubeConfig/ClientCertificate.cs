@@ -24,13 +24,16 @@ internal sealed class ClientCertificate
         }
         catch (Exception exception) when (exception is ArgumentException or CryptographicException)
         {
+            if (chain.Count == 0)
+            {
+                throw new CryptographicException("there is no certificate in PEM or DER format", exception);
+            }
+
             bool isFromSystem = exception is CryptographicException && (exception.HResult >>> 16) != RuntimeErrors;
-            throw new CryptographicException(
-                chain.Count == 0 ? "there is no certificate in PEM or DER format"
-                    : isFromSystem ? $"the system cannot load the key: {exception.Message.TrimEnd('.')}"
-                    : "the key is missing, has a password, or does not belong to the certificate",
-                exception
-            );
+            string problem = isFromSystem
+                ? $"the system cannot load the key: {exception.Message.TrimEnd('.')}"
+                : "the key is missing, has a password, or does not belong to the certificate";
+            throw new CryptographicException(problem, exception);
         }
 
         if (OperatingSystem.IsWindows())

@@ -27,7 +27,7 @@ internal sealed class StoredCredentials(
     Func<ClientCertificate?> readCertificate
 ) : ICredentialSource
 {
-    private readonly Func<ClientCertificate?> read = readCertificate;
+    private readonly Func<ClientCertificate?> reloadCertificate = readCertificate;
     private volatile ClientCertificate? certificate = readCertificate();
 
     public bool IsEmpty => authorization is null && tokenFile is null && certificate is null;
@@ -36,12 +36,15 @@ internal sealed class StoredCredentials(
     {
         if (rejected is not null || certificate is { IsExpired: true })
         {
-            certificate = read();
+            certificate = reloadCertificate();
         }
 
-        return new ClusterCredentials(
-            tokenFile is null ? authorization : $"Bearer {await tokenFile.ReadAsync(cancellationToken)}",
-            certificate
-        );
+        if (tokenFile is null)
+        {
+            return new ClusterCredentials(authorization, certificate);
+        }
+
+        string token = await tokenFile.ReadAsync(cancellationToken);
+        return new ClusterCredentials($"Bearer {token}", certificate);
     }
 }

@@ -19,34 +19,30 @@ internal sealed record ClusterEndpoint(
 
     public static ClusterEndpoint Read(KubeConfigSection cluster)
     {
-        X509Certificate2Collection? authorities = Certificates(cluster, "certificate-authority");
-        bool skip = cluster.Flag("insecure-skip-tls-verify");
-        string? name = cluster.Text("tls-server-name");
-        if (name is not null && Uri.CheckHostName(name) == UriHostNameType.Unknown)
+        X509Certificate2Collection? caCertificates = ReadCertificates(cluster, "certificate-authority");
+        bool skipVerification = cluster.Flag("insecure-skip-tls-verify");
+        string? tlsServerName = cluster.Text("tls-server-name");
+        if (tlsServerName is not null && Uri.CheckHostName(tlsServerName) == UriHostNameType.Unknown)
         {
             throw cluster.InvalidKey("tls-server-name", "is not a host name");
         }
 
         string text = cluster.Required("server").TrimEnd('/') + "/";
-        bool impliesHttps = !text.Contains("://", StringComparison.Ordinal) && (skip || authorities is not null);
-        Uri server = Address(cluster, "server", impliesHttps ? $"https://{text}" : text, "https", "http");
+        bool impliesHttps =
+            !text.Contains("://", StringComparison.Ordinal) && (skipVerification || caCertificates is not null);
+        Uri server = ParseAddress(cluster, "server", impliesHttps ? $"https://{text}" : text, "https", "http");
         if (server.Host is "0.0.0.0" or "[::]")
         {
             // k3d writes the address that it listens on. Go connects to this computer then, and .NET refuses.
             server = new UriBuilder(server) { Host = server.Host == "[::]" ? "[::1]" : "127.0.0.1" }.Uri;
         }
 
-        return new(
-            server,
-            authorities,
-            skip,
-            name,
-            cluster.Text("proxy-url") is { } proxy ? ProxyAt(cluster, proxy) : null
-        );
+        WebProxy? proxy = cluster.Text("proxy-url") is { } proxyUrl ? CreateProxy(cluster, proxyUrl) : null;
+        return new ClusterEndpoint(server, caCertificates, skipVerification, tlsServerName, proxy);
     }
 
     /// <summary>Returns all certificates of a key; null if the key is missing.</summary>
-    private static X509Certificate2Collection? Certificates(KubeConfigSection section, string key)
+    private static X509Certificate2Collection? ReadCertificates(KubeConfigSection section, string key)
     {
         if (section.Pem(key) is not { } pem)
         {
@@ -96,9 +92,9 @@ internal sealed record ClusterEndpoint(
     }
 
     // .NET ignores a password in the address, and shows the address in errors.
-    private static WebProxy ProxyAt(KubeConfigSection cluster, string text)
+    private static WebProxy CreateProxy(KubeConfigSection cluster, string text)
     {
-        var address = new UriBuilder(Address(cluster, "proxy-url", text, "http", "https", "socks5"));
+        var address = new UriBuilder(ParseAddress(cluster, "proxy-url", text, "http", "https", "socks5"));
         var account = new NetworkCredential(
             Uri.UnescapeDataString(address.UserName),
             Uri.UnescapeDataString(address.Password)
@@ -109,11 +105,19 @@ internal sealed record ClusterEndpoint(
         };
     }
 
-    private static Uri Address(KubeConfigSection cluster, string key, string text, params string[] schemes) =>
-        text.Any(char.IsWhiteSpace) ? throw cluster.InvalidKey(key, "has a space before, in, or after the address")
-        : Uri.TryCreate(text, UriKind.Absolute, out Uri? address) && schemes.Contains(address.Scheme) ? address
-        : throw cluster.InvalidKey(
-            key,
-            $"must be a valid address that starts with {string.Join(":// or ", schemes)}://"
-        );
+    private static Uri ParseAddress(KubeConfigSection cluster, string key, string text, params string[] schemes)
+    {
+        if (text.Any(char.IsWhiteSpace))
+        {
+            throw cluster.InvalidKey(key, "has a space before, in, or after the address");
+        }
+
+        if (Uri.TryCreate(text, UriKind.Absolute, out Uri? address) && schemes.Contains(address.Scheme))
+        {
+            return address;
+        }
+
+        string schemeList = string.Join(":// or ", schemes);
+        throw cluster.InvalidKey(key, $"must be a valid address that starts with {schemeList}://");
+    }
 }

@@ -11,7 +11,7 @@ namespace ConsulPets.Engine.Kubernetes;
 /// </summary>
 internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection cluster)
 {
-    private const int LongestMessage = 2000;
+    private const int MaxMessageLength = 2000;
 
     private string Command => exec.Required("command");
 
@@ -21,13 +21,15 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
     /// </summary>
     public static string? Find(string command)
     {
-        string[] extensions = OperatingSystem.IsWindows() ? [.. List("PATHEXT"), string.Empty] : [string.Empty];
+        string[] extensions = OperatingSystem.IsWindows()
+            ? [.. SplitVariable("PATHEXT"), string.Empty]
+            : [string.Empty];
         IEnumerable<string> paths = Path.IsPathRooted(command)
             ? [command]
-            : List("PATH").Where(Path.IsPathRooted).Select(folder => Path.Combine(folder, command));
+            : SplitVariable("PATH").Where(Path.IsPathRooted).Select(folder => Path.Combine(folder, command));
         return paths.SelectMany(path => extensions.Select(extension => path + extension)).FirstOrDefault(File.Exists);
 
-        static string[] List(string variable) =>
+        static string[] SplitVariable(string variable) =>
             Environment.GetEnvironmentVariable(variable)?.Split(Path.PathSeparator) ?? [];
     }
 
@@ -49,8 +51,8 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         var timeout = TimeSpan.FromSeconds(isUnattended ? 10 : 300);
         Task<string> output = process.StandardOutput.ReadToEndAsync();
         Task exit = process.WaitForExitAsync();
-        string said = string.Empty;
-        Task listening = ListenAsync();
+        string errorOutput = string.Empty;
+        Task errorReader = ReadErrorOutputAsync();
         string problem;
         try
         {
@@ -69,22 +71,27 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         }
 
         // A browser that the plugin started can keep the pipe open.
-        await Task.WhenAny(listening, Task.Delay(TimeSpan.FromSeconds(10)));
-        throw Failed(string.IsNullOrWhiteSpace(said) ? problem : $"{problem}: {said.Trim()}");
+        await Task.WhenAny(errorReader, Task.Delay(TimeSpan.FromSeconds(10)));
+        throw Failed(string.IsNullOrWhiteSpace(errorOutput) ? problem : $"{problem}: {errorOutput.Trim()}");
 
         // A plugin that writes something and keeps running waits for a person, for example with a code to sign in.
-        async Task ListenAsync()
+        async Task ReadErrorOutputAsync()
         {
             StreamReader errors = process.StandardError;
-            char[] buffer = new char[LongestMessage];
-            Task? grace = null;
+            char[] buffer = new char[MaxMessageLength];
+            Task? gracePeriod = null;
             while (await errors.ReadAsync(buffer) is > 0 and int count)
             {
-                said = string.Concat(
-                    said.AsSpan(Math.Max(0, said.Length + count - LongestMessage)),
-                    buffer.AsSpan(0, count)
-                );
-                if (!isUnattended && await Task.WhenAny(exit, grace ??= Task.Delay(TimeSpan.FromSeconds(0.5))) != exit)
+                int excessLength = Math.Max(0, errorOutput.Length + count - MaxMessageLength);
+                errorOutput = string.Concat(errorOutput.AsSpan(excessLength), buffer.AsSpan(0, count));
+                if (isUnattended)
+                {
+                    continue;
+                }
+
+                gracePeriod ??= Task.Delay(TimeSpan.FromSeconds(0.5));
+                bool isStillRunning = await Task.WhenAny(exit, gracePeriod) != exit;
+                if (isStillRunning)
                 {
                     await Console.Error.WriteAsync(buffer, 0, count);
                 }
@@ -107,11 +114,11 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
 
     private Process Start(bool isInteractive)
     {
-        string install = exec.Text("installHint")?.Trim()
+        string installHint = exec.Text("installHint")?.Trim()
             ?? $"Install the plugin, or correct the command of {exec.Owner} in '{exec.File}'.";
-        string program = Find(Path.GetFileName(Command) == Command ? Command : exec.FullPath(Command))
-            ?? throw Failed("was not found", install);
-        var start = new ProcessStartInfo(program, exec.Texts("args"))
+        string nameOrPath = Path.GetFileName(Command) == Command ? Command : exec.FullPath(Command);
+        string program = Find(nameOrPath) ?? throw Failed("was not found", installHint);
+        var startInfo = new ProcessStartInfo(program, exec.Texts("args"))
         {
             // Its arguments and variables, such as AWS_CONFIG_FILE, can be relative paths.
             WorkingDirectory = Directory.Exists(UserFile.CurrentFolder) ? UserFile.CurrentFolder : null,
@@ -122,13 +129,13 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         };
         foreach (KubeConfigSection variable in exec.Sections("env"))
         {
-            start.Environment[variable.Required("name")] = variable.Text("value") ?? string.Empty;
+            startInfo.Environment[variable.Required("name")] = variable.Text("value") ?? string.Empty;
         }
 
-        start.Environment["KUBERNETES_EXEC_INFO"] = Request(isInteractive).ToJsonString();
+        startInfo.Environment["KUBERNETES_EXEC_INFO"] = CreateExecInfo(isInteractive).ToJsonString();
         try
         {
-            Process process = Process.Start(start)!;
+            Process process = Process.Start(startInfo)!;
             if (!isInteractive)
             {
                 process.StandardInput.Close();
@@ -138,11 +145,11 @@ internal sealed class CredentialPlugin(KubeConfigSection exec, KubeConfigSection
         }
         catch (Win32Exception exception)
         {
-            throw Failed($"cannot be started: {new Win32Exception(exception.NativeErrorCode).Message}", install);
+            throw Failed($"cannot be started: {new Win32Exception(exception.NativeErrorCode).Message}", installHint);
         }
     }
 
-    private JsonObject Request(bool isInteractive)
+    private JsonObject CreateExecInfo(bool isInteractive)
     {
         var spec = new JsonObject { ["interactive"] = isInteractive };
         if (exec.Flag("provideClusterInfo"))

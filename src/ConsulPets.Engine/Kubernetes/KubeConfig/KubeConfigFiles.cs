@@ -32,14 +32,17 @@ internal static partial class KubeConfigFiles
     /// </summary>
     public static string[] InHome(bool isWindows)
     {
-        string?[] homes =
-        [
-            Variable("HOME"),
-            isWindows && Variable("HOMEDRIVE") is { } drive && Variable("HOMEPATH") is { } folder
-                ? drive + folder
-                : null,
-            isWindows ? Variable("USERPROFILE") : null,
-        ];
+        List<string?> homes = [FindVariable("HOME")];
+        if (isWindows)
+        {
+            if (FindVariable("HOMEDRIVE") is { } drive && FindVariable("HOMEPATH") is { } folder)
+            {
+                homes.Add(drive + folder);
+            }
+
+            homes.Add(FindVariable("USERPROFILE"));
+        }
+
         string[] files =
         [
             .. homes
@@ -48,9 +51,9 @@ internal static partial class KubeConfigFiles
                 .Select(static home => UserFile.FullPath(Path.Combine(home, ".kube", "config")))
                 .Distinct(),
         ];
-        return Array.Find(files, Path.Exists) is { } found ? [found] : files;
+        return Array.Find(files, Path.Exists) is { } existingFile ? [existingFile] : files;
 
-        static string? Variable(string name) =>
+        static string? FindVariable(string name) =>
             Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
     }
 

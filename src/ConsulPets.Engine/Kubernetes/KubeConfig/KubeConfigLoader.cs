@@ -8,7 +8,7 @@ namespace ConsulPets.Engine.Kubernetes;
 internal sealed record ClusterChoice(string? KubeConfig, string? Context)
 {
     // One string, so that equal choices share a connection.
-    private readonly string listed = string.Join(
+    private readonly string environmentFiles = string.Join(
         '\0',
         KubeConfigFiles.InList(Environment.GetEnvironmentVariable("KUBECONFIG"), OperatingSystem.IsWindows())
     );
@@ -17,7 +17,9 @@ internal sealed record ClusterChoice(string? KubeConfig, string? Context)
     /// The full paths of the specified file, or of those that $KUBECONFIG named at the time of the choice.
     /// </summary>
     public string[] NamedFiles =>
-        KubeConfig is { } file ? [UserFile.FullPath(file)] : listed.Split('\0', StringSplitOptions.RemoveEmptyEntries);
+        KubeConfig is { } file
+            ? [UserFile.FullPath(file)]
+            : environmentFiles.Split('\0', StringSplitOptions.RemoveEmptyEntries);
 }
 
 /// <summary>
@@ -45,9 +47,22 @@ internal sealed record ClusterAccess(
 /// </summary>
 internal static class KubeConfigLoader
 {
+    private static readonly string[] CredentialKeys =
+    [
+        "token",
+        "tokenFile",
+        "username",
+        "client-certificate",
+        "client-certificate-data",
+        "exec",
+        "auth-provider",
+    ];
+
     /// <summary>Returns the full paths of the files to read. They need not exist.</summary>
     public static IReadOnlyList<string> Files(ClusterChoice choice) =>
-        choice.NamedFiles is { Length: > 0 } named ? named : KubeConfigFiles.InHome(OperatingSystem.IsWindows());
+        choice.NamedFiles is { Length: > 0 } namedFiles
+            ? namedFiles
+            : KubeConfigFiles.InHome(OperatingSystem.IsWindows());
 
     /// <summary>Reads the kubeconfig. A credential plugin runs only with the first request.</summary>
     /// <param name="isInPod">
@@ -56,24 +71,26 @@ internal static class KubeConfigLoader
     public static ClusterAccess Load(ClusterChoice choice, bool? isInPod = null)
     {
         IReadOnlyList<string> files = Files(choice);
-        string[] present = [.. files.Where(System.IO.Path.Exists)];
-        if (present.Length == 0)
+        string[] existingFiles = [.. files.Where(System.IO.Path.Exists)];
+        if (existingFiles.Length == 0)
         {
             if (choice.NamedFiles.Length > 0 || !(isInPod ?? KubernetesClientConfiguration.IsInCluster()))
             {
-                throw NotFound(files);
+                throw CreateNotFoundError(files);
             }
 
-            return choice.Context is null ? InCluster() : throw ContextNotFound(choice.Context, [], files);
+            return choice.Context is null
+                ? LoadInCluster()
+                : throw CreateContextNotFoundError(choice.Context, [], files);
         }
 
-        KubeConfigSection[] roots = [.. present.Select(KubeConfigSection.Read)];
+        KubeConfigSection[] roots = [.. existingFiles.Select(KubeConfigSection.Read)];
         string name = choice.Context
             ?? roots.Select(static root => root.Text("current-context")).OfType<string>().FirstOrDefault()
             ?? string.Empty;
         KubeConfigSection context = Find(roots, "context", name, name)
-            ?? throw ContextNotFound(name, Names(roots, "context"), files);
-        KubeConfigSection cluster = Referenced(roots, context, "cluster");
+            ?? throw CreateContextNotFoundError(name, GetNames(roots, "context"), files);
+        KubeConfigSection cluster = GetReferencedSection(roots, context, "cluster");
 
         // A context needs no user, for example behind `kubectl proxy`.
         KubeConfigSection user = context.Text("user") is null
@@ -81,35 +98,29 @@ internal static class KubeConfigLoader
             {
                 Node = [],
             }
-            : Referenced(roots, context, "user");
+            : GetReferencedSection(roots, context, "user");
         var endpoint = ClusterEndpoint.Read(cluster);
 
         // As in kubectl, credentials need TLS.
-        bool isPlain = endpoint.Server.Scheme == Uri.UriSchemeHttp;
+        bool isPlainHttp = endpoint.Server.Scheme == Uri.UriSchemeHttp;
+        ICredentialSource credentials = KubeConfigUser.Credentials(
+            isPlainHttp ? user with { Node = [] } : user,
+            cluster
+        );
         return new ClusterAccess(
             endpoint,
-            KubeConfigUser.Credentials(isPlain ? user with { Node = [] } : user, cluster),
+            credentials,
             name,
             context.Text("namespace") ?? "default",
             KubeConfigUser.Impersonation(user),
-            isPlain
-                && user.Keys.Intersect([
-                        "token",
-                        "tokenFile",
-                        "username",
-                        "client-certificate",
-                        "client-certificate-data",
-                        "exec",
-                        "auth-provider",
-                    ])
-                    .Any()
+            OmitsCredentials: isPlainHttp && user.Keys.Intersect(CredentialKeys).Any()
         );
     }
 
     public static IReadOnlyList<string> ContextNames(ClusterChoice choice) =>
-        Names(Files(choice).Where(System.IO.Path.Exists).Select(KubeConfigSection.Read), "context");
+        GetNames(Files(choice).Where(System.IO.Path.Exists).Select(KubeConfigSection.Read), "context");
 
-    private static ClusterAccess InCluster()
+    private static ClusterAccess LoadInCluster()
     {
         KubernetesClientConfiguration configuration = KubernetesClientConfiguration.InClusterConfig();
         string? name = configuration.Namespace?.Trim();
@@ -123,7 +134,7 @@ internal static class KubeConfigLoader
         );
     }
 
-    private static string[] Names(IEnumerable<KubeConfigSection> roots, string kind) =>
+    private static string[] GetNames(IEnumerable<KubeConfigSection> roots, string kind) =>
         [
             .. roots
                 .SelectMany(root => root.Sections($"{kind}s"))
@@ -135,31 +146,40 @@ internal static class KubeConfigLoader
     // The first file that has the name provides the whole entry.
     private static KubeConfigSection? Find(KubeConfigSection[] roots, string kind, string name, string context)
     {
-        if (
-            roots.SelectMany(root => root.Sections($"{kind}s")).FirstOrDefault(entry => entry.Text("name") == name)
-            is not { } found
-        )
+        KubeConfigSection? section = roots
+            .SelectMany(root => root.Sections($"{kind}s"))
+            .FirstOrDefault(entry => entry.Text("name") == name);
+        if (section is null)
         {
             return null;
         }
 
-        found = found with { Owner = $"{kind} '{name}'", Context = context };
-        return found.Section(kind) ?? found with { Node = [] };
+        section = section with { Owner = $"{kind} '{name}'", Context = context };
+        return section.Section(kind) ?? section with { Node = [] };
     }
 
-    private static KubeConfigSection Referenced(KubeConfigSection[] roots, KubeConfigSection context, string kind)
+    private static KubeConfigSection GetReferencedSection(
+        KubeConfigSection[] roots,
+        KubeConfigSection context,
+        string kind
+    )
     {
         string name = context.Required(kind);
-        return Find(roots, kind, name, context.Context!)
-            ?? throw context.Invalid(
-                $"there is no {kind} '{name}'",
-                Names(roots, kind) is { Length: > 0 } known
-                    ? $"Add the {kind}, or change the context to one of these: {string.Join(", ", known)}."
-                    : null
-            );
+        if (Find(roots, kind, name, context.Context!) is { } section)
+        {
+            return section;
+        }
+
+        string[] knownNames = GetNames(roots, kind);
+        throw context.Invalid(
+            $"there is no {kind} '{name}'",
+            knownNames.Length > 0
+                ? $"Add the {kind}, or change the context to one of these: {string.Join(", ", knownNames)}."
+                : null
+        );
     }
 
-    private static ConsulPetsException NotFound(IReadOnlyList<string> files) =>
+    private static ConsulPetsException CreateNotFoundError(IReadOnlyList<string> files) =>
         new(
             ErrorId.KubeConfigNotFound,
             $"The kubeconfig file does not exist: {string.Join(", ", files)}.",
@@ -171,18 +191,22 @@ internal static class KubeConfigLoader
             EndsCommand = true,
         };
 
-    private static ConsulPetsException ContextNotFound(string name, string[] contexts, IReadOnlyList<string> files)
+    private static ConsulPetsException CreateContextNotFoundError(
+        string name,
+        string[] contexts,
+        IReadOnlyList<string> files
+    )
     {
         string path = string.Join(System.IO.Path.PathSeparator, files);
-        string known = string.Join(", ", contexts);
+        string knownNames = string.Join(", ", contexts);
         return new ConsulPetsException(
             ErrorId.ContextNotFound,
             name.Length == 0
                 ? $"The kubeconfig '{path}' has no current context."
                 : $"The kubeconfig '{path}' has no context '{name}'.",
-            known.Length == 0
+            knownNames.Length == 0
                 ? "Specify another kubeconfig with -KubeConfig."
-                : $"Use -Context to specify one of these: {known}.",
+                : $"Use -Context to specify one of these: {knownNames}.",
             name
         )
         {

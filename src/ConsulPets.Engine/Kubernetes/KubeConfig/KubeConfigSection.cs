@@ -30,19 +30,21 @@ internal sealed record KubeConfigSection(
             yaml.Load(
                 new LimitedParser(
                     text,
-                    (mark, problem) => file.Invalid($"{Position(mark)}: {problem}"),
+                    (mark, problem) => file.Invalid($"{FormatPosition(mark)}: {problem}"),
                     problem => file.Invalid(problem)
                 )
             );
         }
         catch (YamlException exception)
         {
-            throw file.Invalid($"{Position(exception.Start)}: {exception.Message.TrimEnd('.')}{PasteHint(text)}");
+            throw file.Invalid(
+                $"{FormatPosition(exception.Start)}: {exception.Message.TrimEnd('.')}{FindPasteHint(text)}"
+            );
         }
         catch (Exception exception) when (exception is InvalidOperationException or ArgumentException)
         {
             // YamlDotNet throws these without a position, for example if a bracket is not closed.
-            throw file.Invalid($"the text is not valid YAML{PasteHint(text)}");
+            throw file.Invalid($"the text is not valid YAML{FindPasteHint(text)}");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
@@ -91,29 +93,30 @@ internal sealed record KubeConfigSection(
     /// <summary>Returns a certificate or a key, which is embedded or in a file; null if there is none.</summary>
     public string? Pem(string key)
     {
-        string used = DataOrFile(key);
-        string? value = Text(used);
+        string effectiveKey = DataOrFile(key);
+        string? value = Text(effectiveKey);
         if (value is "DATA+OMITTED" or "REDACTED")
         {
-            throw Redacted(used);
+            throw Redacted(effectiveKey);
+        }
+
+        if (value is null)
+        {
+            return null;
         }
 
         try
         {
-            return value is null ? null
-                : used == key ? PemText.Read(FullPath(value))
-                : PemText.Of(Convert.FromBase64String(value));
+            return effectiveKey == key ? PemText.Read(FullPath(value)) : PemText.Of(Convert.FromBase64String(value));
         }
         catch (FormatException)
         {
-            throw InvalidKey(used, "is not valid base64");
+            throw InvalidKey(effectiveKey, "is not valid base64");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)
         {
             // The value must not appear in the message if it is a private key. "LS0t" is the start of PEM in base64.
-            if (
-                value!.Contains("-----", StringComparison.Ordinal) || value.StartsWith("LS0t", StringComparison.Ordinal)
-            )
+            if (value.Contains("-----", StringComparison.Ordinal) || value.StartsWith("LS0t", StringComparison.Ordinal))
             {
                 throw InvalidKey(
                     key,
@@ -122,13 +125,16 @@ internal sealed record KubeConfigSection(
                 );
             }
 
-            throw !OperatingSystem.IsWindows() && value.Contains('\\', StringComparison.Ordinal)
-                ? InvalidKey(
+            if (!OperatingSystem.IsWindows() && value.Contains('\\', StringComparison.Ordinal))
+            {
+                throw InvalidKey(
                     key,
                     $"is the Windows path '{value}'",
                     "Correct the path. To embed the files instead, run on Windows: kubectl config view --flatten"
-                )
-                : InvalidKey(key, $"names the file '{value}', which cannot be read: {exception.Message}");
+                );
+            }
+
+            throw InvalidKey(key, $"names the file '{value}', which cannot be read: {exception.Message}");
         }
     }
 
@@ -142,31 +148,42 @@ internal sealed record KubeConfigSection(
     public ConsulPetsException InvalidKey(string key, string problem, Advice? action = null) =>
         Invalid(Owner is null ? $"{key} {problem}" : $"{key} of {Owner} {problem}", action);
 
-    public ConsulPetsException Invalid(string problem, Advice? action = null) =>
-        new(
+    public ConsulPetsException Invalid(string problem, Advice? action = null)
+    {
+        string contextSuffix = Context is null ? string.Empty : $" for context '{Context}'";
+        return new ConsulPetsException(
             ErrorId.KubeConfigInvalid,
-            $"Cannot use the kubeconfig '{File}'{(Context is null ? null : $" for context '{Context}'")}: "
-                + $"{problem.TrimEnd('.')}.",
+            $"Cannot use the kubeconfig '{File}'{contextSuffix}: {problem.TrimEnd('.')}.",
             action ?? "Correct the file, or specify another with -KubeConfig.",
             File
         )
         {
             EndsCommand = true,
         };
+    }
 
     private KubeConfigSection Section(string key, YamlNode value) =>
         this with
         {
-            Node = value as YamlMappingNode ?? throw Unexpected(key, value, "a mapping"),
+            Node = value as YamlMappingNode ?? throw CreateTypeError(key, value, "a mapping"),
         };
 
-    private string Text(string key, YamlNode value) =>
-        (value as YamlScalarNode ?? throw Unexpected(key, value, "text")).Value ?? string.Empty;
+    private string Text(string key, YamlNode value)
+    {
+        YamlScalarNode scalar = value as YamlScalarNode ?? throw CreateTypeError(key, value, "text");
+        return scalar.Value ?? string.Empty;
+    }
 
-    private IEnumerable<YamlNode> Items(string key) =>
-        Find(Node, key) is { } value
-            ? (value as YamlSequenceNode ?? throw Unexpected(key, value, "a list")).Where(static item => !IsNull(item))
-            : [];
+    private IEnumerable<YamlNode> Items(string key)
+    {
+        if (Find(Node, key) is not { } value)
+        {
+            return [];
+        }
+
+        YamlSequenceNode list = value as YamlSequenceNode ?? throw CreateTypeError(key, value, "a list");
+        return list.Where(static item => !IsNull(item));
+    }
 
     // The key "<<" merges other mappings.
     private static YamlNode? Find(YamlNode node, string key)
@@ -181,54 +198,67 @@ internal sealed record KubeConfigSection(
             return IsNull(value) ? null : value;
         }
 
-        if (!map.Children.TryGetValue("<<", out YamlNode? merged))
+        if (!map.Children.TryGetValue("<<", out YamlNode? mergeValue))
         {
             return null;
         }
 
-        return ((merged as YamlSequenceNode)?.Children ?? [merged])
-            .Select(other => Find(other, key))
-            .FirstOrDefault(static found => found is not null);
+        IList<YamlNode> mappings = mergeValue is YamlSequenceNode list ? list.Children : [mergeValue];
+        return mappings.Select(mapping => Find(mapping, key)).FirstOrDefault(static result => result is not null);
     }
 
     private JsonNode? Json(YamlNode node, int depth) =>
         node switch
         {
-            _ when depth > 32 => throw Invalid($"{Position(node.Start)}: the values are nested too deeply"),
+            _ when depth > 32 => throw Invalid($"{FormatPosition(node.Start)}: the values are nested too deeply"),
             _ when IsNull(node) => null,
             YamlMappingNode map => new JsonObject(
                 map.Select(pair => KeyValuePair.Create(pair.Key.ToString(), Json(pair.Value, depth + 1)))
             ),
             YamlSequenceNode list => new JsonArray([.. list.Select(item => Json(item, depth + 1))]),
-            YamlScalarNode { Style: ScalarStyle.Plain } plain when bool.TryParse(plain.Value, out bool flag) =>
+            YamlScalarNode { Style: ScalarStyle.Plain } scalar when bool.TryParse(scalar.Value, out bool flag) =>
                 JsonValue.Create(flag),
-            YamlScalarNode { Style: ScalarStyle.Plain } plain when long.TryParse(plain.Value, out long number) =>
+            YamlScalarNode { Style: ScalarStyle.Plain } scalar when long.TryParse(scalar.Value, out long number) =>
                 JsonValue.Create(number),
             _ => JsonValue.Create(node.ToString()),
         };
 
     // The parser often reports another line for these. The line itself is not quoted, because it can contain a secret.
-    private static string? PasteHint(string text) =>
-        text.Split('\n')
-            .Select(static line =>
-                line.StartsWith("```", StringComparison.Ordinal) ? "is a Markdown code fence"
-                : line.Contains('\u00a0', StringComparison.Ordinal) ? "contains a no-break space"
-                : line.TrimStart(' ').StartsWith('\t') ? "is indented with a tab"
-                : null
-            )
-            .Select(
-                static (problem, index) =>
-                    problem is null
-                        ? null
-                        : FormattableString.Invariant($". Probable cause: line {index + 1} {problem}")
-            )
-            .FirstOrDefault(static hint => hint is not null);
+    private static string? FindPasteHint(string text)
+    {
+        string[] lines = text.Split('\n');
+        for (int index = 0; index < lines.Length; index++)
+        {
+            if (FindPasteMistake(lines[index]) is { } problem)
+            {
+                return FormattableString.Invariant($". Probable cause: line {index + 1} {problem}");
+            }
+        }
+
+        return null;
+    }
+
+    private static string? FindPasteMistake(string line)
+    {
+        if (line.StartsWith("```", StringComparison.Ordinal))
+        {
+            return "is a Markdown code fence";
+        }
+
+        if (line.Contains('\u00a0', StringComparison.Ordinal))
+        {
+            return "contains a no-break space";
+        }
+
+        return line.TrimStart(' ').StartsWith('\t') ? "is indented with a tab" : null;
+    }
 
     private static bool IsNull(YamlNode node) =>
         node is YamlScalarNode { Style: ScalarStyle.Plain, Value: null or "" or "~" or "null" or "Null" or "NULL" };
 
-    private static string Position(Mark mark) => FormattableString.Invariant($"line {mark.Line}, column {mark.Column}");
+    private static string FormatPosition(Mark mark) =>
+        FormattableString.Invariant($"line {mark.Line}, column {mark.Column}");
 
-    private ConsulPetsException Unexpected(string key, YamlNode value, string expected) =>
-        InvalidKey(key, $"must be {expected} ({Position(value.Start)})");
+    private ConsulPetsException CreateTypeError(string key, YamlNode value, string expectedType) =>
+        InvalidKey(key, $"must be {expectedType} ({FormatPosition(value.Start)})");
 }

@@ -13,12 +13,23 @@ internal static class KubeConfigUser
     public static ICredentialSource Credentials(KubeConfigSection user, KubeConfigSection cluster)
     {
         TokenFile? tokenFile = user.Text("tokenFile") is { } path ? new TokenFile(user.FullPath(path)) : null;
-        var stored = new StoredCredentials(Authorization(user), tokenFile, () => Certificate(user));
-        return !stored.IsEmpty ? stored
-            : user.Section("exec") is { } exec ? new PluginCredentials(new CredentialPlugin(exec, cluster))
-            : user.Section("auth-provider") is { } provider
-                ? new StoredCredentials($"Bearer {IdToken(provider)}", null, static () => null)
-            : stored;
+        var storedCredentials = new StoredCredentials(ReadAuthorization(user), tokenFile, () => ReadCertificate(user));
+        if (!storedCredentials.IsEmpty)
+        {
+            return storedCredentials;
+        }
+
+        if (user.Section("exec") is { } exec)
+        {
+            return new PluginCredentials(new CredentialPlugin(exec, cluster));
+        }
+
+        if (user.Section("auth-provider") is { } provider)
+        {
+            return new StoredCredentials($"Bearer {ReadIdToken(provider)}", null, static () => null);
+        }
+
+        return storedCredentials;
     }
 
     /// <summary>Returns the headers of the impersonation. No value contains a line break.</summary>
@@ -27,10 +38,10 @@ internal static class KubeConfigUser
         var headers = new Dictionary<string, string[]>();
         Add("Group", "as-groups", user.Texts("as-groups"));
         Add("Uid", "as-uid", user.Text("as-uid") is { } uid ? [uid] : []);
-        KubeConfigSection? extra = user.Section("as-user-extra");
-        foreach (string key in extra?.Keys ?? [])
+        KubeConfigSection? extraFields = user.Section("as-user-extra");
+        foreach (string key in extraFields?.Keys ?? [])
         {
-            Add($"Extra-{Uri.EscapeDataString(key)}", "as-user-extra", extra!.Texts(key));
+            Add($"Extra-{Uri.EscapeDataString(key)}", "as-user-extra", extraFields!.Texts(key));
         }
 
         if (user.Text("as") is { } name)
@@ -52,31 +63,44 @@ internal static class KubeConfigUser
         {
             if (values.Length > 0)
             {
-                headers[$"Impersonate-{header}"] = [.. values.Select(value => OneLine(user, key, value))];
+                headers[$"Impersonate-{header}"] = [.. values.Select(value => RequireSingleLine(user, key, value))];
             }
         }
     }
 
-    private static string? Authorization(KubeConfigSection user) =>
-        user.Text("token")?.Trim() switch
+    private static string? ReadAuthorization(KubeConfigSection user)
+    {
+        string? token = user.Text("token")?.Trim();
+        if (token == "REDACTED")
         {
-            "REDACTED" => throw user.Redacted("token"),
-            { Length: > 0 } token => $"Bearer {OneLine(user, "token", token)}",
-            _ => user.Text("username") is { } name
-                ? $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{name}:{user.Text("password")}"))}"
-                : null,
-        };
+            throw user.Redacted("token");
+        }
 
-    private static ClientCertificate? Certificate(KubeConfigSection user)
+        if (!string.IsNullOrEmpty(token))
+        {
+            return $"Bearer {RequireSingleLine(user, "token", token)}";
+        }
+
+        if (user.Text("username") is not { } name)
+        {
+            return null;
+        }
+
+        byte[] login = Encoding.UTF8.GetBytes($"{name}:{user.Text("password")}");
+        return $"Basic {Convert.ToBase64String(login)}";
+    }
+
+    private static ClientCertificate? ReadCertificate(KubeConfigSection user)
     {
         try
         {
-            return user.Pem("client-certificate") is { } pem
-                ? new ClientCertificate(
-                    pem,
-                    user.Pem("client-key") ?? throw user.InvalidKey("client-key", "is missing")
-                )
-                : null;
+            if (user.Pem("client-certificate") is not { } pem)
+            {
+                return null;
+            }
+
+            string key = user.Pem("client-key") ?? throw user.InvalidKey("client-key", "is missing");
+            return new ClientCertificate(pem, key);
         }
         catch (CryptographicException exception)
         {
@@ -88,7 +112,7 @@ internal static class KubeConfigUser
     }
 
     // A renewal can invalidate the refresh token in the file. So it is left to kubectl, which writes the new one.
-    private static string IdToken(KubeConfigSection provider)
+    private static string ReadIdToken(KubeConfigSection provider)
     {
         string? name = provider.Text("name");
         if (name != "oidc")
@@ -101,10 +125,14 @@ internal static class KubeConfigUser
             );
         }
 
-        string renew = new CommandScope(null, provider.Context, provider.File).Locate($"kubectl cluster-info");
-        return provider.Section("config")?.Text("id-token")?.Trim() is { } token && !IsExpired(token)
-            ? OneLine(provider, "id-token", token)
-            : throw provider.InvalidKey("id-token", "is missing or has expired", $"To renew it, run: {renew}");
+        string renewCommand = new CommandScope(null, provider.Context, provider.File).Locate($"kubectl cluster-info");
+        string? token = provider.Section("config")?.Text("id-token")?.Trim();
+        if (token is null || IsExpired(token))
+        {
+            throw provider.InvalidKey("id-token", "is missing or has expired", $"To renew it, run: {renewCommand}");
+        }
+
+        return RequireSingleLine(provider, "id-token", token);
     }
 
     private static bool IsExpired(string token)
@@ -112,10 +140,10 @@ internal static class KubeConfigUser
         string claims = (token.Split('.').ElementAtOrDefault(1) ?? string.Empty).Replace('-', '+').Replace('_', '/');
         try
         {
-            using var json = JsonDocument.Parse(
-                Convert.FromBase64String(claims.PadRight((claims.Length + 3) / 4 * 4, '='))
-            );
-            return json.RootElement.Number("exp") < DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+            int paddedLength = (claims.Length + 3) / 4 * 4;
+            using var json = JsonDocument.Parse(Convert.FromBase64String(claims.PadRight(paddedLength, '=')));
+            long? expiry = json.RootElement.Number("exp");
+            return expiry is not null && expiry.Value < DateTimeOffset.UtcNow.ToUnixTimeSeconds();
         }
         catch (Exception exception) when (exception is FormatException or JsonException)
         {
@@ -123,7 +151,7 @@ internal static class KubeConfigUser
         }
     }
 
-    private static string OneLine(KubeConfigSection user, string key, string value) =>
+    private static string RequireSingleLine(KubeConfigSection user, string key, string value) =>
         value.Any(char.IsControl)
             ? throw user.InvalidKey(key, "contains a line break or another control character")
             : value;

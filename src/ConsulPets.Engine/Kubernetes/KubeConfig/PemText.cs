@@ -16,13 +16,13 @@ internal static class PemText
     public static string Of(byte[] content)
     {
         using var text = new StreamReader(new MemoryStream(content));
-        return content is [SequenceTag, ..] && LabelOf(content) is { } label
+        return content is [SequenceTag, ..] && FindPemLabel(content) is { } label
             ? PemEncoding.WriteString(label, content)
             : text.ReadToEnd();
     }
 
     // A key starts with its version. The next field shows its format: PKCS 1, SEC 1, or PKCS 8.
-    private static string? LabelOf(byte[] der)
+    private static string? FindPemLabel(byte[] der)
     {
         try
         {
@@ -33,9 +33,12 @@ internal static class PemText
             }
 
             fields.ReadEncodedValue();
-            return fields.PeekTag() == Asn1Tag.Integer ? "RSA PRIVATE KEY"
-                : fields.PeekTag() == Asn1Tag.Sequence ? "PRIVATE KEY"
-                : "EC PRIVATE KEY";
+            if (fields.PeekTag() == Asn1Tag.Integer)
+            {
+                return "RSA PRIVATE KEY";
+            }
+
+            return fields.PeekTag() == Asn1Tag.Sequence ? "PRIVATE KEY" : "EC PRIVATE KEY";
         }
         catch (Exception exception) when (exception is AsnContentException or CryptographicException)
         {
@@ -48,8 +51,8 @@ internal static class PemText
     /// </summary>
     public static string[] Split(string pem)
     {
-        var all = new X509Certificate2Collection();
-        all.ImportFromPem(pem);
-        return [.. all.Select(static certificate => certificate.ExportCertificatePem() + "\n")];
+        var certificates = new X509Certificate2Collection();
+        certificates.ImportFromPem(pem);
+        return [.. certificates.Select(static certificate => certificate.ExportCertificatePem() + "\n")];
     }
 }

@@ -12,7 +12,7 @@ internal sealed class PluginCredentials(CredentialPlugin plugin) : ICredentialSo
     private const double MarginSeconds = 10;
     private static readonly AsyncLocal<bool> Unattended = new();
     private readonly object gate = new();
-    private Task<Issued>? run;
+    private Task<IssuedCredentials>? run;
     private bool isRunUnattended;
 
     /// <summary>Keeps plugins from using the terminal, until the calling async method returns.</summary>
@@ -20,7 +20,7 @@ internal sealed class PluginCredentials(CredentialPlugin plugin) : ICredentialSo
 
     public async Task<ClusterCredentials> GetAsync(ClusterCredentials? rejected, CancellationToken cancellationToken)
     {
-        Task<Issued> current;
+        Task<IssuedCredentials> currentRun;
         lock (gate)
         {
             bool isUsable = run switch
@@ -36,14 +36,14 @@ internal sealed class PluginCredentials(CredentialPlugin plugin) : ICredentialSo
                 run = Task.Run(async () => Parse(await plugin.RunAsync(Unattended.Value)), CancellationToken.None);
             }
 
-            current = run!;
+            currentRun = run!;
         }
 
-        return (await current.WaitAsync(cancellationToken)).Credentials;
+        return (await currentRun.WaitAsync(cancellationToken)).Credentials;
     }
 
     // No error quotes the output, which can contain a secret.
-    private Issued Parse(string output)
+    private IssuedCredentials Parse(string output)
     {
         try
         {
@@ -53,20 +53,25 @@ internal sealed class PluginCredentials(CredentialPlugin plugin) : ICredentialSo
             ClientCertificate? certificate = answer.TextOrNull("status", "clientCertificateData") is { } pem
                 ? new ClientCertificate(pem, answer.Text("status", "clientKeyData"))
                 : null;
-            if (token is null ? certificate is null : token.Any(char.IsControl))
+            bool hasNoCredentials = token is null && certificate is null;
+            bool hasInvalidToken = token is not null && token.Any(char.IsControl);
+            if (hasNoCredentials || hasInvalidToken)
             {
                 throw plugin.Failed("returned an ExecCredential without a valid token or client certificate");
             }
 
-            DateTimeOffset end = answer.Time("status", "expirationTimestamp") ?? DateTimeOffset.MaxValue;
-            end = certificate?.Leaf.NotAfter.ToUniversalTime() is { } notAfter && notAfter < end ? notAfter : end;
+            DateTimeOffset expiry = answer.Time("status", "expirationTimestamp") ?? DateTimeOffset.MaxValue;
+            if (certificate is not null && certificate.Leaf.NotAfter.ToUniversalTime() < expiry)
+            {
+                expiry = certificate.Leaf.NotAfter.ToUniversalTime();
+            }
 
             // A plugin with a cache returns the same credentials until they expire. A fixed margin would run it for
             // every request then.
-            double margin = Math.Clamp((end - DateTimeOffset.UtcNow).TotalSeconds / 2, 0, MarginSeconds);
-            return new Issued(
+            double margin = Math.Clamp((expiry - DateTimeOffset.UtcNow).TotalSeconds / 2, 0, MarginSeconds);
+            return new IssuedCredentials(
                 new ClusterCredentials(token is null ? null : $"Bearer {token}", certificate),
-                end.AddSeconds(-margin)
+                expiry.AddSeconds(-margin)
             );
         }
         catch (JsonException)
@@ -79,5 +84,5 @@ internal sealed class PluginCredentials(CredentialPlugin plugin) : ICredentialSo
         }
     }
 
-    private sealed record Issued(ClusterCredentials Credentials, DateTimeOffset RenewAt);
+    private sealed record IssuedCredentials(ClusterCredentials Credentials, DateTimeOffset RenewAt);
 }

@@ -6,23 +6,28 @@ namespace ConsulPets.Engine.Kubernetes;
 /// </summary>
 internal sealed class TokenFile(string path)
 {
-    private volatile string? last;
+    private volatile string? lastToken;
 
     public async Task<string> ReadAsync(CancellationToken cancellationToken)
     {
         try
         {
             string token = (await Task.Run(() => UserFile.ReadText(path), cancellationToken)).Trim();
-            last =
-                token.Length > 0 && !token.Any(char.IsControl)
-                    ? token
-                    : last ?? throw new IOException($"The token file '{path}' must contain one line.");
+            if (token.Length > 0 && !token.Any(char.IsControl))
+            {
+                lastToken = token;
+            }
+            else if (lastToken is null)
+            {
+                throw new IOException($"The token file '{path}' must contain one line.");
+            }
         }
-        catch (Exception exception) when (last is not null && exception is IOException or UnauthorizedAccessException)
+        catch (Exception exception)
+            when (lastToken is not null && exception is IOException or UnauthorizedAccessException)
         {
             // The previous token can still be valid. If not, the API server reports it.
         }
 
-        return last!;
+        return lastToken!;
     }
 }

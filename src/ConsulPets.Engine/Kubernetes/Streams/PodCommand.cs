@@ -10,9 +10,9 @@ namespace ConsulPets.Engine.Kubernetes;
 /// </summary>
 internal sealed class PodCommand(KubernetesConnection connection, string namespaceName, string pod, string container)
 {
-    private const byte Output = 1;
-    private const byte ErrorOutput = 2;
-    private const byte Status = 3;
+    private const byte OutputChannel = 1;
+    private const byte ErrorChannel = 2;
+    private const byte StatusChannel = 3;
 
     /// <summary>Called when output arrives, which is sooner than the end of the command.</summary>
     public Action? OnOutput { get; init; }
@@ -57,18 +57,20 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
                 query,
                 cancellationToken
             );
-            using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            void OnProgress() => ended.CancelAfter(Input is null ? Timeout.InfiniteTimeSpan : LongestSilence);
+            using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            void OnProgress() => cancellation.CancelAfter(Input is null ? Timeout.InfiniteTimeSpan : LongestSilence);
             OnProgress();
-            Task sending = Input is null ? Task.CompletedTask : SendAsync(socket, Input, OnProgress, ended.Token);
+            Task sendTask = Input is null
+                ? Task.CompletedTask
+                : SendAsync(socket, Input, OnProgress, cancellation.Token);
             try
             {
-                await ReceiveAsync(socket, output, errors, status, OnProgress, ended.Token);
+                await ReceiveAsync(socket, output, errors, status, OnProgress, cancellation.Token);
             }
             catch (Exception exception)
-                when (ended.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+                when (cancellation.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
             {
-                throw Failed("it has stopped responding", exception);
+                throw CreateError("it has stopped responding", exception);
             }
             catch (WebSocketException) when (Input is not null && status.Length > 0)
             {
@@ -76,25 +78,26 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
             }
             finally
             {
-                await ended.CancelAsync();
-                await sending;
+                await cancellation.CancelAsync();
+                await sendTask;
             }
         }
         catch (WebSocketException exception)
         {
-            throw Failed(exception.InnerException?.Message ?? exception.Message, exception);
+            throw CreateError(exception.InnerException?.Message ?? exception.Message, exception);
         }
 
         // Without a status, the connection ended before the command did.
         using JsonDocument? result = status.Length == 0 ? null : JsonDocument.Parse(status.ToArray());
-        if (result?.RootElement.Text("status") != "Success")
+        if (result is null || result.RootElement.Text("status") != "Success")
         {
-            throw Failed(ProblemOf(result?.RootElement, Encoding.UTF8.GetString(errors.ToArray()).Trim()));
+            string errorOutput = Encoding.UTF8.GetString(errors.ToArray()).Trim();
+            throw CreateError(DescribeFailure(result?.RootElement, errorOutput));
         }
     }
 
     // With an exit code, the message of the status only repeats the command, which can be a whole script.
-    private static string ProblemOf(JsonElement? status, string errors)
+    private static string DescribeFailure(JsonElement? status, string errors)
     {
         string? code = status
             ?.Items("details", "causes")
@@ -154,39 +157,46 @@ internal sealed class PodCommand(KubernetesConnection connection, string namespa
     {
         byte[] buffer = new byte[64 * 1024];
         int channel = -1;
-        ValueWebSocketReceiveResult received;
-        while (
-            (received = await socket.ReceiveAsync(buffer.AsMemory(), cancellationToken)).MessageType
-            != WebSocketMessageType.Close
-        )
+        while (true)
         {
+            ValueWebSocketReceiveResult result = await socket.ReceiveAsync(buffer.AsMemory(), cancellationToken);
+            if (result.MessageType == WebSocketMessageType.Close)
+            {
+                return;
+            }
+
             onProgress();
 
             // Only the first part of a message has the channel number.
-            int start = channel < 0 && received.Count > 0 ? 1 : 0;
-            channel = start == 1 ? buffer[0] : channel;
+            int start = 0;
+            if (channel < 0 && result.Count > 0)
+            {
+                channel = buffer[0];
+                start = 1;
+            }
+
             Stream? target = channel switch
             {
-                Output => output,
-                ErrorOutput => errors,
-                Status => status,
+                OutputChannel => output,
+                ErrorChannel => errors,
+                StatusChannel => status,
                 _ => null,
             };
             if (target is not null)
             {
-                await target.WriteAsync(buffer.AsMemory(start, received.Count - start), cancellationToken);
+                await target.WriteAsync(buffer.AsMemory(start, result.Count - start), cancellationToken);
             }
 
-            if (channel == Output && received.Count > start)
+            if (channel == OutputChannel && result.Count > start)
             {
                 OnOutput?.Invoke();
             }
 
-            channel = received.EndOfMessage ? -1 : channel;
+            channel = result.EndOfMessage ? -1 : channel;
         }
     }
 
-    private ConsulPetsException Failed(string problem, Exception? cause = null) =>
+    private ConsulPetsException CreateError(string problem, Exception? cause = null) =>
         new(
             ErrorId.PodCommandFailed,
             $"A command in Pod '{pod}' failed: {problem.TrimEnd('.')}.",

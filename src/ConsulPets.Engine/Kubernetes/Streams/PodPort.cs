@@ -11,11 +11,11 @@ namespace ConsulPets.Engine.Kubernetes;
 /// 1.30, KEP-4006) has no advantage here. The account needs the verb <c>get</c> on <c>pods/portforward</c>, and since
 /// Kubernetes 1.35 also <c>create</c> (feature gate AuthorizePodWebsocketUpgradeCreatePermission).
 /// </remarks>
-/// <param name="open">
+/// <param name="openConnection">
 /// Returns a current connection to the API server, because its token can expire between two port-forwards.
 /// </param>
 internal sealed class PodPort(
-    Func<CancellationToken, Task<KubernetesConnection>> open,
+    Func<CancellationToken, Task<KubernetesConnection>> openConnection,
     string namespaceName,
     string pod,
     int port
@@ -24,7 +24,7 @@ internal sealed class PodPort(
     /// <summary>Opens a connection. If nothing listens in the Pod, only the first read fails.</summary>
     public async Task<Stream> ConnectAsync(CancellationToken cancellationToken)
     {
-        KubernetesConnection connection = await open(cancellationToken);
+        KubernetesConnection connection = await openConnection(cancellationToken);
         try
         {
             string query = FormattableString.Invariant($"ports={port}");

@@ -11,16 +11,16 @@ namespace ConsulPets.Engine.Kubernetes;
 /// </summary>
 internal sealed class PodPortStream(ClientWebSocket socket, string pod) : Stream
 {
-    private const byte Data = 0;
-    private const byte Problem = 1;
+    private const byte DataChannel = 0;
+    private const byte ErrorChannel = 1;
     private const int PortBytes = 2;
 
     // A message must be one frame, because the kubelet reads the first byte of every frame as the channel.
-    private const int LongestMessage = 16 * 1024;
+    private const int MaxMessageBytes = 16 * 1024;
 
-    private readonly SemaphoreSlim writing = new(1, 1);
-    private readonly int[] skip = [PortBytes, PortBytes];
-    private readonly byte[] received = new byte[LongestMessage];
+    private readonly SemaphoreSlim writeLock = new(1, 1);
+    private readonly int[] bytesToSkip = [PortBytes, PortBytes];
+    private readonly byte[] receiveBuffer = new byte[MaxMessageBytes];
     private int start;
     private int end;
     private int channel = -1;
@@ -57,7 +57,7 @@ internal sealed class PodPortStream(ClientWebSocket socket, string pod) : Stream
         }
 
         int count = Math.Min(buffer.Length, end - start);
-        received.AsMemory(start, count).CopyTo(buffer);
+        receiveBuffer.AsMemory(start, count).CopyTo(buffer);
         start += count;
         return count;
     }
@@ -67,14 +67,14 @@ internal sealed class PodPortStream(ClientWebSocket socket, string pod) : Stream
         CancellationToken cancellationToken = default
     )
     {
-        byte[] message = ArrayPool<byte>.Shared.Rent(LongestMessage);
-        await writing.WaitAsync(cancellationToken);
+        byte[] message = ArrayPool<byte>.Shared.Rent(MaxMessageBytes);
+        await writeLock.WaitAsync(cancellationToken);
         try
         {
-            message[0] = Data;
+            message[0] = DataChannel;
             while (buffer.Length > 0)
             {
-                int count = Math.Min(buffer.Length, LongestMessage - 1);
+                int count = Math.Min(buffer.Length, MaxMessageBytes - 1);
                 buffer[..count].CopyTo(message.AsMemory(1));
                 await socket.SendAsync(
                     message.AsMemory(0, count + 1),
@@ -91,7 +91,7 @@ internal sealed class PodPortStream(ClientWebSocket socket, string pod) : Stream
         }
         finally
         {
-            writing.Release();
+            writeLock.Release();
             ArrayPool<byte>.Shared.Return(message);
         }
     }
@@ -132,7 +132,7 @@ internal sealed class PodPortStream(ClientWebSocket socket, string pod) : Stream
         ValueWebSocketReceiveResult result;
         try
         {
-            result = await socket.ReceiveAsync(received.AsMemory(), cancellationToken);
+            result = await socket.ReceiveAsync(receiveBuffer.AsMemory(), cancellationToken);
         }
         catch (WebSocketException exception)
         {
@@ -145,28 +145,28 @@ internal sealed class PodPortStream(ClientWebSocket socket, string pod) : Stream
             return;
         }
 
-        int from = 0;
+        int offset = 0;
         if (channel < 0 && result.Count > 0)
         {
-            channel = received[0];
-            from = 1;
+            channel = receiveBuffer[0];
+            offset = 1;
         }
 
-        if (channel is Data or Problem)
+        if (channel is DataChannel or ErrorChannel)
         {
-            int skipped = Math.Min(skip[channel], result.Count - from);
-            skip[channel] -= skipped;
-            from += skipped;
+            int skippedBytes = Math.Min(bytesToSkip[channel], result.Count - offset);
+            bytesToSkip[channel] -= skippedBytes;
+            offset += skippedBytes;
         }
 
-        if (channel == Problem && from < result.Count)
+        if (channel == ErrorChannel && offset < result.Count)
         {
             throw new IOException(
-                Unreachable(pod, Encoding.UTF8.GetString(received, from, result.Count - from)).Message
+                Unreachable(pod, Encoding.UTF8.GetString(receiveBuffer, offset, result.Count - offset)).Message
             );
         }
 
-        (start, end) = channel == Data ? (from, result.Count) : (0, 0);
+        (start, end) = channel == DataChannel ? (offset, result.Count) : (0, 0);
         channel = result.EndOfMessage ? -1 : channel;
     }
 }

@@ -28,17 +28,16 @@ internal sealed class PodProxyHandler(KubernetesConnection connection, string na
 
         using (response)
         {
-            throw response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
-                ? KubernetesErrors.FromStatus(
-                    connection,
-                    new KubernetesCall(Verb(request.Method), "pods/proxy", namespaceName, pod),
-                    response.StatusCode,
-                    body
-                )
-                : new HttpRequestException(
-                    WasNotSent(response, problem) ? HttpRequestError.ConnectionError : HttpRequestError.Unknown,
-                    problem
-                );
+            if (response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
+            {
+                var call = new KubernetesCall(GetRbacVerb(request.Method), "pods/proxy", namespaceName, pod);
+                throw KubernetesErrors.FromStatus(connection, call, response.StatusCode, body);
+            }
+
+            throw new HttpRequestException(
+                WasNotSent(response, problem) ? HttpRequestError.ConnectionError : HttpRequestError.Unknown,
+                problem
+            );
         }
     }
 
@@ -48,7 +47,7 @@ internal sealed class PodProxyHandler(KubernetesConnection connection, string na
         || problem.Contains("dial tcp", StringComparison.Ordinal);
 
     // The verb that the API server's authorizer requires (k8s.io/apiserver, pkg/endpoints/request/requestinfo.go).
-    private static string Verb(HttpMethod method) =>
+    private static string GetRbacVerb(HttpMethod method) =>
         method.Method switch
         {
             "PUT" => "update",

@@ -34,7 +34,7 @@ internal static class PodSocket
         {
             socket.Options.AddSubProtocol(Protocol);
             using var invoker = new HttpMessageInvoker(
-                new Upgrade(connection, new KubernetesCall("get", $"pods/{subresource}", namespaceName, pod))
+                new UpgradeHandler(connection, new KubernetesCall("get", $"pods/{subresource}", namespaceName, pod))
             );
             await socket.ConnectAsync(address.Uri, invoker, cancellationToken);
             return socket;
@@ -52,7 +52,7 @@ internal static class PodSocket
     }
 
     // ClientWebSocket would discard the Status object that says why the API server refused the upgrade.
-    private sealed class Upgrade(KubernetesConnection connection, KubernetesCall call) : HttpMessageHandler
+    private sealed class UpgradeHandler(KubernetesConnection connection, KubernetesCall call) : HttpMessageHandler
     {
         protected override async Task<HttpResponseMessage> SendAsync(
             HttpRequestMessage request,
