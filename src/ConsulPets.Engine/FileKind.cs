@@ -33,7 +33,8 @@ internal sealed record FileKind(string Name, string Action, string Pattern)
         "Specify it with -ServerConfig.",
         """\A\s*\{\s*"(datacenter|data_dir)" *:"""
     );
-    private const string Render = "Render the chart with 'helm template', and specify the output with -Manifest.";
+    private const string RenderChartAdvice =
+        "Render the chart with 'helm template', and specify the output with -Manifest.";
 
     // The first match decides.
     private static readonly FileKind[] All =
@@ -50,10 +51,10 @@ internal sealed record FileKind(string Name, string Action, string Pattern)
         new("a kubeconfig", "Specify it with -KubeConfig.", @"\A(?!.*^metadata:).*^(clusters|contexts):"),
         Manifest,
         Settings,
-        new("the description of a Helm chart", Render, @"\A(?=.*^apiVersion: v[12]\b).*^version:"),
+        new("the description of a Helm chart", RenderChartAdvice, @"\A(?=.*^apiVersion: v[12]\b).*^version:"),
         new(
             "a file with Helm values",
-            Render,
+            RenderChartAdvice,
             """(^|\A\s*\{\s*")((global|server|client|connectInject|ui)"?: *[{#\r\n]|replicaCount|fullnameOverride)"""
         ),
     ];
@@ -61,8 +62,9 @@ internal sealed record FileKind(string Name, string Action, string Pattern)
     /// <summary>
     /// Returns the kind of a file by its start; null if it is unknown. Binary content must be decoded as Latin-1.
     /// </summary>
-    public static FileKind? Of(string text) =>
-        Array.Find(All, kind =>
-            Regex.IsMatch(text[..Math.Min(text.Length, 65536)].TrimStart('\uFEFF'), $"(?ms){kind.Pattern}")
-        );
+    public static FileKind? Of(string text)
+    {
+        string start = text[..Math.Min(text.Length, 65536)].TrimStart('\uFEFF');
+        return Array.Find(All, kind => Regex.IsMatch(start, $"(?ms){kind.Pattern}"));
+    }
 }

@@ -9,7 +9,7 @@ internal sealed class TemporaryPath : IDisposable
     private TemporaryPath(string path)
     {
         FullName = path;
-        ProcessEnd.Ending += DeleteInUse;
+        ProcessEnd.Ending += DeleteAtProcessEnd;
     }
 
     public string FullName { get; }
@@ -40,7 +40,7 @@ internal sealed class TemporaryPath : IDisposable
     public void Dispose()
     {
         Delete();
-        ProcessEnd.Ending -= DeleteInUse;
+        ProcessEnd.Ending -= DeleteAtProcessEnd;
     }
 
     private void Delete()
@@ -56,7 +56,7 @@ internal sealed class TemporaryPath : IDisposable
     }
 
     // The command can create or rename a file in the folder meanwhile.
-    private void DeleteInUse()
+    private void DeleteAtProcessEnd()
     {
         for (int attempt = 0; attempt < 3; attempt++)
         {

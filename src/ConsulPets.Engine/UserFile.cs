@@ -33,49 +33,53 @@ internal static class UserFile
 
     /// <summary>Returns the content of a file. It counts the bytes, because a pipe or a device has no length.</summary>
     /// <exception cref="IOException">The file is too large or cannot be read.</exception>
-    public static byte[] Read(string path, int limit = MaxLength)
+    public static byte[] Read(string path, int maxBytes = MaxLength)
     {
         using FileStream file = File.OpenRead(path);
         using var content = new MemoryStream();
         Span<byte> buffer = stackalloc byte[4096];
         while (file.Read(buffer) is > 0 and int count)
         {
-            content.Write(
-                content.Length + count <= limit
-                    ? buffer[..count]
-                    : throw new IOException($"The file is larger than the limit of {limit >> 20} MiB.")
-            );
+            if (content.Length + count > maxBytes)
+            {
+                throw new IOException($"The file is larger than the limit of {maxBytes >> 20} MiB.");
+            }
+
+            content.Write(buffer[..count]);
         }
 
         return content.ToArray();
     }
 
     /// <inheritdoc cref="Read"/>
-    public static string ReadText(string path, int limit = MaxLength) =>
-        new StreamReader(new MemoryStream(Read(path, limit))).ReadToEnd();
+    public static string ReadText(string path, int maxBytes = MaxLength) =>
+        new StreamReader(new MemoryStream(Read(path, maxBytes))).ReadToEnd();
 
     /// <summary>Creates a file that only the current user can read.</summary>
-    public static FileStream CreateSecret(string path, FileOptions options = FileOptions.None) =>
-        OperatingSystem.IsWindows()
-            ? new FileInfo(path).Create(
+    public static FileStream CreateSecret(string path, FileOptions options = FileOptions.None)
+    {
+        if (OperatingSystem.IsWindows())
+        {
+            return new FileInfo(path).Create(
                 FileMode.CreateNew,
                 FileSystemRights.Modify,
                 FileShare.Read,
                 BufferBytes,
                 options,
-                OnlyCurrentUser()
-            )
-            : new FileStream(
-                path,
-                new FileStreamOptions
-                {
-                    Mode = FileMode.CreateNew,
-                    Access = FileAccess.ReadWrite,
-                    BufferSize = BufferBytes,
-                    Options = options,
-                    UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-                }
+                CreateCurrentUserAcl()
             );
+        }
+
+        var streamOptions = new FileStreamOptions
+        {
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.ReadWrite,
+            BufferSize = BufferBytes,
+            Options = options,
+            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+        };
+        return new FileStream(path, streamOptions);
+    }
 
     public static bool IsProblem(Exception exception) =>
         exception is IOException or UnauthorizedAccessException or NotSupportedException;
@@ -104,11 +108,11 @@ internal static class UserFile
         string action
     )
     {
-        using TemporaryPath temporary = TemporaryPath.Beside(path);
+        using TemporaryPath temporaryFile = TemporaryPath.Beside(path);
         try
         {
-            T result = await write(temporary.FullName);
-            File.Move(temporary.FullName, path, overwrites);
+            T result = await write(temporaryFile.FullName);
+            File.Move(temporaryFile.FullName, path, overwrites);
             return result;
         }
         catch (Exception exception) when (IsProblem(exception))
@@ -124,7 +128,7 @@ internal static class UserFile
     }
 
     [SupportedOSPlatform("windows")]
-    private static FileSecurity OnlyCurrentUser()
+    private static FileSecurity CreateCurrentUserAcl()
     {
         using var identity = WindowsIdentity.GetCurrent();
         var security = new FileSecurity();
