@@ -30,7 +30,7 @@ internal static class AgentRules
         set is null ? [] : set.Servers.SelectMany(static server => server.Members).Concat(set.Consul?.Members ?? []);
 
     /// <summary>Returns whether client agents can be without servers after an operation on this set.</summary>
-    public static bool CanLoseAgents(OperationKind kind, PetSetObservation before)
+    public static bool CanLoseAgents(OperationKind kind, PetSetObservation initialSet)
     {
         if (kind is OperationKind.Suspend or OperationKind.Resume)
         {
@@ -39,42 +39,46 @@ internal static class AgentRules
 
         // Servers stop one at a time, so another server tells the agents each new address. That does not
         // help if this operation replaces an interrupted resumption.
-        if (before.Pods.Count(static pod => pod.Running) > 1)
+        if (initialSet.Pods.Count(static pod => pod.Running) > 1)
         {
-            return before.Workload.Operation is { Kind: OperationKind.Resume };
+            return initialSet.Workload.Operation is { Kind: OperationKind.Resume };
         }
 
-        bool showsAllAgents = before is { Consul.FilteredByAcls: false, Workload.HasOperation: false };
-        return !showsAllAgents || KnownAgent.In(before).Any();
+        bool showsAllAgents = initialSet is { Consul.FilteredByAcls: false, Workload.HasOperation: false };
+        return !showsAllAgents || KnownAgent.In(initialSet).Any();
     }
 
     /// <summary>Returns whether a restart must wait for the only server, so that it can reconnect agents.</summary>
-    public static bool MustWaitForServer(PetSetObservation before)
+    public static bool MustWaitForServer(PetSetObservation initialSet)
     {
         // After an interrupted restart, the server no longer shows whether it had agents.
-        bool isInterrupted = before.Workload.Operation is { Kind: OperationKind.Restart };
-        return before.Workload.Replicas == 1 && (isInterrupted || KnownAgent.In(before).Any());
+        bool isInterrupted = initialSet.Workload.Operation is { Kind: OperationKind.Restart };
+        return initialSet.Workload.Replicas == 1 && (isInterrupted || KnownAgent.In(initialSet).Any());
     }
 
     /// <summary>Returns the agents to check: each one once, and without the servers.</summary>
-    public static List<KnownAgent> Candidates(IEnumerable<KnownAgent> known, PetSetObservation set)
+    public static List<KnownAgent> Candidates(IEnumerable<KnownAgent> knownAgents, PetSetObservation set)
     {
-        ObservedMember[] alive = [.. MembersOf(set).Where(static member => member.Status == ConsulMemberStatus.Alive)];
-        HashSet<string> names = [.. alive.Select(static member => member.Name)];
-        return known
-            .Where(agent => !names.Contains(agent.Name) && PetName.Ordinal(agent.Name, set.Workload.Name) is null)
-            .Concat(KnownAgent.In(set))
-            .OrderByDescending(static agent => agent.IsRecent)
-            .DistinctBy(static agent => (agent.Name, agent.Address))
-            .ToList();
+        ObservedMember[] aliveMembers =
+        [
+            .. MembersOf(set).Where(static member => member.Status == ConsulMemberStatus.Alive),
+        ];
+        HashSet<string> aliveNames = [.. aliveMembers.Select(static member => member.Name)];
+        IEnumerable<KnownAgent> absentAgents = knownAgents.Where(agent =>
+            !aliveNames.Contains(agent.Name) && PetName.Ordinal(agent.Name, set.Workload.Name) is null
+        );
+        KnownAgent[] agents = [.. absentAgents, .. KnownAgent.In(set)];
+        IEnumerable<KnownAgent> recentAgents = agents.Where(static agent => agent.IsRecent);
+        IEnumerable<KnownAgent> olderAgents = agents.Where(static agent => !agent.IsRecent);
+        return [.. recentAgents.Concat(olderAgents).DistinctBy(static agent => (agent.Name, agent.Address))];
     }
 
-    /// <param name="current">The members that the servers report now.</param>
+    /// <param name="currentMembers">The members that the servers report now.</param>
     /// <param name="knownIds">The node IDs of the set's members, now and before the command.</param>
     public static AgentState StateOf(
         KnownAgent agent,
         GossipAnswer answer,
-        IReadOnlyList<ObservedMember> current,
+        IReadOnlyList<ObservedMember> currentMembers,
         IReadOnlySet<string> knownIds
     )
     {
@@ -83,7 +87,7 @@ internal static class AgentRules
             return answer.Kind switch
             {
                 GossipAnswerKind.NoConnection => AgentState.Gone,
-                _ when current.Any(agent.Matches) => AgentState.Connected,
+                _ when currentMembers.Any(agent.Matches) => AgentState.Connected,
                 GossipAnswerKind.OtherKey => AgentState.Foreign,
                 _ => agent.IsRecent ? AgentState.Unproven : AgentState.Gone,
             };
@@ -105,7 +109,7 @@ internal static class AgentRules
         bool IsKnown(ObservedMember server) => server.NodeId is { } id && knownIds.Contains(id);
 
         bool IsCurrent(ObservedMember server) =>
-            current
+            currentMembers
                 .Where(IsLiveServer)
                 .Any(member => member.NodeId == server.NodeId && member.GossipAddress == server.GossipAddress);
     }

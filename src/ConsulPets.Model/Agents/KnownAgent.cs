@@ -26,24 +26,29 @@ internal sealed record KnownAgent(string Name, IPEndPoint Address, bool IsRecent
     public static IEnumerable<KnownAgent> InGossipHistory(string history)
     {
         var members = new Dictionary<string, (IPEndPoint Address, int Leaves)>();
-        int leaves = 0;
+        int leaveCount = 0;
         foreach (string line in history.Split('\n'))
         {
             switch (line.Split(' '))
             {
-                case ["alive:", .. var name, var text] when IPEndPoint.TryParse(text, out IPEndPoint? address):
-                    members[string.Join(' ', name)] = (address, leaves);
+                case ["alive:", .. var nameParts, var addressText]
+                    when IPEndPoint.TryParse(addressText, out IPEndPoint? address):
+                    members[string.Join(' ', nameParts)] = (address, leaveCount);
                     break;
                 case ["not-alive:", .. var name]:
                     members.Remove(string.Join(' ', name));
                     break;
                 case ["leave"]:
-                    leaves++;
+                    leaveCount++;
                     break;
             }
         }
 
-        return members.Select(pair => new KnownAgent(pair.Key, pair.Value.Address, leaves - pair.Value.Leaves <= 1));
+        return members.Select(pair => new KnownAgent(
+            pair.Key,
+            pair.Value.Address,
+            IsRecent: leaveCount - pair.Value.Leaves <= 1
+        ));
     }
 
     /// <summary>Returns whether a member is alive, and has the name and the address of this agent.</summary>
