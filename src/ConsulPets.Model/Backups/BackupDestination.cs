@@ -31,81 +31,116 @@ internal sealed partial record BackupDestination(string Path, string Secret)
 
     /// <summary>Returns the present destination with the specified values. Null if there is none.</summary>
     /// <exception cref="ConsulPetsException">InvalidArgument.</exception>
-    public static BackupDestination? Of(GivenDestination given, BackupDestination? current)
+    public static BackupDestination? Of(GivenDestination arguments, BackupDestination? current)
     {
-        string path = given.Path ?? current?.Path ?? string.Empty;
-        if (path.Length == 0 && given with { Path = null } == new GivenDestination())
+        string path = arguments.Path ?? current?.Path ?? string.Empty;
+        bool hasOtherArguments = arguments with { Path = null } != new GivenDestination();
+        if (path.Length == 0 && !hasOtherArguments)
         {
             return null;
         }
 
-        if (!Remote().IsMatch(path) || (given.Secret ?? current?.Secret) is not { } secret)
+        string? secret = arguments.Secret ?? current?.Secret;
+        bool isPathValid = RemotePathPattern().IsMatch(path);
+        if (!isPathValid || secret is null)
         {
+            string message =
+                path.Length == 0 || isPathValid
+                    ? "A destination needs -Destination and -DestinationSecret."
+                    : $"The value of -Destination is not a remote with a path: {DescribePathError(path)}.";
             throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
-                path.Length == 0 || Remote().IsMatch(path)
-                    ? "A destination needs -Destination and -DestinationSecret."
-                    : $"The value of -Destination is not a remote with a path: {Mistake(path)}.",
+                message,
                 "Specify remote:path, such as safe:consul, and a Secret that defines this remote. "
                     + "The help of Enable-ConsulBackup has examples.",
                 "-Destination"
             );
         }
 
-        BackupDestination known = current ?? new(path, secret);
-        return new(path.TrimEnd('/'), secret)
+        BackupDestination defaults = current ?? new(path, secret);
+        string? account = arguments.ServiceAccount ?? defaults.ServiceAccount;
+        return new BackupDestination(path.TrimEnd('/'), secret)
         {
-            Image = given.Image ?? known.Image,
-            ServiceAccount = (given.ServiceAccount ?? known.ServiceAccount) is { Length: > 0 } account ? account : null,
-            Keep = given.Keep ?? known.Keep,
+            Image = arguments.Image ?? defaults.Image,
+            ServiceAccount = string.IsNullOrEmpty(account) ? null : account,
+            Keep = arguments.Keep ?? defaults.Keep,
         };
     }
 
     /// <summary>
     /// Returns the backups in a list of objects with their sizes, with the newest first. Other objects are ignored.
     /// </summary>
-    public IEnumerable<ConsulBackup> Backups(string list)
+    public IEnumerable<ConsulBackup> Backups(string listing)
     {
-        HashSet<string> objects = [.. list.Split('\n').Select(static line => line.Split(' ')[0])];
-        return from line in Listed().Matches(list)
-            from backup in BackupReport.Parse($"{line.Groups["rest"]}\ndone", $"{line.Groups["set"]}")!.Backups
-            let manifest = System.IO.Path.ChangeExtension(backup.Name, "yaml")
-            orderby backup.Time descending
-            select backup with
+        HashSet<string> objectNames = [.. listing.Split('\n').Select(static line => line.Split(' ')[0])];
+        return ListingLinePattern()
+            .Matches(listing)
+            .SelectMany(line => ParseLine(line, objectNames))
+            .OrderByDescending(static backup => backup.Time);
+    }
+
+    private IEnumerable<ConsulBackup> ParseLine(Match line, HashSet<string> objectNames)
+    {
+        string series = line.Groups["series"].Value;
+        BackupReport report = BackupReport.Parse($"{line.Groups["rest"]}\ndone", line.Groups["set"].Value)!;
+        foreach (ConsulBackup backup in report.Backups)
+        {
+            string manifest = System.IO.Path.ChangeExtension(backup.Name, "yaml");
+            yield return backup with
             {
-                Series = $"{line.Groups["series"]}",
+                Series = series,
                 IsUploaded = true,
                 Remote = this,
-                Manifest = objects.Contains($"{line.Groups["series"]}/{manifest}") ? manifest : null,
+                Manifest = objectNames.Contains($"{series}/{manifest}") ? manifest : null,
             };
+        }
     }
 
     // A path with options would put credentials into plans and Pods, so the error does not repeat it.
-    private static string Mistake(string path) =>
-        path.Split(':') switch
+    private static string DescribePathError(string path)
+    {
+        if (char.IsWhiteSpace(path[0]))
         {
-            _ when char.IsWhiteSpace(path[0]) => "it starts with a space",
-            [_] => "it has no colon. Local folders are not supported",
-            [_, ['/', '/', ..], ..] => "it is a URL. Omit the two slashes after the colon",
-            [var name, ..] when name.Length == 0 || name.Contains(',', StringComparison.Ordinal) =>
-                "it contains settings, which belong in the Secret",
-            [var name, ..]
-                when name.FirstOrDefault(static one => !char.IsAsciiLetterOrDigit(one) && one != '_')
-                    is not '\0'
-                        and var wrong =>
-                $"the name of the remote contains '{wrong}'. That name is used in environment variables, "
-                    + "so it can have only letters, digits, and underscores",
-            _ => "it contains '$' or a control character, such as a line break",
-        };
+            return "it starts with a space";
+        }
+
+        string[] parts = path.Split(':');
+        if (parts.Length == 1)
+        {
+            return "it has no colon. Local folders are not supported";
+        }
+
+        if (parts[1].StartsWith("//", StringComparison.Ordinal))
+        {
+            return "it is a URL. Omit the two slashes after the colon";
+        }
+
+        string remoteName = parts[0];
+        if (remoteName.Length == 0 || remoteName.Contains(',', StringComparison.Ordinal))
+        {
+            return "it contains settings, which belong in the Secret";
+        }
+
+        char invalidCharacter = remoteName.FirstOrDefault(static character =>
+            !char.IsAsciiLetterOrDigit(character) && character != '_'
+        );
+        if (invalidCharacter != '\0')
+        {
+            return $"the name of the remote contains '{invalidCharacter}'. That name is used in environment variables, "
+                + "so it can have only letters, digits, and underscores";
+        }
+
+        return "it contains '$' or a control character, such as a line break";
+    }
 
     [GeneratedRegex(@"\A[A-Za-z0-9_]+:(?!//)[^\p{C}$]*\z", RegexOptions.CultureInvariant)]
-    private static partial Regex Remote();
+    private static partial Regex RemotePathPattern();
 
     [GeneratedRegex(
         @"^(?<series>[a-z0-9-]+/[0-9a-f-]+)/(?<set>[a-z0-9.-]+)-(?<rest>\d{8}T\d{6}Z\.snap \d+)$",
         RegexOptions.CultureInvariant | RegexOptions.Multiline
     )]
-    private static partial Regex Listed();
+    private static partial Regex ListingLinePattern();
 }
 
 /// <summary>

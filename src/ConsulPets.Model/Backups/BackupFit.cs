@@ -30,8 +30,9 @@ internal sealed record BackupFit(string? Rejection, string? MemoryLimit, IReadOn
 
         if (Sidecars is [var sidecar, ..])
         {
-            yield return $"A webhook adds the container '{sidecar}', which keeps the Pod of each scheduled backup for 55 "
-                + "minutes. The backup is saved, but the next run waits, and Kubernetes counts the Job as failed. "
+            yield return $"A webhook adds the container '{sidecar}', which keeps the Pod of each scheduled backup "
+                + "for 55 minutes. "
+                + "The backup is saved, but the next run waits, and Kubernetes counts the Job as failed. "
                 + "To avoid that, exclude Pods with the label app.kubernetes.io/component=backup from the webhook.";
         }
     }

@@ -21,23 +21,29 @@ internal sealed partial record BackupReport(IReadOnlyList<ConsulBackup> Backups,
     /// <returns>The report; null if the message is not from a backup run, but from Kubernetes.</returns>
     public static BackupReport? Parse(string message, string petSet)
     {
-        Match result = Result().Match(message);
-        return result.Success
-            ? new BackupReport(
-                [
-                    .. Stored()
-                        .Matches(message)
-                        .Select(stored => Backup(stored, petSet))
-                        .OrderByDescending(static backup => backup.Time),
-                ],
-                result.Groups["problem"].Success ? result.Groups["problem"].Value : null
-            )
-            {
-                Uploaded = UploadedLine().Match(message) is { Success: true } line
-                    ? [.. line.Groups["file"].Captures.Select(file => $"{petSet}-{file}")]
-                    : null,
-            }
-            : null;
+        Match result = ResultLine().Match(message);
+        if (!result.Success)
+        {
+            return null;
+        }
+
+        IEnumerable<ConsulBackup> backups = BackupLine()
+            .Matches(message)
+            .Select(line => ParseBackup(line, petSet))
+            .OrderByDescending(static backup => backup.Time);
+        Group problem = result.Groups["problem"];
+        var report = new BackupReport([.. backups], problem.Success ? problem.Value : null);
+
+        Match uploadedLine = UploadedLine().Match(message);
+        if (!uploadedLine.Success)
+        {
+            return report;
+        }
+
+        return report with
+        {
+            Uploaded = [.. uploadedLine.Groups["file"].Captures.Select(file => $"{petSet}-{file}")],
+        };
     }
 
     /// <summary>Returns whether a backup is at the destination. Null if no run says so.</summary>
@@ -59,7 +65,7 @@ internal sealed partial record BackupReport(IReadOnlyList<ConsulBackup> Backups,
                 return names.Contains(backup.Name);
             }
 
-            if (run is { Problem: null, Backups: [var own, ..] } && own.Name == backup.Name)
+            if (run is { Problem: null, Backups: [var newestBackup, ..] } && newestBackup.Name == backup.Name)
             {
                 return true;
             }
@@ -68,7 +74,7 @@ internal sealed partial record BackupReport(IReadOnlyList<ConsulBackup> Backups,
         return null;
     }
 
-    private static ConsulBackup Backup(Match line, string petSet) =>
+    private static ConsulBackup ParseBackup(Match line, string petSet) =>
         new()
         {
             Name = $"{petSet}-{line.Groups["file"].Value}",
@@ -87,10 +93,10 @@ internal sealed partial record BackupReport(IReadOnlyList<ConsulBackup> Backups,
         @"^(?<file>(?<time>\d{8}T\d{6}Z)(?<untested>\.untested)?\.snap) +(?<size>\d+)$",
         RegexOptions.CultureInvariant | RegexOptions.Multiline
     )]
-    private static partial Regex Stored();
+    private static partial Regex BackupLine();
 
     [GeneratedRegex(@"^(done|failed: (?<problem>.*?))\s*\z", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
-    private static partial Regex Result();
+    private static partial Regex ResultLine();
 
     [GeneratedRegex(
         @"^uploaded:( (?<file>\S+))*$",

@@ -15,10 +15,10 @@ internal sealed record BackupSchedule(string Cron, int Keep, bool IsDisabled = f
 internal sealed record ObservedBackups
 {
     // The controller's clock sets the time of a run, and the node's clock that of a backup.
-    private static readonly TimeSpan ClockDifference = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(1);
 
     // A run that cannot start stays active for an hour, and the next one can begin at once.
-    private static readonly TimeSpan LongestRun = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan MaxRunTime = TimeSpan.FromMinutes(15);
 
     public required string PetSet { get; init; }
 
@@ -74,34 +74,44 @@ internal sealed record ObservedBackups
     /// Returns whether the latest run has left no result: it was interrupted, or its Pod was deleted. Newer backups can
     /// then exist.
     /// </summary>
-    public bool LacksResult(DateTimeOffset now) =>
-        LastRun is { } last
-        && Report?.Problem is null
-        && !(IsRunning && now - last < LongestRun)
-        && !(last - Newest?.Time <= ClockDifference);
+    public bool LacksResult(DateTimeOffset now)
+    {
+        if (LastRun is not { } lastRun || Report?.Problem is not null)
+        {
+            return false;
+        }
+
+        if (IsRunning && now - lastRun < MaxRunTime)
+        {
+            return false;
+        }
+
+        ConsulBackup? newestBackup = Newest;
+        return newestBackup is null || lastRun - newestBackup.Time > MaxClockSkew;
+    }
 
     /// <summary>Returns a sentence with the age of the newest tested backup.</summary>
     public string DescribeNewest(DateTimeOffset now) =>
-        Newest is { } tested
-            ? $"The newest tested backup is {Age(now - tested.Time)} old."
+        Newest is { } backup
+            ? $"The newest tested backup is {FormatAge(now - backup.Time)} old."
             : "There is no tested backup.";
 
     /// <summary>Returns sentences with the schedule, the next run, and the destination.</summary>
     public string DescribeSettings()
     {
-        string? next = NextRun is { } time
+        string? nextRunNote = NextRun is { } time
             ? Invariant($", and the next run is at {time.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
             : null;
-        string uploads = Schedule.Destination is { } remote
+        string uploadNote = Schedule.Destination is { } remote
             ? $"Each run uploads its backup {remote.Describe()}."
             : "The backups stay in the cluster.";
-        string? manifest = HasOutdatedManifest
+        string? manifestNote = HasOutdatedManifest
             ? " The manifest beside the uploads is outdated. To update it, run Enable-ConsulBackup again."
             : null;
-        return $"The schedule is '{Schedule.Cron}'{next}. {uploads}{manifest}";
+        return $"The schedule is '{Schedule.Cron}'{nextRunNote}. {uploadNote}{manifestNote}";
     }
 
-    private static string Age(TimeSpan age) =>
+    private static string FormatAge(TimeSpan age) =>
         age switch
         {
             { TotalMinutes: < 2 } => "less than 2 minutes",

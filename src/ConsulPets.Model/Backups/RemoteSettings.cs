@@ -7,7 +7,7 @@ namespace ConsulPets.Backups;
 /// </summary>
 internal sealed partial class RemoteSettings(IReadOnlyDictionary<string, string> entries)
 {
-    private const int LongestChain = 8;
+    private const int MaxNestedRemotes = 8;
 
     /// <summary>Returns the name of the entry for a setting of the remote in a path.</summary>
     public static string EntryOf(string path, string setting) =>
@@ -20,16 +20,17 @@ internal sealed partial class RemoteSettings(IReadOnlyDictionary<string, string>
     public bool Encrypts(string path)
     {
         string? remote = path;
-        for (int depth = 0; depth < LongestChain && remote is not null; depth++)
+        for (int depth = 0; depth < MaxNestedRemotes && remote is not null; depth++)
         {
-            string? plain = Setting(remote, "NO_DATA_ENCRYPTION")
+            string? noDataEncryption = FindSetting(remote, "NO_DATA_ENCRYPTION")
                 ?? entries.GetValueOrDefault("RCLONE_CRYPT_NO_DATA_ENCRYPTION");
-            if (Setting(remote, "TYPE") == "crypt" && plain is not ['1' or 't' or 'T', ..])
+            bool isEncryptionDisabled = noDataEncryption is ['1' or 't' or 'T', ..];
+            if (FindSetting(remote, "TYPE") == "crypt" && !isEncryptionDisabled)
             {
                 return true;
             }
 
-            remote = Setting(remote, "REMOTE");
+            remote = FindSetting(remote, "REMOTE");
         }
 
         return false;
@@ -41,36 +42,13 @@ internal sealed partial class RemoteSettings(IReadOnlyDictionary<string, string>
     /// </summary>
     public string? Undefined(string path)
     {
-        string wanted = EntryOf(path, "TYPE");
-        if (entries.GetValueOrDefault(wanted) is { Length: > 0 })
+        string typeEntry = EntryOf(path, "TYPE");
+        if (entries.GetValueOrDefault(typeEntry) is { Length: > 0 })
         {
             return null;
         }
 
-        string[] remotes =
-        [
-            .. entries
-                .Keys.Select(static name => TypeEntry().Match(name))
-                .Where(static match => match.Success)
-                .Select(RemoteOf)
-                .Order(),
-        ];
-        string? otherCase = entries.Keys.FirstOrDefault(name =>
-            name != wanted && name.Equals(wanted, StringComparison.OrdinalIgnoreCase)
-        );
-        string? envFile = entries.FirstOrDefault(static entry => EnvFile().IsMatch(entry.Value)).Key;
-        string? configFile = entries.FirstOrDefault(static entry => ConfigFile().IsMatch(entry.Value)).Key;
-        string cause = (otherCase, envFile, configFile, remotes) switch
-        {
-            (not null, _, _, _) => $"Its entry {otherCase} must be written in capital letters",
-            (_, not null, _, _) => $"Its entry '{envFile}' is a whole file of variables. "
-                + "Create the Secret with --from-env-file instead of --from-file",
-            (_, _, not null, _) => $"Its entry '{configFile}' is a configuration file of rclone, which is not read. "
-                + "Each setting needs its own entry: 'type' in the section [s3] becomes RCLONE_CONFIG_S3_TYPE",
-            (_, _, _, [_, ..]) => $"It defines only {Phrases.List(remotes)}",
-            _ => "It defines no remote",
-        };
-        return $"has no entry {wanted}. {cause}";
+        return $"has no entry {typeEntry}. {ExplainMissingEntry(typeEntry)}";
     }
 
     /// <summary>
@@ -78,11 +56,52 @@ internal sealed partial class RemoteSettings(IReadOnlyDictionary<string, string>
     /// </summary>
     public IEnumerable<string> Flaws() =>
         from entry in entries.OrderBy(static entry => entry.Key, StringComparer.Ordinal)
-        let flaw = Flaw(entry.Key, entry.Value)
-        where flaw is not null
-        select $"The value of {entry.Key} {flaw}.";
+        let typo = FindTypo(entry.Key, entry.Value)
+        where typo is not null
+        select $"The value of {entry.Key} {typo}.";
 
-    private string? Flaw(string name, string value) =>
+    private string ExplainMissingEntry(string entryName)
+    {
+        string? nameInOtherCase = entries.Keys.FirstOrDefault(name =>
+            name != entryName && name.Equals(entryName, StringComparison.OrdinalIgnoreCase)
+        );
+        if (nameInOtherCase is not null)
+        {
+            return $"Its entry {nameInOtherCase} must be written in capital letters";
+        }
+
+        string? envFile = entries.FirstOrDefault(static entry => EnvFile().IsMatch(entry.Value)).Key;
+        if (envFile is not null)
+        {
+            return $"Its entry '{envFile}' is a whole file of variables. "
+                + "Create the Secret with --from-env-file instead of --from-file";
+        }
+
+        string? configFile = entries.FirstOrDefault(static entry => ConfigFile().IsMatch(entry.Value)).Key;
+        if (configFile is not null)
+        {
+            return $"Its entry '{configFile}' is a configuration file of rclone, which is not read. "
+                + "Each setting needs its own entry: 'type' in the section [s3] becomes RCLONE_CONFIG_S3_TYPE";
+        }
+
+        string[] remotes =
+        [
+            .. entries
+                .Keys.Select(static name => TypeEntry().Match(name))
+                .Where(static match => match.Success)
+                .Select(GetRemoteName)
+                .Order(),
+        ];
+        return remotes.Length > 0 ? $"It defines only {Phrases.List(remotes)}" : "It defines no remote";
+    }
+
+    private bool IsCryptPassword(string entryName)
+    {
+        Match match = PasswordEntry().Match(entryName);
+        return match.Success && FindSetting(GetRemoteName(match), "TYPE") == "crypt";
+    }
+
+    private string? FindTypo(string name, string value) =>
         value switch
         {
             // JSON and PEM can end with a line break.
@@ -90,26 +109,25 @@ internal sealed partial class RemoteSettings(IReadOnlyDictionary<string, string>
             [.., '\n' or '\r'] => "ends with a line break, as from 'echo' without -n",
             ['"', .., '"'] or ['\'', .., '\''] => "is in quotes, which become a part of it",
             _ when value != value.Trim() => "starts or ends with a space",
-            _ when Password().Match(name) is { Success: true } password
-                    && Setting(RemoteOf(password), "TYPE") == "crypt"
-                    && !Obscured().IsMatch(value) => "is not obscured. Store the output of 'rclone obscure <password>'",
+            _ when IsCryptPassword(name) && !ObscuredValue().IsMatch(value) =>
+                "is not obscured. Store the output of 'rclone obscure <password>'",
             _ => null,
         };
 
-    private string? Setting(string path, string setting) =>
+    private string? FindSetting(string path, string setting) =>
         entries.GetValueOrDefault(EntryOf(path, setting)) is [_, ..] value ? value : null;
 
-    private static string RemoteOf(Match entry) => $"{entry.Groups["remote"].Value.ToLowerInvariant()}:";
+    private static string GetRemoteName(Match entry) => $"{entry.Groups["remote"].Value.ToLowerInvariant()}:";
 
     [GeneratedRegex("^RCLONE_CONFIG_(?<remote>[A-Z0-9_]+)_TYPE$", RegexOptions.CultureInvariant)]
     private static partial Regex TypeEntry();
 
     [GeneratedRegex("^RCLONE_CONFIG_(?<remote>[A-Z0-9_]+)_PASSWORD2?$", RegexOptions.CultureInvariant)]
-    private static partial Regex Password();
+    private static partial Regex PasswordEntry();
 
     // At least the 16 bytes of the initialization vector, in Base64 for URLs.
     [GeneratedRegex("^[A-Za-z0-9_-]{22,}$", RegexOptions.CultureInvariant)]
-    private static partial Regex Obscured();
+    private static partial Regex ObscuredValue();
 
     [GeneratedRegex(
         @"^\W?(export )?RCLONE_CONFIG_\w+=",

@@ -7,10 +7,10 @@ namespace ConsulPets.Backups;
 /// </summary>
 internal static class VaultRisk
 {
-    private static readonly Version MeshByDefault = new(1, 14);
+    private static readonly Version MeshByDefaultSince = new(1, 14);
 
     // Without these parameters, a login reads a file that only the Pods of the servers have.
-    private static readonly Dictionary<string, string[]> Credentials = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, string[]> CredentialParameters = new(StringComparer.Ordinal)
     {
         ["kubernetes"] = ["jwt"],
         ["jwt"] = ["jwt"],
@@ -25,25 +25,35 @@ internal static class VaultRisk
     /// <summary>Returns whether a temporary server with an image starts the service mesh by default.</summary>
     public static bool StartsMesh(string image, PetSetObservation set)
     {
-        Version? running = set.Consul?.VersionOf(set.Consul.Leader?.Id);
+        Version? runningVersion = set.Consul?.VersionOf(set.Consul.Leader?.Id);
         ImageReference reference = ImageReference.Parse(image);
-        Version? tagged = reference.IsConsul ? reference.Version : null;
-        return (ImageReference.AreSame(image, set.Workload.Image) ? running ?? tagged : tagged ?? running)
-            >= MeshByDefault;
+        Version? tagVersion = reference.IsConsul ? reference.Version : null;
+        bool isServerImage = ImageReference.AreSame(image, set.Workload.Image);
+        Version? version = isServerImage ? (runningVersion ?? tagVersion) : (tagVersion ?? runningVersion);
+        return version is not null && version >= MeshByDefaultSince;
     }
 
     /// <summary>
     /// Returns whether the Pod of a backup can log in to a Vault. That Pod has no sidecar, and only the files of the
     /// image.
     /// </summary>
-    public static bool CanLogIn(ObservedVault vault) =>
-        Uri.TryCreate(vault.Address, UriKind.Absolute, out Uri? address)
-        && address is { Scheme: "http", IsLoopback: false }
-        && vault.Files.All(static file =>
-            file.StartsWith("/etc/ssl/", StringComparison.Ordinal)
-            || file.StartsWith("/etc/pki/", StringComparison.Ordinal)
-        )
-        && (
-            !Credentials.TryGetValue(vault.AuthMethod, out string[]? names) || names.Any(vault.AuthParameters.Contains)
-        );
+    public static bool CanLogIn(ObservedVault vault)
+    {
+        if (!Uri.TryCreate(vault.Address, UriKind.Absolute, out Uri? address))
+        {
+            return false;
+        }
+
+        if (address.Scheme != "http" || address.IsLoopback || !vault.Files.All(IsInImage))
+        {
+            return false;
+        }
+
+        return !CredentialParameters.TryGetValue(vault.AuthMethod, out string[]? names)
+            || names.Any(vault.AuthParameters.Contains);
+    }
+
+    private static bool IsInImage(string file) =>
+        file.StartsWith("/etc/ssl/", StringComparison.Ordinal)
+        || file.StartsWith("/etc/pki/", StringComparison.Ordinal);
 }
