@@ -21,14 +21,14 @@ internal static class ExistingSetRules
     /// </summary>
     public const string Autopilot = "Autopilot";
 
-    private static readonly string[] InTemplate =
+    private static readonly string[] TemplateParameters =
     [
         "ServerConfig",
         .. PodSetting.All.Select(static setting => setting.Parameter),
     ];
-    private static readonly string[] OfVolumes = ["StorageSize", "StorageClass"];
+    private static readonly string[] VolumeParameters = ["StorageSize", "StorageClass"];
 
-    private static readonly Dictionary<string, SecurityFeature> OfSecurity = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, SecurityFeature> SecurityParameters = new(StringComparer.Ordinal)
     {
         ["GossipEncryption"] = SecurityFeature.Gossip,
         ["Tls"] = SecurityFeature.Tls,
@@ -44,15 +44,16 @@ internal static class ExistingSetRules
         }
 
         var commands = new List<(string Purpose, Suggestion Command)>();
-        var unchangeable = new List<string>();
+        var immutableParameters = new List<string>();
         var features = new SortedSet<SecurityFeature>();
         differences = [.. differences.DistinctBy(static difference => difference.Parameter)];
-        foreach (
-            GivenDifference difference in differences.Where(static difference =>
-                !InTemplate.Contains(difference.Parameter) && !OfVolumes.Contains(difference.Parameter)
-            )
-        )
+        foreach (GivenDifference difference in differences)
         {
+            if (TemplateParameters.Contains(difference.Parameter) || VolumeParameters.Contains(difference.Parameter))
+            {
+                continue;
+            }
+
             switch (difference)
             {
                 case { Parameter: "Replicas", Value: { } size }:
@@ -66,16 +67,17 @@ internal static class ExistingSetRules
                     commands.Add(
                         (
                             "change Autopilot",
-                            new Suggestion.Configure($"Set-ConsulAutopilot {set.Name}{AutopilotArguments(settings)}")
+                            new Suggestion.Configure($"Set-ConsulAutopilot {set.Name}{ToArguments(settings)}")
                         )
                     );
                     break;
-                case { Value: { } isWanted }
-                    when OfSecurity.TryGetValue(difference.Parameter, out SecurityFeature feature) && (bool)isWanted:
+                case { Value: { } isEnabled }
+                    when SecurityParameters.TryGetValue(difference.Parameter, out SecurityFeature feature)
+                        && (bool)isEnabled:
                     features.Add(feature);
                     break;
                 default:
-                    unchangeable.Add(difference.Parameter);
+                    immutableParameters.Add(difference.Parameter);
                     break;
             }
         }
@@ -85,21 +87,22 @@ internal static class ExistingSetRules
             commands.Add(("secure it", new Suggestion.Protect(new ProtectionGoal([.. features], Enforce: false))));
         }
 
-        AddChange("change its volumes", OfVolumes);
-        AddChange("update it", InTemplate);
+        AddChange("change its volumes", VolumeParameters);
+        AddChange("update it", TemplateParameters);
         string names = string.Join(", ", differences.Select(static difference => difference.Parameter));
         string message =
             $"'{set.FullName}' exists, and has other values for: {names}. This command does not change a running set.";
         PlanRefusal refusal = PlanRefusal.Suggest(set, ErrorId.PetSetExists, message, [.. commands]);
-        return unchangeable.Count == 0
-            ? refusal
-            : refusal with
-            {
-                Advice =
-                    $"No command changes these values of a running set: {string.Join(", ", unchangeable)}. "
-                    + $"Omit them, or use another name."
-                    + (commands.Count == 0 ? string.Empty : $" {refusal.RecommendedAction}"),
-            };
+        if (immutableParameters.Count == 0)
+        {
+            return refusal;
+        }
+
+        string otherAdvice = commands.Count == 0 ? string.Empty : $" {refusal.RecommendedAction}";
+        string advice =
+            $"No command changes these values of a running set: {string.Join(", ", immutableParameters)}. "
+            + $"Omit them, or use another name.{otherAdvice}";
+        return refusal with { Advice = advice };
 
         void AddChange(string purpose, string[] parameters)
         {
@@ -120,19 +123,20 @@ internal static class ExistingSetRules
     /// Returns whether Raft has the specified settings of Autopilot. Set-ConsulAutopilot does not change the
     /// configuration files.
     /// </summary>
-    public static bool HasAutopilot(AutopilotConfiguration live, WrittenAutopilot given) =>
-        live.CleanupDeadServers == (given.CleanupDeadServers ?? live.CleanupDeadServers)
-        && live.LastContactThreshold == (given.LastContactThreshold ?? live.LastContactThreshold)
-        && live.MaxTrailingLogs == (given.MaxTrailingLogs ?? live.MaxTrailingLogs)
-        && live.MinQuorum == (given.MinQuorum ?? live.MinQuorum)
-        && live.ServerStabilizationTime == (given.ServerStabilizationTime ?? live.ServerStabilizationTime);
+    public static bool HasAutopilot(AutopilotConfiguration liveSettings, WrittenAutopilot desiredSettings) =>
+        IsUnsetOrEqual(desiredSettings.CleanupDeadServers, liveSettings.CleanupDeadServers)
+        && IsUnsetOrEqual(desiredSettings.LastContactThreshold, liveSettings.LastContactThreshold)
+        && IsUnsetOrEqual(desiredSettings.MaxTrailingLogs, liveSettings.MaxTrailingLogs)
+        && IsUnsetOrEqual(desiredSettings.MinQuorum, liveSettings.MinQuorum)
+        && IsUnsetOrEqual(desiredSettings.ServerStabilizationTime, liveSettings.ServerStabilizationTime);
+
+    private static bool IsUnsetOrEqual<T>(T? desiredValue, T? liveValue)
+        where T : struct => desiredValue is null || Nullable.Equals(desiredValue, liveValue);
 
     // min_quorum becomes -MinQuorum.
-    private static IEnumerable<ShellCommand> AutopilotArguments(JsonObject settings) =>
-        settings.Select(static setting =>
-            ShellCommand.Parameter(
-                string.Concat(setting.Key.Split('_').Select(CultureInfo.InvariantCulture.TextInfo.ToTitleCase)),
-                setting.Value
-            )
-        );
+    private static string ToParameterName(string setting) =>
+        string.Concat(setting.Split('_').Select(CultureInfo.InvariantCulture.TextInfo.ToTitleCase));
+
+    private static IEnumerable<ShellCommand> ToArguments(JsonObject settings) =>
+        settings.Select(static setting => ShellCommand.Parameter(ToParameterName(setting.Key), setting.Value));
 }

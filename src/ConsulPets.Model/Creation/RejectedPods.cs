@@ -12,18 +12,18 @@ internal static class RejectedPods
         "-Resources @{ requests = @{ cpu = '100m'; memory = '128Mi' }; limits = @{ cpu = '1'; memory = '512Mi' } }";
 
     // From the admission plugin LimitRanger. The last one means that its default limit is below the request.
-    private static readonly string[] OfLimitRange = [" usage per ", " ratio per ", ".resources."];
+    private static readonly string[] LimitRangePhrases = [" usage per ", " ratio per ", ".resources."];
 
     /// <summary>Returns the note for a Pod that the API server has rejected in a dry run.</summary>
     /// <param name="reason">The message of the API server.</param>
     public static string Note(string reason, bool isFromManifest) =>
-        $"Kubernetes would reject the Pods: {Phrases.Sentence(reason)} {Cure(reason, isFromManifest)}";
+        $"Kubernetes would reject the Pods: {Phrases.Sentence(reason)} {SuggestFix(reason, isFromManifest)}";
 
     /// <summary>Returns the note for a quota that allows one server, but not all.</summary>
     public static string NoteForAll(string reason, int servers, bool isFromManifest) =>
         "Kubernetes would reject some Pods, because the quota is too small for all "
         + $"{Phrases.Count(servers, "server")}: {Phrases.Sentence(reason)} "
-        + Cure(reason, isFromManifest);
+        + SuggestFix(reason, isFromManifest);
 
     /// <summary>
     /// Returns the change of the Pod template for a set that has no Pods; null if anything else differs. Such a set can
@@ -43,7 +43,9 @@ internal static class RejectedPods
         var change = new TemplateChange();
         foreach (GivenDifference difference in differences.Where(static difference => !IsSecurityContext(difference)))
         {
-            PodSetting? setting = PodSetting.All.FirstOrDefault(one => one.Parameter == difference.Parameter);
+            PodSetting? setting = PodSetting.All.FirstOrDefault(candidate =>
+                candidate.Parameter == difference.Parameter
+            );
             if (setting is null || setting == PodSetting.Image || difference.Value is null)
             {
                 return null;
@@ -62,7 +64,7 @@ internal static class RejectedPods
         difference.Parameter.Split(", spec.template.spec.") is [_, string path]
         && path.Contains("securityContext", StringComparison.Ordinal);
 
-    private static string Cure(string reason, bool isFromManifest)
+    private static string SuggestFix(string reason, bool isFromManifest)
     {
         string resources = isFromManifest ? "other resources in the manifest" : "-Resources";
         if (
@@ -70,8 +72,10 @@ internal static class RejectedPods
             && reason.Contains("quota: ", StringComparison.Ordinal)
         )
         {
-            return "Run the command again with "
-                + $"{(isFromManifest ? "these resources in the manifest." : $"these values, for example: {Example}")}";
+            string values = isFromManifest
+                ? "these resources in the manifest."
+                : $"these values, for example: {Example}";
+            return $"Run the command again with {values}";
         }
 
         if (reason.Contains("quota: ", StringComparison.Ordinal))
@@ -79,15 +83,19 @@ internal static class RejectedPods
             return $"Raise the quota, or run the command again with {resources}.";
         }
 
-        if (OfLimitRange.Any(part => reason.Contains(part, StringComparison.Ordinal)))
+        if (LimitRangePhrases.Any(part => reason.Contains(part, StringComparison.Ordinal)))
         {
             return $"Change the LimitRange, or run the command again with {resources}.";
         }
 
-        return reason.Contains("service account", StringComparison.Ordinal)
-            ? "The servers start after you create the service account."
-            : "Change the policy of the namespace, "
-                + "or "
-                + $"{(isFromManifest ? "the Pod template in the manifest" : "run the command again with other values")}.";
+        if (reason.Contains("service account", StringComparison.Ordinal))
+        {
+            return "The servers start after you create the service account.";
+        }
+
+        string alternative = isFromManifest
+            ? "the Pod template in the manifest"
+            : "run the command again with other values";
+        return $"Change the policy of the namespace, or {alternative}.";
     }
 }

@@ -19,50 +19,70 @@ internal static class RemovalRules
 {
     /// <param name="set">Null if the workload is already deleted.</param>
     /// <param name="sharesSecrets">Whether another set uses a Secret of this one.</param>
-    public static RemovalScope Scope(bool keepPets, bool purgeVolumes, PetSetObservation? set, bool sharesSecrets)
+    public static RemovalScope Scope(bool keepPods, bool purgeVolumes, PetSetObservation? set, bool sharesSecrets)
     {
+        if (keepPods)
+        {
+            return new RemovalScope(
+                Objects: false,
+                Services: false,
+                OrphanedPods: false,
+                Volumes: false,
+                Secrets: false
+            );
+        }
+
         // The servers of other sets can join through a Service of this one, and have the same keys. A new set needs the
         // keys of the volumes that it adopts.
-        bool isAlone = set is not { Neighbors.Count: > 0 };
-        return keepPets
-            ? new(Objects: false, Services: false, OrphanedPods: false, Volumes: false, Secrets: false)
-            : new(
-                Objects: true,
-                Services: isAlone,
-                OrphanedPods: set is null,
-                Volumes: purgeVolumes,
-                Secrets: purgeVolumes && isAlone && !sharesSecrets
-            );
+        bool isAlone = set is null || set.Neighbors.Count == 0;
+        return new RemovalScope(
+            Objects: true,
+            Services: isAlone,
+            OrphanedPods: set is null,
+            Volumes: purgeVolumes,
+            Secrets: purgeVolumes && isAlone && !sharesSecrets
+        );
     }
 
     /// <summary>Refuses a removal that finds only volumes, unless the user asked to delete them.</summary>
-    /// <param name="objects">The number of other objects to delete.</param>
-    public static PlanRefusal? Refusal(string set, RemovalScope scope, int objects, IReadOnlyList<string> claims) =>
-        objects == 0 && claims.Count > 0 && !scope.Volumes
-            ? new(
-                ErrorId.PetSetNotFound,
-                $"Only the volumes of '{set}' are left: {string.Join(", ", claims)}.",
-                "Use -PurgeVolumes to delete the volumes, "
-                    + "or use them for a new set with New-ConsulPetSet -AdoptVolumes."
-            )
-            : null;
+    /// <param name="objectCount">The number of other objects to delete.</param>
+    public static PlanRefusal? Refusal(string set, RemovalScope scope, int objectCount, IReadOnlyList<string> claims)
+    {
+        bool hasOnlyVolumes = objectCount == 0 && claims.Count > 0;
+        if (!hasOnlyVolumes || scope.Volumes)
+        {
+            return null;
+        }
+
+        return new PlanRefusal(
+            ErrorId.PetSetNotFound,
+            $"Only the volumes of '{set}' are left: {string.Join(", ", claims)}.",
+            "Use -PurgeVolumes to delete the volumes, "
+                + "or use them for a new set with New-ConsulPetSet -AdoptVolumes."
+        );
+    }
 
     /// <summary>
     /// Refuses a removal that promises to keep the data, if too few servers would keep it for a new set to elect a
     /// leader.
     /// </summary>
-    /// <param name="servers">The number of Pods that the removal deletes.</param>
-    public static PlanRefusal? DataRefusal(string set, ObservedWorkload? workload, PodBoundData bound, int servers)
+    /// <param name="serverCount">The number of Pods that the removal deletes.</param>
+    public static PlanRefusal? DataRefusal(
+        string set,
+        ObservedWorkload? workload,
+        PodBoundData podBoundData,
+        int serverCount
+    )
     {
-        if (bound.Pods.Count == 0 || servers - bound.Pods.Count >= RaftQuorum.Majority(servers))
+        if (podBoundData.Pods.Count == 0 || serverCount - podBoundData.Pods.Count >= RaftQuorum.Majority(serverCount))
         {
             return null;
         }
 
-        string remedy = workload is null ? "Save a snapshot first." : bound.Cure(workload).Remedy;
-        return new(
+        string remedy = workload is null ? "Save a snapshot first." : podBoundData.Cure(workload).Remedy;
+        return new PlanRefusal(
             ErrorId.DataWouldBeLost,
-            $"Removing '{set}' would delete its data. {bound.Detail}",
+            $"Removing '{set}' would delete its data. {podBoundData.Detail}",
             $"{remedy} To delete the data instead, use -PurgeVolumes."
         );
     }
@@ -75,26 +95,30 @@ internal static class RemovalRules
             return null;
         }
 
-        string others = Phrases.List([.. neighbors.Select(static neighbor => $"'{neighbor.Workload.Name}'")]);
+        string neighborNames = Phrases.List([.. neighbors.Select(static neighbor => $"'{neighbor.Workload.Name}'")]);
         var matcher = new ServerMatcher(set);
         if (set.Consul?.Quorum is not { } quorum)
         {
-            return $"The servers of {others} are in the same Consul cluster. Whether they keep quorum is unknown.";
+            return $"The servers of {neighborNames} are in the same Consul cluster. "
+                + "Whether they keep quorum is unknown.";
         }
 
-        int removed = set.Pods.Count(pod =>
+        int removedVoters = set.Pods.Count(pod =>
             matcher.Peer(matcher.Member(pod)?.NodeId) is { IsVoter: true } peer && set.Consul.IsHealthy(peer.Id)
         );
-        RaftQuorum left = quorum with { HealthyVoters = quorum.HealthyVoters - removed };
-        return left.HasQuorum
-            ? $"The servers of {others} are in the same Consul cluster and keep quorum. "
-                + "The Services remain, because these servers can use them."
-            : string.Create(
+        RaftQuorum quorumAfter = quorum with { HealthyVoters = quorum.HealthyVoters - removedVoters };
+        if (quorumAfter.HasQuorum)
+        {
+            return $"The servers of {neighborNames} are in the same Consul cluster and keep quorum. "
+                + "The Services remain, because these servers can use them.";
+        }
+
+        return string.Create(
                 CultureInfo.InvariantCulture,
-                $"The servers of {others} are in the same Consul cluster and lose quorum: "
-                    + $"{left.HealthyVoters} of {quorum.Voters} voters remain. "
+                $"The servers of {neighborNames} are in the same Consul cluster and lose quorum: "
+                    + $"{quorumAfter.HealthyVoters} of {quorum.Voters} voters remain. "
             )
-                + "The Services remain, because these servers can use them. "
-                + "To let the servers of this set leave one at a time, use Suspend-ConsulPetSet first.";
+            + "The Services remain, because these servers can use them. "
+            + "To let the servers of this set leave one at a time, use Suspend-ConsulPetSet first.";
     }
 }
