@@ -6,39 +6,44 @@ internal static class CAOutline
     public static IReadOnlyList<ConsulPetStep> Of(CAObservation observation, bool trustOnly)
     {
         ObservedWorkload workload = observation.Set.Workload;
-        bool isIssuedByChart = workload.Credentials.IsIssuedByChart;
-        (bool IsNeeded, string Action, string Target, string Reason)[] steps =
-        [
-            (
-                observation.Rotation is null,
-                "save a new CA in Secret",
-                workload.Credentials.CAKey!.Name,
-                "so that it cannot be lost"
-            ),
-            (
-                observation.Rotation is not { IsPromoted: true },
-                "trust both CAs on all servers of",
-                workload.Name,
-                "clients with their own copy of the CA certificate need the new certificate too"
-            ),
-            (
-                !trustOnly,
-                "issue a new certificate for all servers of",
-                workload.Name,
-                isIssuedByChart ? "from the new CA, as the next 'helm upgrade' does" : "from the new CA"
-            ),
-            (
-                !trustOnly,
-                "stop trusting the previous CA on all servers of",
-                workload.Name,
-                "no server has a certificate from it"
-            ),
-        ];
-        return
-        [
-            .. steps
-                .Where(static step => step.IsNeeded)
-                .Select(static step => new ConsulPetStep(step.Action, step.Target, step.Reason)),
-        ];
+        List<ConsulPetStep> steps = [];
+        if (observation.Rotation is null)
+        {
+            steps.Add(
+                new ConsulPetStep(
+                    "save a new CA in Secret",
+                    workload.Credentials.CAKey!.Name,
+                    "so that it cannot be lost"
+                )
+            );
+        }
+
+        if (observation.Rotation is not { IsPromoted: true })
+        {
+            steps.Add(
+                new ConsulPetStep(
+                    "trust both CAs on all servers of",
+                    workload.Name,
+                    "clients with their own copy of the CA certificate need the new certificate too"
+                )
+            );
+        }
+
+        if (!trustOnly)
+        {
+            string issuer = workload.Credentials.IsIssuedByChart
+                ? "from the new CA, as the next 'helm upgrade' does"
+                : "from the new CA";
+            steps.Add(new ConsulPetStep("issue a new certificate for all servers of", workload.Name, issuer));
+            steps.Add(
+                new ConsulPetStep(
+                    "stop trusting the previous CA on all servers of",
+                    workload.Name,
+                    "no server has a certificate from it"
+                )
+            );
+        }
+
+        return [.. steps];
     }
 }

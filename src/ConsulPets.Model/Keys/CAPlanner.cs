@@ -108,16 +108,17 @@ internal static class CAPlanner
             return new();
         }
 
-        // Once the new CA issues certificates, completing the rotation is the only way on.
-        if (rotation is not ({ IsPromoted: true } or { IsPromoting: true }) && SharedRefusal(observation) is { } shared)
+        // Once the new CA issues certificates, the rotation must be completed.
+        bool hasPromotionStarted = rotation is { IsPromoted: true } or { IsPromoting: true };
+        if (!hasPromotionStarted && CheckSharedCA(observation) is { } sharedCARefusal)
         {
-            return shared;
+            return sharedCARefusal;
         }
 
         // When the rotation has passed this point, the user has run the command with -TrustOnly.
         if (!trustOnly && rotation is not ({ IsNextTrusted: true } or { IsPromoted: true }))
         {
-            if (Refusal(observation) is { } refusal)
+            if (CheckClients(observation) is { } refusal)
             {
                 return refusal;
             }
@@ -128,108 +129,155 @@ internal static class CAPlanner
             }
         }
 
-        if (!trustOnly && (ClientAgents.Refusal(observation) ?? MeshClients.Refusal(observation)) is { } unprepared)
+        if (!trustOnly)
         {
-            return unprepared;
+            PlanRefusal? clientRefusal = ClientAgents.Refusal(observation) ?? MeshClients.Refusal(observation);
+            if (clientRefusal is not null)
+            {
+                return clientRefusal;
+            }
         }
 
-        return rotation switch
-        {
-            null when observation.Servers.FirstOrDefault(static server => server.TrustedCAs is null) is { } silent =>
-                new(Waiting: $"{silent.Pet} does not respond"),
-            null => CAStep.Save,
-            { IsPromoting: true } => CAStep.Promote,
-            { IsNextTrusted: false } => CAStep.Trust,
-            { IsPromoted: false } => Load(
-                observation,
-                [rotation.Previous, rotation.Next],
-                trustOnly ? null : CAStep.Promote
-            ),
-            _ when trustOnly => new(),
-            { IsReissued: false } => CAStep.Reissue,
-            _ when observation.Servers.Any(static server =>
-                    server is { TrustedCAs: not null, HasNextCertificate: false }
-                ) => CAStep.Reissue,
-            { IsPreviousTrusted: true } => Load(observation, null, CAStep.Drop),
-            _ => Load(observation, [rotation.Next], CAStep.Complete),
-        };
+        return rotation is null ? StartRotation(observation) : ContinueRotation(observation, rotation, trustOnly);
     }
 
-    // Two CAs can have the same subject, for example if a company renews its own.
-    private static Decision<CAStep> Load(CAObservation observation, string[]? trusted, CAStep? next)
+    private static Decision<CAStep> StartRotation(CAObservation observation)
     {
-        string[] both = [observation.Rotation!.Previous, observation.Rotation.Next];
-        bool isUpdated(ServerTrust server) =>
-            trusted is null
-            || both.All(subject =>
-                server.TrustedCAs?.Count(name => name == subject) == trusted.Count(name => name == subject)
-            );
+        ServerTrust? unreachableServer = observation.Servers.FirstOrDefault(static server => server.TrustedCAs is null);
+        if (unreachableServer is not null)
+        {
+            return new(Waiting: $"{unreachableServer.Pet} does not respond");
+        }
+
+        return CAStep.Save;
+    }
+
+    private static Decision<CAStep> ContinueRotation(CAObservation observation, CARotation rotation, bool trustOnly)
+    {
+        if (rotation.IsPromoting)
+        {
+            return CAStep.Promote;
+        }
+
+        if (!rotation.IsNextTrusted)
+        {
+            return CAStep.Trust;
+        }
+
+        if (!rotation.IsPromoted)
+        {
+            CAStep? nextStep = trustOnly ? null : CAStep.Promote;
+            return ReloadServers(observation, [rotation.Previous, rotation.Next], nextStep);
+        }
+
+        if (trustOnly)
+        {
+            return new();
+        }
+
+        bool isPreviousCertificateInUse = observation.Servers.Any(static server =>
+            server is { TrustedCAs: not null, HasNextCertificate: false }
+        );
+        if (!rotation.IsReissued || isPreviousCertificateInUse)
+        {
+            return CAStep.Reissue;
+        }
+
+        return rotation.IsPreviousTrusted
+            ? ReloadServers(observation, expectedCAs: null, CAStep.Drop)
+            : ReloadServers(observation, [rotation.Next], CAStep.Complete);
+    }
+
+    /// <param name="expectedCAs">The subjects that each server must trust. Null if it only has to respond.</param>
+    private static Decision<CAStep> ReloadServers(CAObservation observation, string[]? expectedCAs, CAStep? nextStep)
+    {
         LoadedFiles[] servers =
         [
-            .. observation.Servers.Select(server => new LoadedFiles(
-                server.Pet,
-                server.TrustedCAs is null ? null : trusted is null || (isUpdated(server) && server.IsLoaded),
-                Reloaded: null,
-                isUpdated(server)
-            )),
+            .. observation.Servers.Select(server => GetFileState(server, observation.Rotation!, expectedCAs)),
         ];
-        return ReloadPlanner.Decide(observation.Set, servers, "its previous CA certificates", CAStep.Reload, next);
+        return ReloadPlanner.Decide(observation.Set, servers, "its previous CA certificates", CAStep.Reload, nextStep);
+    }
+
+    private static LoadedFiles GetFileState(ServerTrust server, CARotation rotation, string[]? expectedCAs)
+    {
+        if (server.TrustedCAs is not { } trustedCAs)
+        {
+            return new LoadedFiles(server.Pet, IsCurrent: null, Reloaded: null, AreUpdated: expectedCAs is null);
+        }
+
+        if (expectedCAs is null)
+        {
+            return new LoadedFiles(server.Pet, IsCurrent: true, Reloaded: null, AreUpdated: true);
+        }
+
+        bool areUpdated = HasExpectedCount(rotation.Previous) && HasExpectedCount(rotation.Next);
+        return new LoadedFiles(server.Pet, IsCurrent: areUpdated && server.IsLoaded, Reloaded: null, areUpdated);
+
+        // Two CAs can have the same subject, for example if a company renews its own.
+        bool HasExpectedCount(string subject) =>
+            trustedCAs.Count(name => name == subject) == expectedCAs.Count(name => name == subject);
     }
 
     // Other servers would need the new CA before the rotation, and new certificates before its end. Open connections
     // hide the damage until a restart.
-    private static PlanRefusal? SharedRefusal(CAObservation observation)
+    private static PlanRefusal? CheckSharedCA(CAObservation observation)
     {
         PetSetObservation set = observation.Set;
-        string[] others =
+        string[] otherServers =
         [
             .. OtherServers
                 .InDatacenter(set)
                 .Concat(OtherServers.InOtherDatacenters(set))
                 .Select(static member => member.Name),
         ];
-        return others.Length == 0 || observation.IsExpired
-            ? null
-            : new PlanRefusal(
-                ErrorId.CAIsShared,
-                $"'{set.Workload.Name}' shares its CA with servers of other sets or datacenters, "
-                    + $"which a rotation would disconnect: {Phrases.List(others)}.",
-                "Rotate the CA for all servers together. "
-                    + "The steps are in docs/runbooks/federation.md in the module folder. "
-                    + "If a server will never return, remove it with 'consul force-leave -prune', and retry. "
-                    + Advice.Run(
-                        "To replace only the certificate of these servers",
-                        $"Update-ConsulServerCertificate {set.Workload.Name}"
-                    )
-            );
+        if (otherServers.Length == 0 || observation.IsExpired)
+        {
+            return null;
+        }
+
+        return new PlanRefusal(
+            ErrorId.CAIsShared,
+            $"'{set.Workload.Name}' shares its CA with servers of other sets or datacenters, "
+                + $"which a rotation would disconnect: {Phrases.List(otherServers)}.",
+            "Rotate the CA for all servers together. "
+                + "The steps are in docs/runbooks/federation.md in the module folder. "
+                + "If a server will never return, remove it with 'consul force-leave -prune', and retry. "
+                + Advice.Run(
+                    "To replace only the certificate of these servers",
+                    $"Update-ConsulServerCertificate {set.Workload.Name}"
+                )
+        );
     }
 
-    private static PlanRefusal? Refusal(CAObservation observation)
+    private static PlanRefusal? CheckClients(CAObservation observation)
     {
         string set = observation.Set.Workload.Name;
         if (
             ConsulPreconditions.Refusal(observation.Set) is
-            { ErrorId: ErrorId.ConsulResultsFiltered or ErrorId.PetSetIsSuspended } unknown
+            { ErrorId: ErrorId.ConsulResultsFiltered or ErrorId.PetSetIsSuspended } refusal
         )
         {
-            return unknown;
+            return refusal;
         }
 
-        string[] clients = [.. Clients(observation)];
-        return clients.Length == 0
-            ? null
-            : new PlanRefusal(
-                ErrorId.CAHasClients,
-                $"The rotation could disconnect these clients of '{set}': {Phrases.List(clients)}.",
-                "Let the servers trust both CAs first. Then add the new CA certificate to the clients, "
-                    + "and run the command again without -TrustOnly. "
-                    + Advice.Run("To start", $"Update-ConsulCA {set} -TrustOnly")
-            );
+        string[] clients = [.. GetClientNames(observation)];
+        if (clients.Length == 0)
+        {
+            return null;
+        }
+
+        return new PlanRefusal(
+            ErrorId.CAHasClients,
+            $"The rotation could disconnect these clients of '{set}': {Phrases.List(clients)}.",
+            "Let the servers trust both CAs first. Then add the new CA certificate to the clients, "
+                + "and run the command again without -TrustOnly. "
+                + Advice.Run("To start", $"Update-ConsulCA {set} -TrustOnly")
+        );
     }
 
     // The catalog contains client agents, and the nodes of Consul's service mesh. The Deployments of HashiCorp's Helm
     // chart are not in it. They read the CA certificate when they start, and the injector passes it to new sidecars.
-    private static IEnumerable<string> Clients(CAObservation observation)
+    private static IEnumerable<string> GetClientNames(CAObservation observation)
     {
         ObservedMember[] servers = [.. observation.Set.Consul?.Members.Where(static member => member.IsServer) ?? []];
         IEnumerable<string> nodes = (observation.CatalogNodes ?? []).Except(

@@ -33,30 +33,53 @@ internal sealed record CertificateObservation(
 /// </summary>
 internal static class CertificatePlanner
 {
-    private const string Previous = "its previous certificate";
+    private const string PreviousCertificate = "its previous certificate";
 
     /// <param name="isStarted">Whether this run has started a rotation or found an unfinished one.</param>
     public static Decision<CertificateStep> Decide(CertificateObservation observation, bool isStarted)
     {
-        return observation.IsInProgress
-            ? ReloadPlanner.Decide(
+        if (observation.IsInProgress)
+        {
+            return ReloadPlanner.Decide(
                 observation.Set,
-                Files(observation),
-                Previous,
+                GetFileStates(observation),
+                PreviousCertificate,
                 CertificateStep.Reload,
                 CertificateStep.Finish
-            )
-            : new(isStarted ? null : CertificateStep.Issue);
+            );
+        }
+
+        if (isStarted)
+        {
+            return new();
+        }
+
+        return CertificateStep.Issue;
     }
 
     /// <summary>
     /// Makes the servers load a certificate that another tool has renewed. A server that does not respond reads it when
     /// it starts.
     /// </summary>
-    public static Decision<CertificateStep> Reload(CertificateObservation observation) =>
-        Files(observation).Where(static server => server.IsCurrent == false).ToArray() is [_, ..] outdated
-            ? ReloadPlanner.Decide(observation.Set, outdated, Previous, CertificateStep.Reload, null)
-            : new();
+    public static Decision<CertificateStep> Reload(CertificateObservation observation)
+    {
+        LoadedFiles[] outdatedServers =
+        [
+            .. GetFileStates(observation).Where(static server => server.IsCurrent is false),
+        ];
+        if (outdatedServers.Length == 0)
+        {
+            return new();
+        }
+
+        return ReloadPlanner.Decide(
+            observation.Set,
+            outdatedServers,
+            PreviousCertificate,
+            CertificateStep.Reload,
+            null
+        );
+    }
 
     /// <summary>
     /// Decides what a restart needs first. Connections outlive a certificate, but a server that restarts rejects the
@@ -64,42 +87,54 @@ internal static class CertificatePlanner
     /// </summary>
     public static Decision<CertificateStep> BeforeRestart(
         PetSetObservation set,
-        IReadOnlyList<ObservedCertificate> used
+        IReadOnlyList<ObservedCertificate> certificatesInUse
     )
     {
-        if (used.Any(certificate => certificate.IsRenewed && certificate.NotAfter < set.Taken.AddDays(1)))
+        if (certificatesInUse.Any(certificate => certificate.IsRenewed && certificate.NotAfter < set.Taken.AddDays(1)))
         {
             return CertificateStep.Reload;
         }
 
-        return
-            used.FirstOrDefault(certificate => certificate.NotAfter <= set.Taken) is { } expired
-            && set.Workload.Replicas > 1
-            ? new PlanRefusal(
-                ErrorId.CertificateExpired,
-                $"The certificate of {expired.Owner} has expired, so a server that restarts could not return.",
-                WhoRenews(set.Workload, expired)
-                    ?? Advice.Run("To replace it", $"Update-ConsulServerCertificate {set.Workload.Name}")
-            )
-            : new Decision<CertificateStep>();
+        ObservedCertificate? expiredCertificate = certificatesInUse.FirstOrDefault(certificate =>
+            certificate.NotAfter <= set.Taken
+        );
+        if (expiredCertificate is null || set.Workload.Replicas <= 1)
+        {
+            return new();
+        }
+
+        return new PlanRefusal(
+            ErrorId.CertificateExpired,
+            $"The certificate of {expiredCertificate.Owner} has expired, so a server that restarts could not return.",
+            WhoRenews(set.Workload, expiredCertificate)
+                ?? Advice.Run("To replace it", $"Update-ConsulServerCertificate {set.Workload.Name}")
+        );
     }
 
     /// <summary>
     /// Returns what a person must do about a certificate that this module cannot replace. Null if it can.
     /// </summary>
-    public static string? WhoRenews(ObservedWorkload workload, ObservedCertificate used) =>
-        workload.Credentials.ServerCertificate is null
-            ? "Renew the certificate where it is stored. Then send PUT /v1/agent/reload to each server."
-        : used is { IsRenewed: false, Manager: { } tool }
-            ? $"Renew the certificate with {tool}, which writes the Secret. Then retry."
-        : null;
+    public static string? WhoRenews(ObservedWorkload workload, ObservedCertificate certificate)
+    {
+        if (workload.Credentials.ServerCertificate is null)
+        {
+            return "Renew the certificate where it is stored. Then send PUT /v1/agent/reload to each server.";
+        }
 
-    private static LoadedFiles[] Files(CertificateObservation observation) =>
+        if (!certificate.IsRenewed && certificate.Manager is { } tool)
+        {
+            return $"Renew the certificate with {tool}, which writes the Secret. Then retry.";
+        }
+
+        return null;
+    }
+
+    private static LoadedFiles[] GetFileStates(CertificateObservation observation) =>
         [
-            .. observation.Shown.Select(shown => new LoadedFiles(
-                shown.Pet,
-                shown.SerialNumber is null ? null : shown.SerialNumber == observation.SerialNumber,
-                shown.Reloaded
+            .. observation.Shown.Select(certificate => new LoadedFiles(
+                certificate.Pet,
+                certificate.SerialNumber is null ? null : certificate.SerialNumber == observation.SerialNumber,
+                certificate.Reloaded
             )),
         ];
 }

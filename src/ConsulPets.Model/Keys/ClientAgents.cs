@@ -22,7 +22,7 @@ internal static class ClientAgents
     /// </summary>
     public static IEnumerable<string> Notes(GossipKeyObservation observation)
     {
-        if (Names(observation.Set) is { } agents)
+        if (FormatAgentNames(observation.Set) is { } agents)
         {
             yield return $"These client agents get the new key from Consul: {agents}. "
                 + "An agent that starts without its data cannot join with the previous key, so let it read the entry "
@@ -33,12 +33,12 @@ internal static class ClientAgents
     /// <summary>Returns the note for the plan and the result of a rotation of the CA. None without agents.</summary>
     public static IEnumerable<string> Notes(CAObservation observation, bool trustOnly)
     {
-        if (Names(observation.Set) is { } agents)
+        if (FormatAgentNames(observation.Set) is { } agents)
         {
             yield return trustOnly
                 ? $"Before the rotation continues, these client agents must load both CA certificates: {agents}. "
                     + "Agents without 'auto_encrypt' also need new certificates of their own. "
-                    + $"{HowToIssue(observation)}"
+                    + $"{DescribeHowToIssue(observation)}"
                 : "These client agents can reconnect only if they trust the new CA, "
                     + $"and have 'auto_encrypt' or a certificate from the new CA: {agents}.";
         }
@@ -50,43 +50,44 @@ internal static class ClientAgents
     /// </summary>
     public static PlanRefusal? Refusal(CAObservation observation)
     {
+        CARotation? rotation = observation.Rotation;
         if (
-            observation
-            is not {
-                IsExpired: false,
-                Rotation: { IsNextTrusted: true, IsPreviousTrusted: true, IsPromoting: false } rotation
-            }
+            observation.IsExpired
+            || rotation is not { IsNextTrusted: true, IsPreviousTrusted: true, IsPromoting: false }
         )
         {
             return null;
         }
 
         ObservedWorkload workload = observation.Set.Workload;
-        string[] distrusting =
+        string[] agentsWithoutNewCA =
         [
             .. observation.Agents.Where(static agent => agent.LacksNextCA).Select(static agent => agent.Name),
         ];
-        if (distrusting.Length > 0 && !rotation.IsPromoted)
+        if (agentsWithoutNewCA.Length > 0 && !rotation.IsPromoted)
         {
-            CredentialReference both = workload.Credentials.CACertificate!;
+            CredentialReference caBundle = workload.Credentials.CACertificate!;
             return Refuse(
-                $"their Pods have only the previous CA certificate: {Phrases.List(distrusting)}",
-                $"Copy both CA certificates to the agents from the entry '{both.Key}' of the {both.Kind} "
-                    + $"'{both.Name}', and reload the agents."
+                $"their Pods have only the previous CA certificate: {Phrases.List(agentsWithoutNewCA)}",
+                $"Copy both CA certificates to the agents from the entry '{caBundle.Key}' of the {caBundle.Kind} "
+                    + $"'{caBundle.Name}', and reload the agents."
             );
         }
 
         // The agents of HashiCorp's Helm chart get a certificate when they start, from the CA that issues certificates
         // at that time.
-        string[] outdated =
+        string[] outdatedAgents =
         [
             .. observation
                 .Agents.Where(static agent => agent.HasPreviousCertificate)
                 .Select(static agent => agent.Name),
         ];
-        bool isDue = rotation.IsPromoted ? rotation.IsReissued : !workload.Credentials.IsCAOfChart;
-        return outdated.Length > 0 && isDue
-            ? Refuse($"their certificates are from the previous CA: {Phrases.List(outdated)}", HowToIssue(observation))
+        bool needNewCertificates = rotation.IsPromoted ? rotation.IsReissued : !workload.Credentials.IsCAOfChart;
+        return outdatedAgents.Length > 0 && needNewCertificates
+            ? Refuse(
+                $"their certificates are from the previous CA: {Phrases.List(outdatedAgents)}",
+                DescribeHowToIssue(observation)
+            )
             : null;
 
         PlanRefusal Refuse(string reason, string remedy) =>
@@ -98,7 +99,7 @@ internal static class ClientAgents
             );
     }
 
-    private static string HowToIssue(CAObservation observation)
+    private static string DescribeHowToIssue(CAObservation observation)
     {
         CredentialReferences credentials = observation.Set.Workload.Credentials;
         bool isPromoted = observation.Rotation is { IsPromoted: true };
@@ -115,6 +116,6 @@ internal static class ClientAgents
         return $"Issue the certificates with 'consul tls cert create -client' from {source}, and reload the agents.";
     }
 
-    private static string? Names(PetSetObservation set) =>
+    private static string? FormatAgentNames(PetSetObservation set) =>
         Of(set) is [_, ..] agents ? Phrases.List([.. agents.Select(static agent => agent.Name)]) : null;
 }

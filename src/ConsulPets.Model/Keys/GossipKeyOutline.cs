@@ -7,7 +7,14 @@ internal static class GossipKeyOutline
     {
         string set = observation.Set.Workload.Name;
         string secret = observation.Set.Workload.Credentials.GossipKey?.Name ?? string.Empty;
-        (GossipKeyStep Step, ConsulPetStep Text)[] all =
+        IEnumerable<ConsulPetStep> shareSteps = observation
+            .Others.Where(static otherSet => otherSet.Value is not null)
+            .Select(static otherSet => new ConsulPetStep(
+                "store the new key for",
+                otherSet.Key,
+                "its servers belong to the same Consul cluster"
+            ));
+        (GossipKeyStep Step, ConsulPetStep Text)[] allSteps =
         [
             (GossipKeyStep.Save, new("save a new key in the Secret", secret, "so that it cannot be lost")),
             (GossipKeyStep.Install, new("install the new key in", set, "members accept both keys")),
@@ -16,24 +23,13 @@ internal static class GossipKeyOutline
                 GossipKeyStep.Promote,
                 new("make the new key the current one in the Secret", secret, "after all members use it")
             ),
-            .. observation
-                .Others.Where(static other => other.Value is not null)
-                .Select(static other =>
-                    (
-                        GossipKeyStep.Share,
-                        new ConsulPetStep(
-                            "store the new key for",
-                            other.Key,
-                            "its servers belong to the same Consul cluster"
-                        )
-                    )
-                ),
+            .. shareSteps.Select(static step => (GossipKeyStep.Share, step)),
             (GossipKeyStep.Remove, new("remove the previous key from", set, "no member uses it")),
             (GossipKeyStep.Finish, new("delete the previous key from the Secret", secret, "no member has it")),
         ];
-        GossipKeyStep first = GossipKeyPlanner.Decide(observation, isStarted: false).Step
-            ?? FirstStep(observation.Stored);
-        if (first == GossipKeyStep.Correct)
+        GossipKeyStep firstStep = GossipKeyPlanner.Decide(observation, isStarted: false).Step
+            ?? GetFirstStep(observation.Stored);
+        if (firstStep == GossipKeyStep.Correct)
         {
             return [new("store the gossip key in use in the Secret", secret, "new servers need it to join")];
         }
@@ -41,7 +37,8 @@ internal static class GossipKeyOutline
         bool isPromoted = observation.Stored.Previous is not null;
         return
         [
-            .. all.SkipWhile(step => step.Step != first)
+            .. allSteps
+                .SkipWhile(step => step.Step != firstStep)
                 .Where(step => !isPromoted || step.Step != GossipKeyStep.Promote)
                 .Select(static step => step.Text),
         ];
@@ -53,32 +50,35 @@ internal static class GossipKeyOutline
     public static IEnumerable<string> Notes(GossipKeyObservation observation)
     {
         PetSetObservation set = observation.Set;
-        string[] unknown =
+        IEnumerable<string> serversWithoutPod = OtherServers
+            .InDatacenter(set)
+            .Where(member => !HasPod(member))
+            .Select(static member => member.Name);
+        IEnumerable<string> unchangeableSets = observation
+            .Others.Where(static otherSet => otherSet.Value is null)
+            .Select(static otherSet => otherSet.Key);
+        string[] names = [.. serversWithoutPod, .. unchangeableSets];
+        if (names.Length == 0)
+        {
+            return [];
+        }
+
+        return
         [
-            .. OtherServers
-                .InDatacenter(set)
-                .Where(member =>
-                    !set.PodsWithNeighbors.Any(pod => ServerMatcher.MemberFor(pod, set.Consul!.Members) == member)
-                )
-                .Select(static member => member.Name),
-            .. observation.Others.Where(static other => other.Value is null).Select(static other => other.Key),
+            $"These servers get the new key, but their configuration keeps the previous key: {Phrases.List(names)}.",
         ];
-        return unknown.Length == 0
-            ? []
-            :
-            [
-                "These servers get the new key, but their configuration keeps the previous key: "
-                    + $"{Phrases.List(unknown)}.",
-            ];
+
+        bool HasPod(ObservedMember member) =>
+            set.PodsWithNeighbors.Any(pod => ServerMatcher.MemberFor(pod, set.Consul!.Members) == member);
     }
 
-    private static GossipKeyStep FirstStep(StoredGossipKeys stored)
+    private static GossipKeyStep GetFirstStep(StoredGossipKeys keys)
     {
-        if (stored.Previous is not null)
+        if (keys.Previous is not null)
         {
             return GossipKeyStep.Remove;
         }
 
-        return stored.Next is null ? GossipKeyStep.Save : GossipKeyStep.Install;
+        return keys.Next is null ? GossipKeyStep.Save : GossipKeyStep.Install;
     }
 }

@@ -40,119 +40,145 @@ public enum GossipKeyStep
 internal static class GossipKeyPlanner
 {
     /// <summary>Refuses while members without a key are allowed, because they cannot take part in a rotation.</summary>
-    public static PlanRefusal? ProtectionRefusal(ObservedWorkload workload) =>
-        workload.Protection?.Pending.Contains(SecurityFeature.Gossip) == true
-            ? new PlanRefusal(
-                ErrorId.OperationInProgress,
-                $"Cannot rotate the gossip key of '{workload.Name}', because gossip encryption is not enforced yet.",
-                "Enforce gossip encryption first. "
-                    + Advice
-                        .Run("To see the steps", $"Protect-ConsulPetSet {workload.Name} -Gossip -Enforce -WhatIf")
-                        .In(workload.Scope)
-            )
-            : null;
+    public static PlanRefusal? ProtectionRefusal(ObservedWorkload workload)
+    {
+        if (workload.Protection is not { } protection || !protection.Pending.Contains(SecurityFeature.Gossip))
+        {
+            return null;
+        }
+
+        return new PlanRefusal(
+            ErrorId.OperationInProgress,
+            $"Cannot rotate the gossip key of '{workload.Name}', because gossip encryption is not enforced yet.",
+            "Enforce gossip encryption first. "
+                + Advice
+                    .Run("To see the steps", $"Protect-ConsulPetSet {workload.Name} -Gossip -Enforce -WhatIf")
+                    .In(workload.Scope)
+        );
+    }
 
     /// <param name="isStarted">Whether this run has started a rotation or found an unfinished one.</param>
     public static Decision<GossipKeyStep> Decide(GossipKeyObservation observation, bool isStarted)
     {
-        if (Refusal(observation) is { } refusal)
+        if (CheckKeyringReadable(observation) is { } refusal)
         {
             return refusal;
         }
 
-        (string current, string? next, string? previous) = observation.Stored;
-        if (next is null && previous is null && isStarted)
+        (string currentKey, string? nextKey, string? previousKey) = observation.Stored;
+        bool isRotating = nextKey is not null || previousKey is not null;
+        if (!isRotating && isStarted)
         {
             return new();
         }
 
         // A server that starts without data reads its key from the Secret. With the previous key, it cannot join.
-        if (next is not null && StepFor(next, observation.Pools) == GossipKeyStep.Promote)
+        if (nextKey is not null && GetStepForNewKey(nextKey, observation.Pools) == GossipKeyStep.Promote)
         {
             return GossipKeyStep.Promote;
         }
 
-        if (
-            previous is not null
-            && observation.InUse == current
-            && observation.Others.FirstOrDefault(other => other.Value is { } keys && keys.Current != current).Key
-                is { } outdated
-        )
+        if (previousKey is not null && observation.InUse == currentKey)
         {
-            return new(GossipKeyStep.Share, outdated);
+            foreach ((string otherSet, StoredGossipKeys? keys) in observation.Others)
+            {
+                if (keys is not null && keys.Current != currentKey)
+                {
+                    return new(GossipKeyStep.Share, otherSet);
+                }
+            }
         }
 
         // The servers took their key from volumes that are older than the Secret. This also helps if a new server could
         // not join.
-        if (next is null && previous is null && observation.InUse is { } used && used != current)
+        if (!isRotating && observation.InUse is { } keyInUse && keyInUse != currentKey)
         {
             return GossipKeyStep.Correct;
         }
 
-        if (
-            (SharedRefusal(observation) ?? (next is null && previous is null ? OtherSetRefusal(observation) : null)) is
-            { } shared
-        )
+        PlanRefusal? sharedKeyRefusal = CheckOtherDatacenters(observation);
+        if (sharedKeyRefusal is null && !isRotating)
+        {
+            sharedKeyRefusal = CheckOtherSets(observation);
+        }
+
+        if (sharedKeyRefusal is not null)
         {
             // A rotation would update the entry for client agents too.
-            return
-                observation.Stored is { IsKeyringOutdated: true, Next: null, Previous: null }
-                && observation.InUse == current
-                ? GossipKeyStep.Correct
-                : shared;
+            bool canCorrectKeyring =
+                !isRotating && observation.Stored.IsKeyringOutdated && observation.InUse == currentKey;
+            return canCorrectKeyring ? GossipKeyStep.Correct : sharedKeyRefusal;
         }
 
         // A member that is unavailable now would return with its old keys.
-        if (Missing(observation) is { } missing)
+        if (FindWaitReason(observation) is { } waitReason)
         {
-            return new(Waiting: missing);
+            return new(Waiting: waitReason);
         }
 
-        if (next is not null)
+        if (nextKey is not null)
         {
-            return StepFor(next, observation.Pools);
+            return GetStepForNewKey(nextKey, observation.Pools);
         }
 
-        bool isUsed = observation.Pools.All(pool => pool.AllUse(current));
-        return previous switch
+        if (previousKey is not null)
         {
-            // A client agent that started during the rotation has both keys, and encrypts with the previous one.
-            not null
-                when !isUsed && observation.InUse is null && observation.Pools.All(pool => pool.AllHave(current)) =>
-                GossipKeyStep.Use,
-            not null when !isUsed => new(Waiting: "some members do not use the new key yet"),
-            not null => observation.Pools.Any(pool => pool.Keys.ContainsKey(previous))
-                ? GossipKeyStep.Remove
-                : GossipKeyStep.Finish,
-            null when isUsed => GossipKeyStep.Save,
-            null => new PlanRefusal(
-                ErrorId.GossipKeyDiffers,
-                $"Some servers of '{observation.Set.Workload.Name}' do not use the gossip key in the set's Secret, "
-                    + "which means that another tool has rotated the key.",
-                "Complete that rotation first. Then write the key that all servers use to the Secret."
-            ),
-        };
+            return RetirePreviousKey(observation, currentKey, previousKey);
+        }
+
+        if (observation.Pools.All(pool => pool.AllUse(currentKey)))
+        {
+            return GossipKeyStep.Save;
+        }
+
+        return new PlanRefusal(
+            ErrorId.GossipKeyDiffers,
+            $"Some servers of '{observation.Set.Workload.Name}' do not use the gossip key in the set's Secret, "
+                + "which means that another tool has rotated the key.",
+            "Complete that rotation first. Then write the key that all servers use to the Secret."
+        );
     }
 
-    private static GossipKeyStep StepFor(string next, IReadOnlyList<GossipPool> pools)
+    private static Decision<GossipKeyStep> RetirePreviousKey(
+        GossipKeyObservation observation,
+        string currentKey,
+        string previousKey
+    )
     {
-        if (!pools.All(pool => pool.AllHave(next)))
+        if (observation.Pools.All(pool => pool.AllUse(currentKey)))
+        {
+            bool isStillInstalled = observation.Pools.Any(pool => pool.Keys.ContainsKey(previousKey));
+            return isStillInstalled ? GossipKeyStep.Remove : GossipKeyStep.Finish;
+        }
+
+        // A client agent that started during the rotation has both keys, and encrypts with the previous one.
+        if (observation.InUse is null && observation.Pools.All(pool => pool.AllHave(currentKey)))
+        {
+            return GossipKeyStep.Use;
+        }
+
+        return new(Waiting: "some members do not use the new key yet");
+    }
+
+    private static GossipKeyStep GetStepForNewKey(string nextKey, IReadOnlyList<GossipPool> pools)
+    {
+        if (!pools.All(pool => pool.AllHave(nextKey)))
         {
             return GossipKeyStep.Install;
         }
 
-        return pools.All(pool => pool.AllUse(next)) ? GossipKeyStep.Promote : GossipKeyStep.Use;
+        return pools.All(pool => pool.AllUse(nextKey)) ? GossipKeyStep.Promote : GossipKeyStep.Use;
     }
 
-    private static PlanRefusal? Refusal(GossipKeyObservation observation)
+    private static PlanRefusal? CheckKeyringReadable(GossipKeyObservation observation)
     {
         string set = observation.Set.Workload.Name;
         if (
             ConsulPreconditions.Refusal(observation.Set) is
-            { ErrorId: ErrorId.ConsulResultsFiltered or ErrorId.ConsulPermissionDenied } denied
+            { ErrorId: ErrorId.ConsulResultsFiltered or ErrorId.ConsulPermissionDenied } refusal
         )
         {
-            return denied;
+            return refusal;
         }
 
         if (observation.Pools.Any(static pool => pool.PrimaryKeys is null))
@@ -170,7 +196,7 @@ internal static class GossipKeyPlanner
         return null;
     }
 
-    private static PlanRefusal? SharedRefusal(GossipKeyObservation observation)
+    private static PlanRefusal? CheckOtherDatacenters(GossipKeyObservation observation)
     {
         string set = observation.Set.Workload.Name;
         string[] datacenters =
@@ -186,16 +212,16 @@ internal static class GossipKeyPlanner
             : null;
     }
 
-    private static PlanRefusal? OtherSetRefusal(GossipKeyObservation observation)
+    private static PlanRefusal? CheckOtherSets(GossipKeyObservation observation)
     {
         string set = observation.Set.Workload.Name;
-        foreach ((string other, StoredGossipKeys? keys) in observation.Others)
+        foreach ((string otherSet, StoredGossipKeys? keys) in observation.Others)
         {
             if (keys is null)
             {
                 return new PlanRefusal(
                     ErrorId.GossipKeyIsShared,
-                    $"'{set}' shares its gossip key with '{other}', "
+                    $"'{set}' shares its gossip key with '{otherSet}', "
                         + "but this command cannot store a new key for that set.",
                     "To see why, use -Verbose. You can also rotate the key with 'consul keyring', "
                         + "and then write the new key wherever the sets store their key."
@@ -206,9 +232,11 @@ internal static class GossipKeyPlanner
             {
                 return new PlanRefusal(
                     ErrorId.OperationInProgress,
-                    $"A rotation of the gossip key is not complete in '{other}', "
+                    $"A rotation of the gossip key is not complete in '{otherSet}', "
                         + $"which belongs to the same Consul cluster as '{set}'.",
-                    Advice.Run("To complete it", $"Update-ConsulGossipKey {other}").In(observation.Set.Workload.Scope)
+                    Advice
+                        .Run("To complete it", $"Update-ConsulGossipKey {otherSet}")
+                        .In(observation.Set.Workload.Scope)
                 );
             }
         }
@@ -216,30 +244,37 @@ internal static class GossipKeyPlanner
         return null;
     }
 
-    private static string? Missing(GossipKeyObservation observation)
+    private static string? FindWaitReason(GossipKeyObservation observation)
     {
-        if (ConsulPreconditions.Refusal(observation.Set) is { } unknown)
+        if (ConsulPreconditions.Refusal(observation.Set) is { } refusal)
         {
-            return unknown.Message;
+            return refusal.Message;
         }
 
-        if (WaitRules.Judge(WaitCondition.Stable, observation.Set) is { IsMet: false } unstable)
+        if (WaitRules.Judge(WaitCondition.Stable, observation.Set) is { IsMet: false } verdict)
         {
-            return unstable.Missing;
+            return verdict.Missing;
         }
 
-        return observation
-            .Pools.Select(pool => Missing(pool, pool.IsSeparate ? pool.Members : observation.Set.Consul!.Members))
-            .FirstOrDefault(static missing => missing is not null);
+        foreach (GossipPool pool in observation.Pools)
+        {
+            IReadOnlyList<ObservedMember> members = pool.IsSeparate ? pool.Members : observation.Set.Consul!.Members;
+            if (FindWaitReason(pool, members) is { } waitReason)
+            {
+                return waitReason;
+            }
+        }
+
+        return null;
     }
 
-    private static string? Missing(GossipPool pool, IReadOnlyList<ObservedMember> members)
+    private static string? FindWaitReason(GossipPool pool, IReadOnlyList<ObservedMember> members)
     {
-        if (members.FirstOrDefault(static member => member.Status == ConsulMemberStatus.Failed) is { } failed)
+        if (members.FirstOrDefault(static member => member.Status == ConsulMemberStatus.Failed) is { } failedMember)
         {
             string partition = pool.Partition.Length > 0 ? $"-partition {pool.Partition} " : string.Empty;
-            return $"{failed.Name} has failed and would return without the new key (if it will not return, "
-                + $"run 'consul force-leave -prune {partition}{failed.Name}' in a server's Pod)";
+            return $"{failedMember.Name} has failed and would return without the new key (if it will not return, "
+                + $"run 'consul force-leave -prune {partition}{failedMember.Name}' in a server's Pod)";
         }
 
         if (pool.Problem is not null)
@@ -247,10 +282,10 @@ internal static class GossipKeyPlanner
             return $"{pool.Name}: {pool.Problem}";
         }
 
-        int alive = members.Count(static member => member.Status == ConsulMemberStatus.Alive);
-        string place = pool.IsSeparate ? $" in {pool.Name}" : string.Empty;
-        return !pool.IsWan && pool.Nodes < alive
-            ? Invariant($"{pool.Nodes} of {alive} members{place} reported their keys")
+        int aliveCount = members.Count(static member => member.Status == ConsulMemberStatus.Alive);
+        string poolSuffix = pool.IsSeparate ? $" in {pool.Name}" : string.Empty;
+        return !pool.IsWan && pool.Nodes < aliveCount
+            ? Invariant($"{pool.Nodes} of {aliveCount} members{poolSuffix} reported their keys")
             : null;
     }
 }

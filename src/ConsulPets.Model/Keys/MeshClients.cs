@@ -11,22 +11,18 @@ internal static class MeshClients
     /// </summary>
     public static PlanRefusal? Refusal(CAObservation observation)
     {
-        if (
-            observation
-            is not {
-                IsExpired: false,
-                Mesh: { } view,
-                Rotation: { IsNextTrusted: true, IsPromoted: false, IsPromoting: false }
-            }
-        )
+        bool isAboutToPromote = observation.Rotation is { IsNextTrusted: true, IsPromoted: false, IsPromoting: false };
+        MeshView? view = observation.Mesh;
+        if (observation.IsExpired || view is null || !isAboutToPromote)
         {
             return null;
         }
 
         string set = observation.Set.Workload.Name;
-        if (MeshFaults.Workloads(MeshFaults.Of(view).WithoutCA) is [_, ..] workloads)
+        string[] workloads = MeshFaults.Workloads(MeshFaults.Of(view).WithoutCA);
+        if (workloads.Length > 0)
         {
-            return new(
+            return new PlanRefusal(
                 ErrorId.AgentsNotPrepared,
                 $"The rotation would disconnect these workloads from '{set}', because they lack the new CA: "
                     + $"{Phrases.List(workloads, MeshFaults.MostNames)}. The servers still trust both CAs.",
@@ -39,15 +35,19 @@ internal static class MeshClients
 
         // Unlike a missing permission, a failed request can succeed in the next run.
         bool canHaveMesh = view.Pods.Count > 0 || observation.Set.Workload.Credentials.IsCAOfChart;
-        return
-            canHaveMesh
-            && view.Unread.FirstOrDefault(static one => one.Failure is { IsDenied: false }) is (var part, { } failure)
-            ? new(
-                failure.ErrorId,
-                $"Cannot check whether the {part} trust the new CA. {failure.Message}",
-                failure.Advice
-            )
-            : null;
+        (string part, ObservedFailure? failure) = view.Unread.FirstOrDefault(static read =>
+            read.Failure is { IsDenied: false }
+        );
+        if (!canHaveMesh || failure is null)
+        {
+            return null;
+        }
+
+        return new PlanRefusal(
+            failure.ErrorId,
+            $"Cannot check whether the {part} trust the new CA. {failure.Message}",
+            failure.Advice
+        );
     }
 
     /// <summary>
@@ -65,9 +65,8 @@ internal static class MeshClients
         List<string> lines = [];
         if (faults.WithoutCA.Count > 0)
         {
-            lines.Add(
-                $"To give the mesh the new CA, run these commands in this order. {(faults.IsInjectorBroken ? MeshCure.LeaseNote : null)}".TrimEnd()
-            );
+            string? leaseNote = faults.IsInjectorBroken ? $" {MeshCure.LeaseNote}" : null;
+            lines.Add($"To give the mesh the new CA, run these commands in this order.{leaseNote}");
             lines.AddRange(
                 MeshCure.Restarts(faults, faults.IsInjectorBroken).Select(observation.Set.Workload.Scope.Locate)
             );

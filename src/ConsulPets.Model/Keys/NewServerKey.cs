@@ -15,11 +15,24 @@ internal sealed record GossipKeyUse(string? Stored, IReadOnlyList<GossipPool> Po
     /// prefers the keyring on a volume to the Secret, so servers with data run on although the Secret contains another
     /// key.
     /// </summary>
-    public bool Fits =>
-        Stored is null
-            ? Pools.Count == 0
-            : Pools.Count > 0
-                && Pools.All(pool => pool.PrimaryKeys?.Keys.All(key => key == Stored) ?? pool.Keys.ContainsKey(Stored));
+    public bool Fits
+    {
+        get
+        {
+            if (Stored is null)
+            {
+                return Pools.Count == 0;
+            }
+
+            return Pools.Count > 0 && Pools.All(pool => EncryptsWith(pool, Stored));
+        }
+    }
+
+    // Consul before 1.8 reports only which keys are installed.
+    private static bool EncryptsWith(GossipPool pool, string key) =>
+        pool.PrimaryKeys is null
+            ? pool.Keys.ContainsKey(key)
+            : pool.PrimaryKeys.Keys.All(primaryKey => primaryKey == key);
 }
 
 /// <summary>Decides whether a server that starts without data could join the others.</summary>
@@ -42,26 +55,30 @@ internal static class NewServerKey
                 : null;
         }
 
-        return keys?.Value is { Fits: false } value
-            ? new PlanRefusal(
-                ErrorId.GossipKeyDiffers,
-                $"A server with an empty volume would not be able to join '{workload.Name}'. "
-                    + $"{Problem(workload, value)}",
-                Cure(workload, value)
-            )
-            : null;
+        GossipKeyUse? keyUse = keys?.Value;
+        if (keyUse is null || keyUse.Fits)
+        {
+            return null;
+        }
+
+        return new PlanRefusal(
+            ErrorId.GossipKeyDiffers,
+            $"A server with an empty volume would not be able to join '{workload.Name}'. "
+                + $"{Problem(workload, keyUse)}",
+            SuggestFix(workload, keyUse)
+        );
     }
 
     /// <summary>Returns why the key in the Secret does not fit.</summary>
     public static string Problem(ObservedWorkload workload, GossipKeyUse keys)
     {
-        string secret = $"the Secret '{workload.Credentials.GossipKey?.Name}'";
+        string? secret = workload.Credentials.GossipKey?.Name;
         return keys.Pools.Count == 0
-            ? $"The running servers do not encrypt gossip, but {secret} contains a key."
-            : $"T{secret[1..]} does not contain the gossip key in use.";
+            ? $"The running servers do not encrypt gossip, but the Secret '{secret}' contains a key."
+            : $"The Secret '{secret}' does not contain the gossip key in use.";
     }
 
-    private static string Cure(ObservedWorkload workload, GossipKeyUse keys) =>
+    private static string SuggestFix(ObservedWorkload workload, GossipKeyUse keys) =>
         keys.Pools.Count == 0
             ? "Remove the key from the Pod template."
             : Advice

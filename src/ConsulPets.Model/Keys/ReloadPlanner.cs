@@ -17,40 +17,50 @@ internal static class ReloadPlanner
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(3);
 
-    /// <param name="previous">What a server uses that must reload, for example <c>its previous certificate</c>.</param>
-    /// <param name="reload">
+    /// <param name="outdatedContent">
+    /// What a server uses that must reload, for example <c>its previous certificate</c>.
+    /// </param>
+    /// <param name="reloadStep">
     /// The step that makes a server reload. The decision contains all servers that must reload.
     /// </param>
-    /// <param name="next">The step when all servers use the new files. Null if there is none.</param>
+    /// <param name="nextStep">The step when all servers use the new files. Null if there is none.</param>
     public static Decision<TStep> Decide<TStep>(
         PetSetObservation set,
         IReadOnlyList<LoadedFiles> servers,
-        string previous,
-        TStep reload,
-        TStep? next
+        string outdatedContent,
+        TStep reloadStep,
+        TStep? nextStep
     )
         where TStep : struct, Enum
     {
-        LoadedFiles[] outdated = [.. servers.Where(static server => server.IsCurrent != true)];
-        if (
-            outdated.FirstOrDefault(server =>
-                server is { IsCurrent: not null, AreUpdated: true } && !(set.Taken - server.Reloaded < Interval)
-            ) is
-            { } server
-        )
+        LoadedFiles[] outdatedServers = [.. servers.Where(static server => server.IsCurrent is false or null)];
+        LoadedFiles? nextServer = outdatedServers.FirstOrDefault(server => ShouldReload(server, set.Taken));
+        if (nextServer is not null)
         {
-            return new(reload, server.Pet, [.. outdated.Select(static files => files.Pet)]);
+            return new(reloadStep, nextServer.Pet, [.. outdatedServers.Select(static files => files.Pet)]);
         }
 
-        if (outdated is [var first, ..])
+        if (outdatedServers.Length > 0)
         {
-            return new(
-                Waiting: $"{first.Pet} {(first.IsCurrent is null ? "does not respond" : $"still uses {previous}")}"
-            );
+            string state = outdatedServers[0].IsCurrent is null ? "does not respond" : $"still uses {outdatedContent}";
+            return new(Waiting: $"{outdatedServers[0].Pet} {state}");
         }
 
-        return servers.Count < set.Workload.Replicas
-            ? new(Waiting: Invariant($"{servers.Count} of {set.Workload.Replicas} servers are running"))
-            : new(next);
+        if (servers.Count < set.Workload.Replicas)
+        {
+            return new(Waiting: Invariant($"{servers.Count} of {set.Workload.Replicas} servers are running"));
+        }
+
+        return new(nextStep);
+    }
+
+    private static bool ShouldReload(LoadedFiles server, DateTimeOffset now)
+    {
+        if (server.IsCurrent is null || !server.AreUpdated)
+        {
+            return false;
+        }
+
+        return server.Reloaded is null || now - server.Reloaded.Value >= Interval;
     }
 }
