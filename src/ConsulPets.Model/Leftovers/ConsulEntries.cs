@@ -12,11 +12,21 @@ internal sealed record NamedPod(string Namespace, string Name, string? Uid)
     /// Returns null unless the text is <c>namespace/name</c>. Some releases wrote an empty name
     /// (hashicorp/consul-k8s#2808).
     /// </summary>
-    public static NamedPod? Parse(string? fullName, string? uid) =>
-        fullName?.Split('/') is [{ Length: > 0 } namespaceName, { Length: > 0 } name]
-        && !fullName.Contains('$', StringComparison.Ordinal)
-            ? new(namespaceName, name, string.IsNullOrEmpty(uid) ? null : uid)
-            : null;
+    public static NamedPod? Parse(string? fullName, string? uid)
+    {
+        if (fullName is null || fullName.Contains('$', StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        string[] parts = fullName.Split('/');
+        if (parts.Length != 2 || parts.Any(string.IsNullOrEmpty))
+        {
+            return null;
+        }
+
+        return new NamedPod(parts[0], parts[1], string.IsNullOrEmpty(uid) ? null : uid);
+    }
 
     /// <summary>Returns the name that the Pods of a component of the chart share. No Pod can have this name.</summary>
     public static NamedPod? OfComponent(string? component) =>

@@ -31,36 +31,38 @@ internal static class LeftoverRules
         IReadOnlyCollection<string> kinds
     )
     {
-        HashSet<string> agents = AliveAgents(set);
+        HashSet<string> agents = GetAliveAgentNames(set);
         IEnumerable<Leftover> catalog = entries
             .Nodes.Where(node => !agents.Contains(node.Name))
-            .SelectMany(node => OfNode(set, node, cluster, kinds));
+            .SelectMany(node => FindOnNode(set, node, cluster, kinds));
         IEnumerable<Leftover> tokens =
             from token in entries.Tokens
-            let reason = token.Age < YoungestToken ? null : Reason(token.Pod, cluster)
+            where token.Age >= YoungestToken
+            let reason = Reason(token.Pod, cluster)
             where reason is not null
-            select new Leftover(Item(set, StalePetKind.Token, token.AccessorId, reason, token.Pod), IsOurs: true);
-        return catalog.Concat(tokens).Concat(kinds.Contains(StalePetKind.Client) ? Clients(set, cluster) : []);
+            select new Leftover(CreateItem(set, StalePetKind.Token, token.AccessorId, reason, token.Pod), IsOurs: true);
+        IEnumerable<Leftover> clients = kinds.Contains(StalePetKind.Client) ? Clients(set, cluster) : [];
+        return catalog.Concat(tokens).Concat(clients);
     }
 
     /// <summary>
     /// Returns what is stale in both observations, and has not changed between them, sorted by kind and name.
     /// </summary>
     public static IReadOnlyList<Leftover> Confirm(
-        IEnumerable<Leftover> first,
-        IEnumerable<Leftover> second,
-        TimeSpan apart
+        IEnumerable<Leftover> firstResults,
+        IEnumerable<Leftover> secondResults,
+        TimeSpan interval
     )
     {
-        string evidence = FormattableString.Invariant($"2 observations, {apart.TotalSeconds:0} s apart");
-        HashSet<StalePet> before = [.. first.Select(static leftover => leftover.Item)];
+        string evidence = FormattableString.Invariant($"2 observations, {interval.TotalSeconds:0} s apart");
+        HashSet<StalePet> earlierItems = [.. firstResults.Select(static leftover => leftover.Item)];
 
         // A node can only be removed after its services, which is the order of the kinds.
         return
         [
-            .. second
-                .Where(leftover => before.Contains(leftover.Item))
-                .OrderBy(static leftover => Kinds.TakeWhile(kind => kind != leftover.Item.Kind).Count())
+            .. secondResults
+                .Where(leftover => earlierItems.Contains(leftover.Item))
+                .OrderBy(static leftover => GetRemovalOrder(leftover.Item))
                 .ThenBy(static leftover => leftover.Item.Name, StringComparer.Ordinal)
                 .Select(leftover => leftover with { Item = leftover.Item with { Evidence = evidence } }),
         ];
@@ -70,17 +72,26 @@ internal static class LeftoverRules
     /// Returns why a Pod is dead. Null if it can be alive: a StatefulSet reuses names, so an entry without a UID can
     /// belong to the new Pod.
     /// </summary>
-    public static string? Reason(NamedPod pod, Inventory cluster) =>
-        !cluster.Pods.TryGetValue(pod.FullName, out string? uid) ? $"the Pod {pod.FullName} does not exist"
-        : (pod.Uid ?? uid) != uid ? $"the Pod {pod.FullName} was replaced"
-        : cluster.Ended.Contains(uid) ? $"the Pod {pod.FullName} has ended"
-        : null;
+    public static string? Reason(NamedPod pod, Inventory cluster)
+    {
+        if (!cluster.Pods.TryGetValue(pod.FullName, out string? uid))
+        {
+            return $"the Pod {pod.FullName} does not exist";
+        }
+
+        if (pod.Uid is not null && pod.Uid != uid)
+        {
+            return $"the Pod {pod.FullName} was replaced";
+        }
+
+        return cluster.Ended.Contains(uid) ? $"the Pod {pod.FullName} has ended" : null;
+    }
 
     /// <summary>Returns an instance with the sidecars of the same Pod.</summary>
     public static IReadOnlyList<ServiceInstance> WithSidecars(
         ServiceInstance instance,
-        IEnumerable<ServiceInstance> ofNode
-    ) => [instance, .. ofNode.Where(other => IsSidecar(other, instance))];
+        IEnumerable<ServiceInstance> nodeInstances
+    ) => [instance, .. nodeInstances.Where(candidate => IsSidecar(candidate, instance))];
 
     public static IEnumerable<ObservedMember> FailedClients(PetSetObservation set) =>
         set.Consul!.Members.Where(static member => member is { IsServer: false, Status: ConsulMemberStatus.Failed });
@@ -91,96 +102,124 @@ internal static class LeftoverRules
     /// </summary>
     public static IEnumerable<Leftover> Clients(PetSetObservation set, Inventory cluster)
     {
-        HashSet<string> alive = AliveAgents(set);
-        HashSet<string?> places =
+        HashSet<string> aliveAgents = GetAliveAgentNames(set);
+        HashSet<string?> namesAndAddressesInUse =
         [
             .. cluster
-                .Agents.Where(pod => !alive.Contains(pod.Name))
+                .Agents.Where(pod => !aliveAgents.Contains(pod.Name))
                 .SelectMany(static pod => (string?[])[pod.Node, pod.Address]),
         ];
-        places.UnionWith(cluster.Pods.Keys.Select(static name => name.Split('/')[1]));
-        NetworkAddress?[] known =
+        namesAndAddressesInUse.UnionWith(cluster.Pods.Keys.Select(static name => name.Split('/')[1]));
+        NetworkAddress?[] clusterAddresses =
         [
             .. cluster.NodeAddresses.Concat(set.Pods.Select(static pod => pod.PodIP)).Select(NetworkAddress.Parse),
         ];
 
-        // Gossip needs unique addresses, so no other cluster uses the same ranges. A client in another network can be a
-        // virtual machine.
-        return from member in FailedClients(set)
-            let address = NetworkAddress.Parse(member.Address)
-            where address is not null && !places.Contains(member.Name) && !places.Contains(member.Address)
-            let isOurs = cluster.Nodes.Contains(member.Name)
-                || cluster.PodNetworks.Any(network => network.Contains(address.Value))
-            where isOurs || known.Any(address.IsNear)
-            select new Leftover(
-                Item(
-                    set,
-                    StalePetKind.Client,
-                    member.Name,
-                    "failed, and no Pod has its name or runs an agent in its place"
-                ) with
-                {
-                    NodeId = member.NodeId,
-                    Address = member.GossipAddress,
-                    MemberStatus = $"{member.Status}",
-                },
-                isOurs
+        return FailedClients(set).Select(CheckClient).OfType<Leftover>();
+
+        Leftover? CheckClient(ObservedMember member)
+        {
+            NetworkAddress? address = NetworkAddress.Parse(member.Address);
+            if (
+                address is null
+                || namesAndAddressesInUse.Contains(member.Name)
+                || namesAndAddressesInUse.Contains(member.Address)
+            )
+            {
+                return null;
+            }
+
+            // Gossip needs unique addresses, so no other cluster uses the same ranges. A client in another network can
+            // be a virtual machine.
+            bool isFromThisCluster =
+                cluster.Nodes.Contains(member.Name)
+                || cluster.PodNetworks.Any(network => network.Contains(address.Value));
+            if (!isFromThisCluster && !clusterAddresses.Any(address.IsNear))
+            {
+                return null;
+            }
+
+            StalePet item = CreateItem(
+                set,
+                StalePetKind.Client,
+                member.Name,
+                "failed, and no Pod has its name or runs an agent in its place"
             );
+            item = item with
+            {
+                NodeId = member.NodeId,
+                Address = member.GossipAddress,
+                MemberStatus = $"{member.Status}",
+            };
+            return new Leftover(item, isFromThisCluster);
+        }
     }
 
-    private static HashSet<string> AliveAgents(PetSetObservation set) =>
+    private static int GetRemovalOrder(StalePet item) => Kinds.TakeWhile(kind => kind != item.Kind).Count();
+
+    private static bool HasDeadPod(ServiceInstance instance, Inventory cluster) =>
+        instance.Pod is not null && Reason(instance.Pod, cluster) is not null;
+
+    private static HashSet<string> GetAliveAgentNames(PetSetObservation set) =>
         [
             .. set.Consul!.Members.Where(static member => member.Status == ConsulMemberStatus.Alive)
                 .Select(static member => member.Name),
         ];
 
-    private static IEnumerable<Leftover> OfNode(
+    private static IEnumerable<Leftover> FindOnNode(
         PetSetObservation set,
         VirtualNode node,
         Inventory cluster,
         IReadOnlyCollection<string> kinds
     )
     {
-        bool isOurs = cluster.Nodes.Contains(node.KubernetesNode);
-        ServiceInstance[] dead = kinds.Contains(StalePetKind.Service)
-            ?
-            [
-                .. node.Instances.Where(instance =>
-                    instance.Pod is not null && Reason(instance.Pod, cluster) is not null
-                ),
-            ]
+        bool isFromThisCluster = cluster.Nodes.Contains(node.KubernetesNode);
+        ServiceInstance[] deadInstances = kinds.Contains(StalePetKind.Service)
+            ? [.. node.Instances.Where(instance => HasDeadPod(instance, cluster))]
             : [];
-        ILookup<NamedPod?, ServiceInstance> ofPod = dead.ToLookup(static instance => instance.Pod);
-        foreach (
-            ServiceInstance instance in dead.Where(instance =>
-                !ofPod[instance.Pod].Any(other => IsSidecar(instance, other))
-            )
-        )
+        ILookup<NamedPod?, ServiceInstance> instancesByPod = deadInstances.ToLookup(static instance => instance.Pod);
+        foreach (ServiceInstance instance in deadInstances)
         {
-            string sidecar =
-                WithSidecars(instance, ofPod[instance.Pod]).Count > 1 ? "; sidecar included" : string.Empty;
-            StalePet item = Item(
+            // A sidecar is reported together with its application.
+            if (instancesByPod[instance.Pod].Any(application => IsSidecar(instance, application)))
+            {
+                continue;
+            }
+
+            string sidecarNote =
+                WithSidecars(instance, instancesByPod[instance.Pod]).Count > 1 ? "; sidecar included" : string.Empty;
+            StalePet item = CreateItem(
                 set,
                 StalePetKind.Service,
                 instance.Id,
-                Reason(instance.Pod!, cluster) + sidecar,
+                Reason(instance.Pod!, cluster) + sidecarNote,
                 instance.Pod
             );
-            yield return new(
+            yield return new Leftover(
                 item with
                 {
                     Node = node.Name,
                     Address = instance.Address,
                     Index = instance.Index,
                 },
-                isOurs
+                isFromThisCluster
             );
         }
 
-        if (kinds.Contains(StalePetKind.Node) && !isOurs && node.IsComplete && dead.Length == node.Instances.Count)
+        if (
+            kinds.Contains(StalePetKind.Node)
+            && !isFromThisCluster
+            && node.IsComplete
+            && deadInstances.Length == node.Instances.Count
+        )
         {
-            StalePet item = Item(set, StalePetKind.Node, node.Name, $"the node {node.KubernetesNode} does not exist");
-            yield return new(item with { Address = node.Address, Index = node.Index }, IsOurs: false);
+            StalePet item = CreateItem(
+                set,
+                StalePetKind.Node,
+                node.Name,
+                $"the node {node.KubernetesNode} does not exist"
+            );
+            yield return new Leftover(item with { Address = node.Address, Index = node.Index }, IsOurs: false);
         }
     }
 
@@ -188,7 +227,7 @@ internal static class LeftoverRules
         proxy != instance
         && (proxy.SidecarOf, proxy.Pod, proxy.Namespace) == (instance.Id, instance.Pod, instance.Namespace);
 
-    private static StalePet Item(
+    private static StalePet CreateItem(
         PetSetObservation set,
         string kind,
         string name,
