@@ -27,8 +27,8 @@ internal sealed record SettingsChange(
 /// </summary>
 internal static class ControlledSettings
 {
-    private const string Address = "each server has its own address. A template such as {{ GetPrivateIP }} works";
-    private const string Port = "the Services and the other servers use the default port";
+    private const string AddressReason = "each server has its own address. A template such as {{ GetPrivateIP }} works";
+    private const string PortReason = "the Services and the other servers use the default port";
 
     private static readonly (string Name, string? Number)[] DefaultPorts =
     [
@@ -60,11 +60,11 @@ internal static class ControlledSettings
         new(
             "advertise_addr_wan advertise_addr_ipv4 advertise_addr_ipv6 advertise_addr_wan_ipv4 "
                 + "advertise_addr_wan_ipv6",
-            IsFixed,
-            Address,
+            IsFixedAddress,
+            AddressReason,
             Effect.OneServer
         ),
-        new("serf_lan serf_wan", IsFixed, Address),
+        new("serf_lan serf_wan", IsFixedAddress, AddressReason),
         new(
             "disable_host_node_id",
             static (value, _) => value == "false",
@@ -73,7 +73,7 @@ internal static class ControlledSettings
         ),
     ];
 
-    private static readonly Rule[] RulesOfOwnObjects =
+    private static readonly Rule[] GeneratedObjectRules =
     [
         new(
             "server data_dir bind_addr advertise_addr",
@@ -81,9 +81,9 @@ internal static class ControlledSettings
             "the command line of the servers overrides it",
             Effect.Remark
         ),
-        new("ports.server", static (value, _) => value is not (null or "8300"), Port),
-        new("ports.serf_lan", static (value, _) => value is not (null or "8301"), Port),
-        new("ports.serf_wan ports.dns", IsTaken, "the servers use this port for something else"),
+        new("ports.server", static (value, _) => value is not (null or "8300"), PortReason),
+        new("ports.serf_lan", static (value, _) => value is not (null or "8301"), PortReason),
+        new("ports.serf_wan ports.dns", IsPortInUse, "the servers use this port for something else"),
         new(
             "ports.serf_wan ports.dns",
             IsPrivileged,
@@ -92,7 +92,7 @@ internal static class ControlledSettings
         ),
         new(
             "ports.http",
-            static (value, set) => !set.HasTls && value is not (null or "8500"),
+            static (value, change) => !change.HasTls && value is not (null or "8500"),
             "the Services and the readiness probe use port 8500"
         ),
         new("ports.https", LosesHttps, "the Services and the readiness probe use port 8501 for HTTPS"),
@@ -103,16 +103,16 @@ internal static class ControlledSettings
         ),
         new(
             "client_addr addresses.http addresses.https addresses.dns addresses.grpc addresses.grpc_tls",
-            IsForeign,
-            Address
+            HasExternalAddress,
+            AddressReason
         ),
         new(
             "ca_file cert_file key_file",
-            static (value, set) => set.HasTls && value is not null,
+            static (value, change) => change.HasTls && value is not null,
             "the set mounts its own certificates"
         ),
         new(
-            string.Join(' ', ClientCertificate),
+            string.Join(' ', VerifyIncomingPaths),
             NeedsClientCertificate,
             "the readiness probe has no client certificate. To require certificates only for Raft and RPC, "
                 + "use 'verify_incoming_rpc'"
@@ -127,83 +127,112 @@ internal static class ControlledSettings
     }
 
     // In the order of precedence.
-    private static string[] ClientCertificate =>
+    private static string[] VerifyIncomingPaths =>
         ["tls.https.verify_incoming", "verify_incoming_https", "tls.defaults.verify_incoming", "verify_incoming"];
 
     /// <returns>Remarks about settings that do no harm now.</returns>
     /// <exception cref="ConsulPetsException">ServerConfigInvalid, with all refused settings.</exception>
     public static IReadOnlyList<string> Check(SettingsChange change)
     {
-        ILookup<bool, (string Path, string Reason)> found = (
-            from rule in Rules.Concat(change.HasOwnObjects ? RulesOfOwnObjects : [])
-            from path in rule.Paths.Split(' ')
-            where change.After(path) != change.Before(path) && rule.IsProblem(change.After(path), change)
-            select (
-                IsRefused: rule.Effect == Effect.Refusal || (rule.Effect == Effect.OneServer && change.Servers != 1),
-                Path: path,
-                rule.Reason
-            )
-        )
-            .DistinctBy(static item => item.Path)
-            .ToLookup(static item => item.IsRefused, static item => (item.Path, item.Reason));
-        return found[true].Any()
-            ? throw new ConsulPetsException(
+        List<string> remarks = [];
+        List<string> errors = [];
+        List<string> refusedPaths = [];
+        foreach ((string path, Rule rule) in FindViolations(change).DistinctBy(static violation => violation.Path))
+        {
+            bool isRefused = rule.Effect == Effect.Refusal || (rule.Effect == Effect.OneServer && change.Servers != 1);
+            if (isRefused)
+            {
+                errors.Add($"-ServerConfig cannot set '{path}' to this value: {rule.Reason}.");
+                refusedPaths.Add($"'{path}'");
+            }
+            else
+            {
+                remarks.Add($"-ServerConfig sets '{path}', but {rule.Reason}.");
+            }
+        }
+
+        if (errors.Count > 0)
+        {
+            throw new ConsulPetsException(
                 ErrorId.ServerConfigInvalid,
-                string.Join(
-                    '\n',
-                    found[true]
-                        .Select(static item => $"-ServerConfig cannot set '{item.Path}' to this value: {item.Reason}.")
-                ),
-                $"Remove {string.Join(", ", found[true].Select(static item => $"'{item.Path}'"))} from -ServerConfig.",
+                string.Join('\n', errors),
+                $"Remove {string.Join(", ", refusedPaths)} from -ServerConfig.",
                 "ServerConfig"
-            )
-            : [.. found[false].Select(static item => $"-ServerConfig sets '{item.Path}', but {item.Reason}.")];
+            );
+        }
+
+        return remarks;
     }
 
-    private static bool IsTrue(string? value, SettingsChange set) => value == "true";
+    private static IEnumerable<(string Path, Rule Rule)> FindViolations(SettingsChange change)
+    {
+        Rule[] rules = change.HasOwnObjects ? [.. Rules, .. GeneratedObjectRules] : Rules;
+        foreach (Rule rule in rules)
+        {
+            foreach (string path in rule.Paths.Split(' '))
+            {
+                string? value = change.After(path);
+                if (value != change.Before(path) && rule.IsProblem(value, change))
+                {
+                    yield return (path, rule);
+                }
+            }
+        }
+    }
 
-    private static bool IsSet(string? value, SettingsChange set) => value is not null;
+    private static bool IsTrue(string? value, SettingsChange change) => value == "true";
 
-    private static bool IsFixed(string? value, SettingsChange set) =>
-        IPAddress.TryParse(value, out IPAddress? address) && !IsAny(address);
+    private static bool IsSet(string? value, SettingsChange change) => value is not null;
 
-    private static bool IsForeign(string? value, SettingsChange set) =>
-        Addresses(value).Any(static address => !IsAny(address) && !IPAddress.IsLoopback(address));
+    private static bool IsFixedAddress(string? value, SettingsChange change) =>
+        IPAddress.TryParse(value, out IPAddress? address) && !IsWildcard(address);
 
-    private static bool IsTaken(string? value, SettingsChange set) =>
-        PortOf(value) > 0 && DefaultPorts.Count(port => (set.After($"ports.{port.Name}") ?? port.Number) == value) > 1;
+    private static bool HasExternalAddress(string? value, SettingsChange change) =>
+        ParseAddresses(value).Any(static address => !IsWildcard(address) && !IPAddress.IsLoopback(address));
 
-    private static bool IsPrivileged(string? value, SettingsChange set) => PortOf(value) is > 0 and < 1024;
+    private static bool IsPortInUse(string? value, SettingsChange change)
+    {
+        IEnumerable<string?> portsInUse = DefaultPorts.Select(port =>
+            change.After($"ports.{port.Name}") ?? port.Number
+        );
+        return ParsePort(value) > 0 && portsInUse.Count(port => port == value) > 1;
+    }
 
-    private static int PortOf(string? value) =>
+    private static bool IsPrivileged(string? value, SettingsChange change) => ParsePort(value) is > 0 and < 1024;
+
+    private static int ParsePort(string? value) =>
         int.TryParse(value, CultureInfo.InvariantCulture, out int port) ? port : 0;
 
-    private static bool LosesHttps(string? value, SettingsChange set) => set.HasTls && value != "8501";
+    private static bool LosesHttps(string? value, SettingsChange change) => change.HasTls && value != "8501";
 
-    private static bool HidesApi(string? value, SettingsChange set)
+    private static bool HidesApi(string? value, SettingsChange change)
     {
-        string listeners = set.After($"addresses.{set.Api}") ?? set.After("client_addr") ?? "127.0.0.1";
+        string listeners = change.After($"addresses.{change.Api}") ?? change.After("client_addr") ?? "127.0.0.1";
         bool hasTemplate = listeners.Contains("{{", StringComparison.Ordinal);
         bool hasLoopback =
-            Addresses(listeners).Any(IPAddress.IsLoopback)
+            ParseAddresses(listeners).Any(IPAddress.IsLoopback)
             || listeners.Contains("getallinterfaces", StringComparison.Ordinal);
-        return !Addresses(listeners).Any(IsAny) && !(hasTemplate && hasLoopback);
+        return !ParseAddresses(listeners).Any(IsWildcard) && !(hasTemplate && hasLoopback);
     }
 
-    private static bool NeedsClientCertificate(string? value, SettingsChange set) =>
-        set.HasTls
+    private static bool NeedsClientCertificate(string? value, SettingsChange change) =>
+        change.HasTls
         && value == "true"
-        && ClientCertificate.Select(set.After).FirstOrDefault(static found => found is not null) == "true";
+        && VerifyIncomingPaths.Select(change.After).FirstOrDefault(static setting => setting is not null) == "true";
 
-    private static bool IsAny(IPAddress address) => address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
+    private static bool IsWildcard(IPAddress address) =>
+        address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any);
 
-    private static IEnumerable<IPAddress> Addresses(string? list) =>
-        (list ?? string.Empty)
-            .Split(' ')
-            .Select(static word =>
-                word.AsSpan().ContainsAny('.', ':') && IPAddress.TryParse(word, out IPAddress? address) ? address : null
-            )
-            .OfType<IPAddress>();
+    private static IEnumerable<IPAddress> ParseAddresses(string? list)
+    {
+        foreach (string word in (list ?? string.Empty).Split(' '))
+        {
+            if (word.AsSpan().ContainsAny('.', ':') && IPAddress.TryParse(word, out IPAddress? address))
+            {
+                yield return address;
+            }
+        }
+    }
 
     private sealed record Rule(
         string Paths,

@@ -36,21 +36,21 @@ internal sealed record GivenSettings
     /// <summary>
     /// Returns a specification with these values, and with those of another one where none was specified.
     /// </summary>
-    public PetSetSpecification Over(PetSetSpecification other) =>
-        other with
+    public PetSetSpecification Over(PetSetSpecification defaults) =>
+        defaults with
         {
-            Kind = Kind ?? other.Kind,
-            Replicas = Replicas ?? other.Replicas,
-            Datacenter = Datacenter ?? other.Datacenter,
-            StorageSize = StorageSize ?? other.StorageSize,
-            StorageClass = StorageClass ?? other.StorageClass,
-            Ephemeral = Ephemeral ?? other.Ephemeral,
+            Kind = Kind ?? defaults.Kind,
+            Replicas = Replicas ?? defaults.Replicas,
+            Datacenter = Datacenter ?? defaults.Datacenter,
+            StorageSize = StorageSize ?? defaults.StorageSize,
+            StorageClass = StorageClass ?? defaults.StorageClass,
+            Ephemeral = Ephemeral ?? defaults.Ephemeral,
             Security = new PetSetSecurity(
-                GossipEncryption ?? other.Security.GossipEncryption,
-                Tls ?? other.Security.Tls,
-                Acl ?? other.Security.Acl
+                GossipEncryption ?? defaults.Security.GossipEncryption,
+                Tls ?? defaults.Security.Tls,
+                Acl ?? defaults.Security.Acl
             ),
-            License = License ?? other.License,
-            Template = Template.Over(other.Template),
+            License = License ?? defaults.License,
+            Template = Template.Over(defaults.Template),
         };
 }

@@ -82,29 +82,33 @@ internal sealed record PetSetSpecification
 internal static class PetSetSpecificationRules
 {
     // A Pod's name is a host name with at most 63 characters. The longest suffix is a controller's hash and "-client".
-    private const int LongestName = 52;
+    private const int MaxNameLength = 52;
 
     public static PlanRefusal? NameRefusal(string name)
     {
         string? problem = name switch
         {
             ['@', '{', ..] => "the row has no column Name", // PowerShell has converted the whole row to text.
-            { Length: 0 or > LongestName } => Invariant(
-                $"it has {name.Length} characters, and 1 to {LongestName} are allowed"
+            { Length: 0 or > MaxNameLength } => Invariant(
+                $"it has {name.Length} characters, and 1 to {MaxNameLength} are allowed"
             ),
-            _ when name.Any(static character =>
-                    !char.IsAsciiLetterLower(character) && !char.IsAsciiDigit(character) && character != '-'
-                ) => "only a to z, 0 to 9, and '-' are allowed",
+            _ when !name.All(IsAllowedInName) => "only a to z, 0 to 9, and '-' are allowed",
             _ when !char.IsAsciiLetterLower(name[0]) => "it must start with a letter",
             [.., '-'] => "it must not end with '-'",
             _ => null,
         };
-        return problem is null
-            ? null
-            : new PlanRefusal(
-                ErrorId.NameInvalid,
-                $"'{name}' is not a valid name for a pet set: {problem}.",
-                "Specify a name like 'consul' or 'consul-east'. For a file, use -Manifest."
-            );
+        if (problem is null)
+        {
+            return null;
+        }
+
+        return new PlanRefusal(
+            ErrorId.NameInvalid,
+            $"'{name}' is not a valid name for a pet set: {problem}.",
+            "Specify a name like 'consul' or 'consul-east'. For a file, use -Manifest."
+        );
     }
+
+    private static bool IsAllowedInName(char character) =>
+        char.IsAsciiLetterLower(character) || char.IsAsciiDigit(character) || character == '-';
 }

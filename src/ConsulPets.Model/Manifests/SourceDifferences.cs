@@ -9,16 +9,25 @@ namespace ConsulPets.Manifests;
 internal sealed record SourceDifferences(string Tool, IReadOnlyList<string> Values, bool IsRead, bool HoldsFields)
 {
     /// <summary>Keeps Kubernetes from replacing the servers of HashiCorp's chart without regard to Raft.</summary>
-    private const string Pause =
+    private const string PauseAdvice =
         "Run 'helm upgrade' with server.updatePartition=99, and then roll out the change with Update-ConsulPetSet.";
 
     public bool IsOfChart { get; init; }
 
     /// <summary>Null if nothing differs.</summary>
-    public string? Advice =>
-        Values.Count == 0
-            ? null
-            : $"In the configuration of {Tool}, set {string.Join(", ", Values)}. "
-                + $"Otherwise, the next update of {Tool} fails or reverts these values."
-                + (IsOfChart ? $" {Pause}" : string.Empty);
+    public string? Advice
+    {
+        get
+        {
+            if (Values.Count == 0)
+            {
+                return null;
+            }
+
+            string advice =
+                $"In the configuration of {Tool}, set {string.Join(", ", Values)}. "
+                + $"Otherwise, the next update of {Tool} fails or reverts these values.";
+            return IsOfChart ? $"{advice} {PauseAdvice}" : advice;
+        }
+    }
 }

@@ -33,23 +33,22 @@ internal sealed record TemplateChange
     /// <summary>Whether the image changes although the new name is only another spelling of the present one.</summary>
     public bool RespellsImage { get; init; }
 
-    /// <summary>The values in the order of the table.</summary>
+    /// <summary>The values in the order of <see cref="PodSetting.All"/>.</summary>
     public IEnumerable<(PodSetting Setting, JsonNode Value)> Ordered =>
         PodSetting.All.Where(Values.ContainsKey).Select(setting => (setting, Values[setting]));
 
     /// <summary>Returns these changes on top of others.</summary>
-    public TemplateChange Over(TemplateChange other)
+    public TemplateChange Over(TemplateChange baseChange)
     {
-        ImmutableDictionary<PodSetting, JsonNode> values = other.Values;
+        ImmutableDictionary<PodSetting, JsonNode> values = baseChange.Values;
         foreach ((PodSetting setting, JsonNode value) in Ordered)
         {
-            values = values.SetItem(
-                setting,
-                setting.Form == PodValue.Entries ? Merged(other.Values.GetValueOrDefault(setting), value) : value
-            );
+            JsonNode newValue =
+                setting.Form == PodValue.Entries ? Merged(baseChange.Values.GetValueOrDefault(setting), value) : value;
+            values = values.SetItem(setting, newValue);
         }
 
-        return new() { Values = values, ServerConfigJson = ServerConfigJson ?? other.ServerConfigJson };
+        return new() { Values = values, ServerConfigJson = ServerConfigJson ?? baseChange.ServerConfigJson };
     }
 
     /// <summary>Returns the labels or the annotations after a change.</summary>
