@@ -1,6 +1,6 @@
 namespace ConsulPets.Mesh;
 
-/// <summary>The commands that heal a mesh. The user runs them, because the module restarts no application.</summary>
+/// <summary>The commands that repair a mesh. The user runs them, because the module restarts no application.</summary>
 internal static class MeshCure
 {
     public const string LeaseNote =
@@ -19,28 +19,29 @@ internal static class MeshCure
         }
 
         IEnumerable<MeshPod> injectors = withInjector ? faults.View.Injectors : [];
-        MeshPod[] others =
+        MeshPod[] otherPods =
         [
             .. faults.WithoutToken.Concat(faults.WithoutCA).Where(static pod => pod.Role != MeshRole.Injector),
         ];
         return
         [
-            .. Rollouts("restart", injectors),
-            .. Rollouts("status", injectors),
-            .. Rollouts("restart", others),
-            .. Rollouts("status", others),
+            .. CreateRolloutCommands("restart", injectors),
+            .. CreateRolloutCommands("status", injectors),
+            .. CreateRolloutCommands("restart", otherPods),
+            .. CreateRolloutCommands("status", otherPods),
         ];
     }
 
     /// <summary>Returns the sentence for the Pods that have no command, if there are any.</summary>
-    public static IEnumerable<string> Unrestartable(MeshFaults faults) =>
-        faults
-            .WithoutToken.Union(faults.WithoutCA)
-            .Where(pod => !pod.Workload.CanRestart || !faults.View.Injectors.Any())
-            .ToArray()
-            is [_, ..] pods
-            ? [$"When the injector works, replace {MeshFaults.Describe(pods)} yourself."]
-            : [];
+    public static IEnumerable<string> Unrestartable(MeshFaults faults)
+    {
+        bool hasInjector = faults.View.Injectors.Any();
+        MeshPod[] pods =
+        [
+            .. faults.WithoutToken.Union(faults.WithoutCA).Where(pod => !pod.Workload.CanRestart || !hasInjector),
+        ];
+        return pods.Length == 0 ? [] : [$"When the injector works, replace {MeshFaults.Describe(pods)} yourself."];
+    }
 
     /// <summary>
     /// Returns how to run the chart's job for ACLs, which writes the auth methods. A paused release has no such job.
@@ -64,15 +65,16 @@ internal static class MeshCure
         return ("Set $chart to the chart of the release, and $version to its installed version.", upgrade);
     }
 
-    private static IEnumerable<ShellCommand> Rollouts(string verb, IEnumerable<MeshPod> pods)
+    private static IEnumerable<ShellCommand> CreateRolloutCommands(string verb, IEnumerable<MeshPod> pods)
     {
         IEnumerable<MeshWorkload> workloads = pods.Select(static pod => pod.Workload)
             .Where(static workload => workload.CanRestart)
             .Distinct();
-        return from space in workloads.GroupBy(static workload => (workload.Namespace, workload.Kind))
-            let names = space.Select(static workload => ShellCommand.Of($" {workload.Name}"))
-            select ShellCommand.Of(
-                $"kubectl rollout {verb} {space.Key.Kind.ToLowerInvariant()}{names} --namespace {space.Key.Namespace}"
-            );
+        foreach (var group in workloads.GroupBy(static workload => (workload.Namespace, workload.Kind)))
+        {
+            string kind = group.Key.Kind.ToLowerInvariant();
+            IEnumerable<ShellCommand> names = group.Select(static workload => ShellCommand.Of($" {workload.Name}"));
+            yield return ShellCommand.Of($"kubectl rollout {verb} {kind}{names} --namespace {group.Key.Namespace}");
+        }
     }
 }

@@ -46,60 +46,38 @@ internal sealed record MeshFaults(MeshView View)
 
     public static MeshFaults Of(MeshView view)
     {
-        MeshPod[] settled = [.. view.Pods.Where(pod => pod.IsSettled(view.Taken) && !view.Unselected.Contains(pod.Id))];
+        MeshPod[] startedPods =
+        [
+            .. view.Pods.Where(pod => pod.IsSettled(view.Taken) && !view.Unselected.Contains(pod.Id)),
+        ];
         ILookup<string, LoginToken>? tokens = view.Tokens?.ToLookup(static token => token.Pod.FullName);
         ILookup<string, NamedPod>? instances = view.Registered?.ToLookup(static pod => pod.FullName);
+        bool areAllInjectorsCrashing = view.Injectors.All(static pod => pod is { Started: null, Restarts: > 1 });
         var faults = new MeshFaults(view)
         {
-            Crashing = view.Injectors.All(static pod => pod is { Started: null, Restarts: > 1 })
-                ? [.. view.Injectors]
-                : [],
-            WithoutToken =
-            [
-                .. settled.Where(pod => view.LogsInHere(pod) && tokens is not null && LacksToken(pod, tokens)),
-            ],
-            Unregistered =
-            [
-                .. settled.Where(pod =>
-                    pod.Role is not (MeshRole.Injector or MeshRole.Component)
-                    && instances?[pod.Id.FullName].Any(pod.Is) == false
-                ),
-            ],
-            WithoutCA =
-            [
-                .. view
-                    .Pods.Concat(view.Templates)
-                    .Where(pod => !pod.IsEnding && view.Trust is { } trust && pod.Lacks(trust)),
-            ],
+            Crashing = areAllInjectorsCrashing ? [.. view.Injectors] : [],
+            WithoutToken = [.. startedPods.Where(pod => view.LogsInHere(pod) && LacksToken(pod, tokens))],
+            Unregistered = [.. startedPods.Where(pod => LacksInstance(pod, instances))],
+            WithoutCA = [.. view.Pods.Concat(view.Templates).Where(pod => LacksCA(pod, view.Trust))],
         };
         if (view is not { Resources: { } resources, Entries: { } entries })
         {
             return faults;
         }
 
-        ILookup<string, MeshEntry> stored = entries.ToLookup(
+        ILookup<string, MeshEntry> entriesById = entries.ToLookup(
             static entry => entry.Id,
             StringComparer.OrdinalIgnoreCase
         );
-        IEnumerable<string> owned = entries
+        IEnumerable<string> ownedIds = entries
             .Where(entry => entry.Owner is not null && entry.Owner == view.Datacenter)
             .Select(static entry => entry.Id);
-        return faults with
-        {
-            Differing =
-            [
-                .. resources.Where(resource =>
-                    resource.IsSynced == true && !resource.Matches(stored[resource.EntryId].FirstOrDefault())
-                ),
-            ],
-            Orphans =
-            [
-                .. owned.Except(
-                    resources.Select(static resource => resource.EntryId),
-                    StringComparer.OrdinalIgnoreCase
-                ),
-            ],
-        };
+        IEnumerable<MeshResource> differingResources = resources
+            .Where(static resource => resource.IsSynced is true)
+            .Where(resource => !resource.Matches(entriesById[resource.EntryId].FirstOrDefault()));
+        IEnumerable<string> declaredIds = resources.Select(static resource => resource.EntryId);
+        IEnumerable<string> orphanedIds = ownedIds.Except(declaredIds, StringComparer.OrdinalIgnoreCase);
+        return faults with { Differing = [.. differingResources], Orphans = [.. orphanedIds] };
     }
 
     public static string[] Workloads(IEnumerable<MeshPod> pods) =>
@@ -112,22 +90,22 @@ internal sealed record MeshFaults(MeshView View)
     /// <summary>
     /// Returns the faults that an earlier view had too. Kubernetes and Consul cannot be read at the same moment.
     /// </summary>
-    public MeshFaults ConfirmedBy(MeshFaults earlier)
+    public MeshFaults ConfirmedBy(MeshFaults earlierFaults)
     {
         return this with
         {
-            Crashing = Both(Crashing, earlier.Crashing),
-            WithoutToken = Both(WithoutToken, earlier.WithoutToken),
-            Unregistered = Both(Unregistered, earlier.Unregistered),
-            Differing = [.. Differing.IntersectBy(earlier.Differing.Select(Revision), Revision)],
+            Crashing = Intersect(Crashing, earlierFaults.Crashing),
+            WithoutToken = Intersect(WithoutToken, earlierFaults.WithoutToken),
+            Unregistered = Intersect(Unregistered, earlierFaults.Unregistered),
+            Differing = [.. Differing.IntersectBy(earlierFaults.Differing.Select(GetRevisionKey), GetRevisionKey)],
         };
 
-        static MeshPod[] Both(IEnumerable<MeshPod> now, IEnumerable<MeshPod> before) =>
-            [.. now.IntersectBy(before.Select(Process), Process)];
+        static MeshPod[] Intersect(IEnumerable<MeshPod> currentPods, IEnumerable<MeshPod> earlierPods) =>
+            [.. currentPods.IntersectBy(earlierPods.Select(GetProcessKey), GetProcessKey)];
 
-        static (NamedPod, DateTimeOffset?) Process(MeshPod pod) => (pod.Id, pod.Started);
+        static (NamedPod, DateTimeOffset?) GetProcessKey(MeshPod pod) => (pod.Id, pod.Started);
 
-        static (string, long) Revision(MeshResource resource) => (resource.ToString(), resource.Generation);
+        static (string, long) GetRevisionKey(MeshResource resource) => (resource.ToString(), resource.Generation);
     }
 
     /// <summary>Returns a sentence for each kind of fault, with the cause first.</summary>
@@ -141,13 +119,13 @@ internal sealed record MeshFaults(MeshView View)
 
         if (View.WithOldDomain.Count > 0)
         {
-            yield return "Sidecars get no certificates, because these servers use the trust domain from before a restore: "
-                + $"{Phrases.List(View.WithOldDomain)}.";
+            yield return "Sidecars get no certificates, because these servers use the trust domain "
+                + $"from before a restore: {Phrases.List(View.WithOldDomain)}.";
         }
 
-        if (Crashing is [var crashing, ..])
+        if (Crashing is [var crashingPod, ..])
         {
-            yield return $"The injector {crashing.Workload} keeps crashing, so no new Pod can join the mesh.";
+            yield return $"The injector {crashingPod.Workload} keeps crashing, so no new Pod can join the mesh.";
         }
 
         if (WithoutToken.FirstOrDefault(static pod => pod.Role == MeshRole.Injector) is { } injector)
@@ -156,9 +134,10 @@ internal sealed record MeshFaults(MeshView View)
                 + "and no custom resource syncs.";
         }
 
-        if (WithoutToken.Where(static pod => pod.Role != MeshRole.Injector).ToArray() is [_, ..] others)
+        MeshPod[] otherPods = [.. WithoutToken.Where(static pod => pod.Role != MeshRole.Injector)];
+        if (otherPods.Length > 0)
         {
-            yield return $"Consul has no token for {Describe(others)}.";
+            yield return $"Consul has no token for {Describe(otherPods)}.";
         }
 
         if (Unregistered.Count > 0)
@@ -174,35 +153,34 @@ internal sealed record MeshFaults(MeshView View)
 
         if (Differing.Count > 0)
         {
-            yield return "Consul differs from these resources, although they say 'Synced': "
-                + $"{Phrases.List([.. Differing.Select(static resource => $"{resource}")])}.";
+            string[] names = [.. Differing.Select(static resource => $"{resource}")];
+            yield return $"Consul differs from these resources, although they say 'Synced': {Phrases.List(names)}.";
         }
     }
 
     /// <summary>Returns what concerns only single applications, and what was not checked.</summary>
     public IEnumerable<string> Notes()
     {
-        if (View.Pods.Where(pod => View.Unselected.Contains(pod.Id)).ToArray() is [_, ..] unselected)
+        MeshPod[] unselectedPods = [.. View.Pods.Where(pod => View.Unselected.Contains(pod.Id))];
+        if (unselectedPods.Length > 0)
         {
-            yield return $"No Kubernetes Service selects {Describe(unselected)}.";
+            yield return $"No Kubernetes Service selects {Describe(unselectedPods)}.";
         }
 
-        if (
-            View
-                .Resources?.Where(static resource => resource.IsSynced == false)
-                .Select(static resource => $"{resource} ({resource.Reason})")
-                .ToArray()
-            is [_, ..] unsynced
-        )
+        MeshResource[] unsyncedResources =
+        [
+            .. (View.Resources ?? []).Where(static resource => resource.IsSynced is false),
+        ];
+        if (unsyncedResources.Length > 0)
         {
-            yield return $"These resources are not synced: {Phrases.List(unsynced)}.";
+            string[] descriptions = [.. unsyncedResources.Select(static resource => $"{resource} ({resource.Reason})")];
+            yield return $"These resources are not synced: {Phrases.List(descriptions)}.";
         }
 
-        if (
-            View.Resources?.Any(static resource =>
-                resource is { IsSynced: false, Reason: "ExternallyManagedConfigError" or "MigrationFailedError" }
-            ) == true
-        )
+        bool hasOwnershipConflict = unsyncedResources.Any(static resource =>
+            resource.Reason is "ExternallyManagedConfigError" or "MigrationFailedError"
+        );
+        if (hasOwnershipConflict)
         {
             yield return "The injector does not overwrite an entry that it has not written. "
                 + "Unless another datacenter manages it, delete the entry. Until the resource syncs, "
@@ -215,21 +193,43 @@ internal sealed record MeshFaults(MeshView View)
                 + $"{Phrases.List(Orphans)}. Create the resources again, or delete the entries.";
         }
 
-        if (View.Pods.Where(pod => pod.HasNamelessToken).ToArray() is [_, ..] nameless)
+        MeshPod[] podsToSkip = [.. View.Pods.Where(static pod => pod.HasNamelessToken)];
+        if (podsToSkip.Length > 0)
         {
-            yield return $"The tokens of {Describe(nameless)} were not checked, because they do not name their Pod.";
+            yield return $"The tokens of {Describe(podsToSkip)} were not checked, because they do not name their Pod.";
         }
 
         if (View.Unread.Count > 0)
         {
-            bool needsRole = View.Unread.Any(static one => one.Failure?.ErrorId == ErrorId.KubernetesForbidden);
-            yield return $"Not checked: {string.Join(", ", View.Unread.Select(static one => one.Part))}."
-                + (
-                    needsRole ? " The ClusterRole in module/rights/mesh.yaml has the permissions for Kubernetes." : null
-                );
+            bool needsRole = View.Unread.Any(static read => read.Failure?.ErrorId == ErrorId.KubernetesForbidden);
+            string parts = string.Join(", ", View.Unread.Select(static read => read.Part));
+            string? roleHint = needsRole
+                ? " The ClusterRole in module/rights/mesh.yaml has the permissions for Kubernetes."
+                : null;
+            yield return $"Not checked: {parts}.{roleHint}";
         }
     }
 
-    private static bool LacksToken(MeshPod pod, ILookup<string, LoginToken> tokens) =>
-        !pod.HasNamelessToken && !pod.LoginNames.SelectMany(name => tokens[name]).Any(pod.CanHold);
+    private static bool LacksToken(MeshPod pod, ILookup<string, LoginToken>? tokens)
+    {
+        if (tokens is null || pod.HasNamelessToken)
+        {
+            return false;
+        }
+
+        return !pod.LoginNames.SelectMany(name => tokens[name]).Any(pod.CanHold);
+    }
+
+    private static bool LacksInstance(MeshPod pod, ILookup<string, NamedPod>? instances)
+    {
+        if (instances is null || pod.Role is MeshRole.Injector or MeshRole.Component)
+        {
+            return false;
+        }
+
+        return !instances[pod.Id.FullName].Any(pod.Is);
+    }
+
+    private static bool LacksCA(MeshPod pod, MeshTrust? trust) =>
+        trust is not null && !pod.IsEnding && pod.Lacks(trust);
 }

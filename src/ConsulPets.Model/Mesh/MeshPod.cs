@@ -33,8 +33,8 @@ internal sealed record MeshWorkload(string Namespace, string Kind, string Name)
 /// <param name="Servers">The DNS name under which the process looks for the servers.</param>
 internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role, string Servers)
 {
-    private static readonly TimeSpan LongestStart = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan ClockDifference = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxStartupTime = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MaxClockSkew = TimeSpan.FromSeconds(10);
 
     public IReadOnlyDictionary<string, string> Labels { get; init; } = new Dictionary<string, string>();
 
@@ -82,9 +82,17 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
 
     /// <summary>Returns whether the process has had the time to log in.</summary>
     public bool IsSettled(DateTimeOffset now) =>
-        !IsEnding && Started is { } started && (IsReady || now - started > LongestStart);
+        !IsEnding && Started is { } startTime && (IsReady || now - startTime > MaxStartupTime);
 
-    public bool Is(NamedPod? named) => named?.FullName == Id.FullName && (named.Uid ?? Id.Uid) == Id.Uid;
+    public bool Is(NamedPod? pod)
+    {
+        if (pod is null || pod.FullName != Id.FullName)
+        {
+            return false;
+        }
+
+        return pod.Uid is null || pod.Uid == Id.Uid;
+    }
 
     /// <summary>
     /// Returns whether the running process can have this token. A restore brings back the tokens of earlier processes
@@ -92,16 +100,25 @@ internal sealed record MeshPod(NamedPod Id, MeshWorkload Workload, MeshRole Role
     /// </summary>
     public bool CanHold(LoginToken token)
     {
-        bool isNamed = token.IsShared ? token.Pod.FullName == Gateway || token.Pod == Component : Is(token.Pod);
+        bool namesThisPod = token.IsShared ? token.Pod.FullName == Gateway || token.Pod == Component : Is(token.Pod);
         bool isNameReused = Restarts > 0 || token.IsShared || (token.Pod.Uid is null && Workload.Kind != "Deployment");
-        return isNamed && !(isNameReused && token.Created < Started - ClockDifference);
+        bool predatesProcess =
+            token.Created is { } creationTime && Started is { } startTime && creationTime < startTime - MaxClockSkew;
+        bool isFromEarlierProcess = isNameReused && predatesProcess;
+        return namesThisPod && !isFromEarlierProcess;
     }
 
     /// <summary>Returns whether the Pod is known to trust none of these CAs.</summary>
-    public bool Lacks(MeshTrust trust) =>
-        CAKeys is null
-            ? $"{Id.Namespace}/{CASecret}" == trust.Secret && Started < trust.Since
-            : !CAKeys.Intersect(trust.Keys).Any();
+    public bool Lacks(MeshTrust trust)
+    {
+        if (CAKeys is not null)
+        {
+            return !CAKeys.Intersect(trust.Keys).Any();
+        }
+
+        bool readsSecret = $"{Id.Namespace}/{CASecret}" == trust.Secret;
+        return readsSecret && Started is { } startTime && startTime < trust.Since;
+    }
 }
 
 /// <summary>The CAs of which a client needs one.</summary>

@@ -32,7 +32,7 @@ internal sealed record ResourceKind(string Name, string Plural, string Entry, bo
         new("JWTProvider", "jwtproviders", "jwt-provider", HasSameFields: false),
     ];
 
-    public static ResourceKind? OfEntry(string kind) => All.FirstOrDefault(one => one.Entry == kind);
+    public static ResourceKind? OfEntry(string kind) => All.FirstOrDefault(resourceKind => resourceKind.Entry == kind);
 }
 
 /// <summary>

@@ -51,5 +51,5 @@ internal sealed record MeshView(DateTimeOffset Taken, string? Datacenter)
         Pods.Where(static pod => pod is { Role: MeshRole.Injector, IsEnding: false });
 
     public bool LogsInHere(MeshPod pod) =>
-        pod.AuthMethod is not null && (pod.LoginDatacenter ?? Datacenter) == Datacenter;
+        pod.AuthMethod is not null && (pod.LoginDatacenter is null || pod.LoginDatacenter == Datacenter);
 }

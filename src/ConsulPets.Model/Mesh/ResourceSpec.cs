@@ -9,23 +9,27 @@ namespace ConsulPets.Mesh;
 /// </summary>
 internal static class ResourceSpec
 {
-    private static readonly HashSet<string> Computed = Names("kind name meta hash createIndex modifyIndex");
-    private static readonly HashSet<string> ComputedInSource = Names(
+    private static readonly HashSet<string> ComputedFields = CreateNameSet(
+        "kind name meta hash createIndex modifyIndex"
+    );
+    private static readonly HashSet<string> ComputedSourceFields = CreateNameSet(
         "precedence type legacyID legacyMeta legacyCreateTime legacyUpdateTime"
     );
-    private static readonly HashSet<string> Durations = Names(
+    private static readonly HashSet<string> DurationFields = CreateNameSet(
         "connectTimeout requestTimeout idleTimeout interval baseEjectionTime ttl"
     );
 
     // The user chooses the keys of these maps.
-    private static readonly HashSet<string> Maps = Names("subsets failover add set");
-    private static readonly HashSet<string> Opaque = Names("config arguments");
+    private static readonly HashSet<string> MapFields = CreateNameSet("subsets failover add set");
+    private static readonly HashSet<string> OpaqueFields = CreateNameSet("config arguments");
 
     // Zero differs from the default of these.
-    private static readonly HashSet<string> Percentages = Names("enforcingConsecutive5xx maxEjectionPercent");
+    private static readonly HashSet<string> PercentageFields = CreateNameSet(
+        "enforcingConsecutive5xx maxEjectionPercent"
+    );
 
     // Consul or the injector fills these in.
-    private static readonly HashSet<string> Defaulted = Names("namespace partition baseEjectionTime");
+    private static readonly HashSet<string> DefaultedFields = CreateNameSet("namespace partition baseEjectionTime");
 
     public static JsonObject Of(MeshEntry entry)
     {
@@ -45,22 +49,19 @@ internal static class ResourceSpec
     /// <summary>Returns the paths of the fields that differ, such as <c>sources.web.action</c>.</summary>
     public static IReadOnlyList<string> Differences(MeshResource resource, MeshEntry entry)
     {
-        Dictionary<string, string> wanted = Values(resource.Spec);
-        Dictionary<string, string> stored = Values(Of(entry));
+        Dictionary<string, string> desiredValues = Values(resource.Spec);
+        Dictionary<string, string> storedValues = Values(Of(entry));
+
+        IEnumerable<string> paths = desiredValues.Keys.Union(storedValues.Keys, StringComparer.OrdinalIgnoreCase);
+        return [.. paths.Where(Differs)];
 
         // Consul changes the case of protocols and HTTP methods.
-        return
-        [
-            .. wanted
-                .Keys.Union(stored.Keys, StringComparer.OrdinalIgnoreCase)
-                .Where(path =>
-                    !string.Equals(
-                        wanted.GetValueOrDefault(path),
-                        stored.GetValueOrDefault(path),
-                        StringComparison.OrdinalIgnoreCase
-                    )
-                ),
-        ];
+        bool Differs(string path) =>
+            !string.Equals(
+                desiredValues.GetValueOrDefault(path),
+                storedValues.GetValueOrDefault(path),
+                StringComparison.OrdinalIgnoreCase
+            );
     }
 
     /// <summary>Returns each value that is not empty, by its path.</summary>
@@ -72,7 +73,7 @@ internal static class ResourceSpec
 
         void Add(JsonNode? node, string path, string name)
         {
-            IEnumerable<(string Name, JsonNode? Value)> parts = node switch
+            IEnumerable<(string Name, JsonNode? Value)> children = node switch
             {
                 JsonObject map => map.Select(static field => (field.Key, field.Value)),
 
@@ -85,16 +86,18 @@ internal static class ResourceSpec
                 ),
                 _ => [],
             };
-            foreach ((string part, JsonNode? value) in parts)
+            foreach ((string childName, JsonNode? value) in children)
             {
-                Add(value, $"{path}.{part}".TrimStart('.'), part);
+                Add(value, $"{path}.{childName}".TrimStart('.'), childName);
             }
 
-            if (
-                node is JsonValue single
-                && !Defaulted.Contains(name)
-                && TextOf(single, name) is not ("" or "0" or "false") and var text
-            )
+            if (node is not JsonValue scalar || DefaultedFields.Contains(name))
+            {
+                return;
+            }
+
+            string text = NormalizeValue(scalar, name);
+            if (text is not ("" or "0" or "false"))
             {
                 values[path] = text;
             }
@@ -102,12 +105,15 @@ internal static class ResourceSpec
     }
 
     // Consul rounds the weights of a splitter to two decimals.
-    private static string TextOf(JsonValue value, string name)
+    private static string NormalizeValue(JsonValue value, string name)
     {
         string text = value.ToString();
-        double? number = Durations.Contains(name) ? ConsulDuration.Parse(text)?.TotalMilliseconds : null;
-        number ??=
-            value.GetValueKind() == JsonValueKind.Number ? double.Parse(text, CultureInfo.InvariantCulture) : null;
+        double? number = DurationFields.Contains(name) ? ConsulDuration.Parse(text)?.TotalMilliseconds : null;
+        if (number is null && value.GetValueKind() == JsonValueKind.Number)
+        {
+            number = double.Parse(text, CultureInfo.InvariantCulture);
+        }
+
         return number?.ToString("0.##", CultureInfo.InvariantCulture) ?? text;
     }
 
@@ -119,7 +125,7 @@ internal static class ResourceSpec
         }
 
         if (
-            Durations.Contains(name)
+            DurationFields.Contains(name)
             && long.TryParse(node?.ToJsonString(), CultureInfo.InvariantCulture, out long nanoseconds)
             && nanoseconds > 0
         )
@@ -127,7 +133,7 @@ internal static class ResourceSpec
             return FormattableString.Invariant($"{nanoseconds / 1e9m}s");
         }
 
-        if (node is not JsonObject map || Opaque.Contains(name))
+        if (node is not JsonObject map || OpaqueFields.Contains(name))
         {
             return node?.DeepClone();
         }
@@ -136,16 +142,22 @@ internal static class ResourceSpec
         foreach ((string field, JsonNode? value) in map)
         {
             bool isComputed =
-                name.Length == 0 ? Computed.Contains(field) : name == "Sources" && ComputedInSource.Contains(field);
-            if (Maps.Contains(name))
+                name.Length == 0
+                    ? ComputedFields.Contains(field)
+                    : name == "Sources" && ComputedSourceFields.Contains(field);
+            if (MapFields.Contains(name))
             {
                 translated[field] = Translate(value, "member");
+                continue;
             }
-            else if (
-                !isComputed
-                && Translate(value, field) is { } member
-                && (Percentages.Contains(field) || !IsEmpty(member))
-            )
+
+            if (isComputed)
+            {
+                continue;
+            }
+
+            JsonNode? member = Translate(value, field);
+            if (member is not null && (PercentageFields.Contains(field) || !IsEmpty(member)))
             {
                 translated[JsonNamingPolicy.CamelCase.ConvertName(field)] = member;
             }
@@ -156,5 +168,6 @@ internal static class ResourceSpec
 
     private static bool IsEmpty(JsonNode node) => node.ToJsonString() is "{}" or "[]" or "0" or "false" or "\"\"";
 
-    private static HashSet<string> Names(string names) => new(names.Split(' '), StringComparer.OrdinalIgnoreCase);
+    private static HashSet<string> CreateNameSet(string names) =>
+        new(names.Split(' '), StringComparer.OrdinalIgnoreCase);
 }
