@@ -62,22 +62,22 @@ public sealed record ConsulQuorumTest : ClusterObject
     {
         if (ConsulPreconditions.Refusal(observation) is { } refusal)
         {
-            return Result(QuorumAnswer.Unknown, null, null, refusal.Message);
+            return CreateResult(QuorumAnswer.Unknown, null, null, refusal.Message);
         }
 
         var matcher = new ServerMatcher(observation);
-        HashSet<string> healthy = HealthyVoterIds(observation, matcher);
-        var before = new RaftQuorum(observation.Consul!.Quorum!.Voters, healthy.Count);
-        var reasons = new List<string> { before.Summary };
-        var stopped = new HashSet<string>(StringComparer.Ordinal);
+        HashSet<string> healthyIds = GetHealthyVoterIds(observation, matcher);
+        var quorumBefore = new RaftQuorum(observation.Consul!.Quorum!.Voters, healthyIds.Count);
+        var reasons = new List<string> { quorumBefore.Summary };
+        var stoppedIds = new HashSet<string>(StringComparer.Ordinal);
         foreach (string server in servers.Distinct(StringComparer.OrdinalIgnoreCase))
         {
-            (string? id, bool isKnown) = Find(server, observation, matcher);
+            (string? id, bool isKnown) = FindNodeId(server, observation, matcher);
             if (!isKnown)
             {
-                return Result(
+                return CreateResult(
                     QuorumAnswer.Unknown,
-                    before,
+                    quorumBefore,
                     null,
                     $"'{server}' does not match a known server of '{observation.Workload.Name}'."
                 );
@@ -87,46 +87,52 @@ public sealed record ConsulQuorumTest : ClusterObject
             {
                 reasons.Add($"{server} is not a voter.");
             }
-            else if (!healthy.Contains(id!))
+            else if (!healthyIds.Contains(id!))
             {
                 reasons.Add($"{server} is an unhealthy voter.");
             }
             else
             {
                 reasons.Add($"{server} is a healthy voter.");
-                stopped.Add(id!);
+                stoppedIds.Add(id!);
             }
         }
 
-        if (!before.HasQuorum)
+        if (!quorumBefore.HasQuorum)
         {
-            return Result(
+            return CreateResult(
                 QuorumAnswer.No,
-                before,
-                before.AfterStop(stopped.Count),
+                quorumBefore,
+                quorumBefore.AfterStop(stoppedIds.Count),
                 [.. reasons, "Quorum is already lost."]
             );
         }
 
-        RaftQuorum? after = graceful ? before.AfterLeave(stopped.Count) : before.AfterStop(stopped.Count);
-        reasons.Add(
-            after switch
-            {
-                null => Invariant($"The remaining servers would lose quorum before all {stopped.Count} have left."),
-                { HasQuorum: false } => $"After that, {after.Summary}",
-                { Tolerance: 0 } => Invariant(
-                    $"After that, {after.HealthyVoters} of {after.Voters} are healthy, and no more can fail."
-                ),
-                _ => string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"After that, {after.HealthyVoters} of {after.Voters} are healthy, "
-                        + $"and {after.Tolerance} more can fail."
-                ),
-            }
-        );
-        return Result(after is { HasQuorum: true } ? QuorumAnswer.Yes : QuorumAnswer.No, before, after, [.. reasons]);
+        RaftQuorum? quorumAfter = graceful
+            ? quorumBefore.AfterLeave(stoppedIds.Count)
+            : quorumBefore.AfterStop(stoppedIds.Count);
+        string outcome = quorumAfter switch
+        {
+            null => Invariant($"The remaining servers would lose quorum before all {stoppedIds.Count} have left."),
+            { HasQuorum: false } => $"After that, {quorumAfter.Summary}",
+            { Tolerance: 0 } => Invariant(
+                $"After that, {quorumAfter.HealthyVoters} of {quorumAfter.Voters} are healthy, and no more can fail."
+            ),
+            _ => string.Create(
+                CultureInfo.InvariantCulture,
+                $"After that, {quorumAfter.HealthyVoters} of {quorumAfter.Voters} are healthy, "
+                    + $"and {quorumAfter.Tolerance} more can fail."
+            ),
+        };
+        string answer = quorumAfter is { HasQuorum: true } ? QuorumAnswer.Yes : QuorumAnswer.No;
+        return CreateResult(answer, quorumBefore, quorumAfter, [.. reasons, outcome]);
 
-        ConsulQuorumTest Result(string answer, RaftQuorum? before, RaftQuorum? after, params TextList reasons) =>
+        ConsulQuorumTest CreateResult(
+            string answer,
+            RaftQuorum? quorumBefore,
+            RaftQuorum? quorumAfter,
+            params TextList reasons
+        ) =>
             new()
             {
                 PetSet = observation.Workload.Name,
@@ -136,20 +142,20 @@ public sealed record ConsulQuorumTest : ClusterObject
                 Without = [.. servers],
                 Graceful = graceful,
                 Answer = answer,
-                Voters = before?.Voters,
-                HealthyVoters = before?.HealthyVoters,
-                VotersAfter = after?.Voters,
-                HealthyVotersAfter = after?.HealthyVoters,
-                ToleranceAfter = after?.Tolerance,
+                Voters = quorumBefore?.Voters,
+                HealthyVoters = quorumBefore?.HealthyVoters,
+                VotersAfter = quorumAfter?.Voters,
+                HealthyVotersAfter = quorumAfter?.HealthyVoters,
+                ToleranceAfter = quorumAfter?.Tolerance,
                 Reasons = reasons,
             };
     }
 
     // Gossip and Autopilot notice a stopped Pod some seconds later.
-    private static HashSet<string> HealthyVoterIds(PetSetObservation observation, ServerMatcher matcher)
+    private static HashSet<string> GetHealthyVoterIds(PetSetObservation observation, ServerMatcher matcher)
     {
         ObservedConsul consul = observation.Consul!;
-        IEnumerable<string?> stopping = observation
+        IEnumerable<string?> stoppingIds = observation
             .Pods.Where(static pod => pod.Deleting || !pod.Running)
             .Select(pod => matcher.Member(pod)?.NodeId);
         return
@@ -157,20 +163,22 @@ public sealed record ConsulQuorumTest : ClusterObject
             .. consul
                 .Peers!.Where(peer => peer.IsVoter && consul.IsHealthy(peer.Id))
                 .Select(static peer => peer.Id)
-                .Except(stopping.OfType<string>()),
+                .Except(stoppingIds.OfType<string>()),
         ];
     }
 
     // A Pod that never ran has no server yet, so nothing is lost. A Pod that runs without a known member could be any
     // voter.
-    private static (string? Id, bool IsKnown) Find(string server, PetSetObservation observation, ServerMatcher matcher)
+    private static (string? Id, bool IsKnown) FindNodeId(
+        string server,
+        PetSetObservation observation,
+        ServerMatcher matcher
+    )
     {
-        if (
-            observation.Pods.FirstOrDefault(pod =>
-                string.Equals(pod.Name, server, StringComparison.OrdinalIgnoreCase)
-            ) is
-            { } pod
-        )
+        ObservedPod? pod = observation.Pods.FirstOrDefault(pod =>
+            string.Equals(pod.Name, server, StringComparison.OrdinalIgnoreCase)
+        );
+        if (pod is not null)
         {
             string? id = matcher.Member(pod)?.NodeId;
             return (id, id is not null || !pod.Running);

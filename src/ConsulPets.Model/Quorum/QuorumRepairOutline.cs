@@ -1,3 +1,4 @@
+using System.Globalization;
 using static System.FormattableString;
 
 namespace ConsulPets.Quorum;
@@ -6,79 +7,90 @@ namespace ConsulPets.Quorum;
 internal sealed class QuorumRepairOutline(QuorumRepairObservation observation)
 {
     private readonly Survivors survivors = new(observation.Set);
-    private readonly bool isLoss = LeaderDiagnosis.Of(observation.Set)?.Loss == LeaderLoss.MajorityLost;
+    private readonly bool isMajorityLost = LeaderDiagnosis.Of(observation.Set)?.Loss == LeaderLoss.MajorityLost;
 
     /// <summary>The end of the data that the set continues with. Null if no data is lost.</summary>
-    public RaftLog? End => isLoss ? survivors.Newest!.Log : null;
+    public RaftLog? End => isMajorityLost ? survivors.Newest!.Log : null;
 
-    private string Newest => survivors.Newest?.Pod ?? observation.Repaired ?? observation.Set.Workload.Name;
+    private string RecoveryServer => survivors.Newest?.Pod ?? observation.Repaired ?? observation.Set.Workload.Name;
 
     /// <summary>What is lost, as a sentence for the prompt.</summary>
     public string Loss =>
-        isLoss
-            ? Invariant(
-                $"{Newest} has the newest data, up to index {End?.Index}. Newer writes are lost, if there were any."
+        isMajorityLost
+            ? string.Create(
+                CultureInfo.InvariantCulture,
+                $"{RecoveryServer} has the newest data, up to index {End?.Index}. "
+                    + $"Newer writes are lost, if there were any."
             )
             : "No data is lost.";
 
     /// <summary>The data of each server.</summary>
     public IEnumerable<string> Data =>
-        observation
-            .Set.Servers.OrderBy(static server => server.Pod, PetNameOrder.Instance)
-            .Select(static server =>
-                !server.HasData ? $"{server.Pod} has no data"
-                : server.Log is { } log ? Invariant($"{server.Pod} has data up to index {log.Index} of term {log.Term}")
-                : $"{server.Pod} has data"
-            );
+        observation.Set.Servers.OrderBy(static server => server.Pod, PetNameOrder.Instance).Select(DescribeData);
 
     public IReadOnlyList<ConsulPetStep> Steps
     {
         get
         {
-            ConsulPetStep catalog = new(
+            ConsulPetStep catalogStep = new(
                 "correct the catalog of",
                 observation.Set.Workload.Name,
                 "if it has outdated entries"
             );
             if (QuorumRepairPlanner.OnlyRejoins(observation))
             {
-                string leaving = Phrases.List(QuorumRepairPlanner.ReportedAsLeaving(observation.Set));
+                string leavingServers = Phrases.List(QuorumRepairPlanner.ReportedAsLeaving(observation.Set));
                 return
                 [
-                    new("join", leaving, "to the others again, to correct the status 'leaving' in gossip"),
-                    catalog,
+                    new("join", leavingServers, "to the others again, to correct the status 'leaving' in gossip"),
+                    catalogStep,
                 ];
             }
 
             var steps = new List<ConsulPetStep>();
-            if (isLoss)
+            if (isMajorityLost)
             {
-                steps.Add(new("save the data of", Names(survivors.WithData), "to this computer"));
-                steps.Add(new("restart", Newest, "as the only voter, with all its data"));
+                steps.Add(new("save the data of", FormatNames(survivors.WithData), "to this computer"));
+                steps.Add(new("restart", RecoveryServer, "as the only voter, with all its data"));
             }
 
-            string[] crashing =
+            string[] crashingPods =
             [
                 .. observation
                     .Set.Pods.Where(static pod => pod is { Running: false, Phase: "CrashLoopBackOff" })
                     .Select(static pod => pod.Name),
             ];
-            if (crashing.Length > 0)
+            if (crashingPods.Length > 0)
             {
-                steps.Add(new("move a damaged peers.json of", Phrases.List(crashing), "if it prevents the start"));
+                steps.Add(new("move a damaged peers.json of", Phrases.List(crashingPods), "if it prevents the start"));
             }
 
-            string[] others = [.. observation.Set.Pods.Select(static pod => pod.Name).Where(name => name != Newest)];
-            if (others.Length > 0)
+            string[] otherPods =
+            [
+                .. observation.Set.Pods.Select(static pod => pod.Name).Where(name => name != RecoveryServer),
+            ];
+            if (otherPods.Length > 0)
             {
-                steps.Add(new("join", Phrases.List(others), $"to {Newest}, and wait until they vote"));
+                steps.Add(new("join", Phrases.List(otherPods), $"to {RecoveryServer}, and wait until they vote"));
             }
 
-            steps.Add(catalog);
+            steps.Add(catalogStep);
             return steps;
         }
     }
 
-    private static string Names(IEnumerable<ObservedServer> servers) =>
+    private static string DescribeData(ObservedServer server)
+    {
+        if (!server.HasData)
+        {
+            return $"{server.Pod} has no data";
+        }
+
+        return server.Log is { } log
+            ? Invariant($"{server.Pod} has data up to index {log.Index} of term {log.Term}")
+            : $"{server.Pod} has data";
+    }
+
+    private static string FormatNames(IEnumerable<ObservedServer> servers) =>
         Phrases.List([.. servers.Select(static server => server.Pod)]);
 }

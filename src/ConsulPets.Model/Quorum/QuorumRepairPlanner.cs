@@ -19,7 +19,7 @@ internal static class QuorumRepairPlanner
         $"Continue without the missing servers only if their data is destroyed, as {Runbook} explains.";
 
     // A new Pod needs time until its server responds.
-    private static readonly TimeSpan LongestStart = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxStartupTime = TimeSpan.FromMinutes(1);
 
     public static Decision<QuorumRepairStep> Decide(QuorumRepairObservation observation)
     {
@@ -27,7 +27,7 @@ internal static class QuorumRepairPlanner
         LeaderDiagnosis? diagnosis = LeaderDiagnosis.Of(set);
         if (diagnosis?.Loss == LeaderLoss.TwoClusters)
         {
-            return OfTwoClusters(set, diagnosis);
+            return RefuseTwoClusters(set, diagnosis);
         }
 
         if (observation.HasPeersFile is not { } hasPeersFile)
@@ -35,7 +35,7 @@ internal static class QuorumRepairPlanner
             return new(Waiting: $"{observation.Repaired} cannot run commands yet");
         }
 
-        if (hasPeersFile && diagnosis?.Loss != LeaderLoss.MajorityLost)
+        if (hasPeersFile && diagnosis is not { Loss: LeaderLoss.MajorityLost })
         {
             // Other servers have returned. This one must not leave them at its next start.
             return new(QuorumRepairStep.RemovePeersFile, observation.Repaired);
@@ -53,17 +53,28 @@ internal static class QuorumRepairPlanner
 
         if (set.Consul is { HasLeader: true })
         {
-            return (observation.IsStarted && !observation.OnlyRejoins) || GossipRejoin.Alone(set).Count > 0
-                ? WithLeader(observation)
-                : Rejoin(set) ?? new();
+            bool isFullRepair = observation.IsStarted && !observation.OnlyRejoins;
+            if (isFullRepair || GossipRejoin.Alone(set).Count > 0)
+            {
+                return DecideWithLeader(observation);
+            }
+
+            return FindRejoinStep(set) ?? new();
         }
 
-        if (
-            diagnosis?.Loss != LeaderLoss.Election
-            && set.Pods.FirstOrDefault(pod => IsCrashing(pod, observation)) is { } crashing
-        )
+        return DecideWithoutLeader(observation, diagnosis);
+    }
+
+    private static Decision<QuorumRepairStep> DecideWithoutLeader(
+        QuorumRepairObservation observation,
+        LeaderDiagnosis? diagnosis
+    )
+    {
+        PetSetObservation set = observation.Set;
+        ObservedPod? crashingPod = set.Pods.FirstOrDefault(pod => IsCrashing(pod, observation));
+        if (crashingPod is not null && diagnosis is not { Loss: LeaderLoss.Election })
         {
-            return new(QuorumRepairStep.MovePeersFile, crashing.Name);
+            return new(QuorumRepairStep.MovePeersFile, crashingPod.Name);
         }
 
         if (BootstrapRules.CanBeConnected(set))
@@ -77,18 +88,19 @@ internal static class QuorumRepairPlanner
 
         // After a join, leaders come and go while they correct the addresses, and each reports another list of voters.
         bool isSettling = observation.IsStarted && set.Pods.Count(static pod => pod.Running) >= set.Workload.Replicas;
+        string? restartingServer = observation.Repaired ?? observation.Cured.FirstOrDefault();
         return diagnosis?.Loss switch
         {
             LeaderLoss.ServersCanReturn or null when isSettling && observation.Repaired is null => new(
                 Waiting: "the servers have not elected a leader yet"
             ),
             LeaderLoss.Election => new(Waiting: diagnosis.Detail),
-            LeaderLoss.NotJoined => Join(set),
-            LeaderLoss.MajorityLost => WithoutMajority(observation, new Survivors(set)),
-            _ when (observation.Repaired ?? observation.Cured.FirstOrDefault()) is { } server => new(
-                Waiting: diagnosis?.Detail ?? NotRestarted(set, server)
+            LeaderLoss.NotJoined => JoinSurvivors(set),
+            LeaderLoss.MajorityLost => DecideWithoutMajority(observation, new Survivors(set)),
+            _ when restartingServer is not null => new(
+                Waiting: diagnosis?.Detail ?? DescribePendingRestart(set, restartingServer)
             ),
-            LeaderLoss.ServersCanReturn => new(Refusal: OfReturn(set, diagnosis)),
+            LeaderLoss.ServersCanReturn => new(Refusal: RefuseWhileServersCanReturn(set, diagnosis)),
             _ => new(Refusal: ConsulPreconditions.Refusal(set)),
         };
     }
@@ -113,12 +125,26 @@ internal static class QuorumRepairPlanner
     /// <summary>
     /// Returns why a repair cannot start with this first decision. Null if it can start, or continue.
     /// </summary>
-    public static PlanRefusal? StartRefusal(QuorumRepairObservation observation, Decision<QuorumRepairStep> first) =>
-        first.Refusal
-        ?? (first.Waiting is null || observation.IsStarted ? null : ConsulPreconditions.Refusal(observation.Set));
+    public static PlanRefusal? StartRefusal(
+        QuorumRepairObservation observation,
+        Decision<QuorumRepairStep> firstDecision
+    )
+    {
+        if (firstDecision.Refusal is not null)
+        {
+            return firstDecision.Refusal;
+        }
+
+        if (firstDecision.Waiting is null || observation.IsStarted)
+        {
+            return null;
+        }
+
+        return ConsulPreconditions.Refusal(observation.Set);
+    }
 
     /// <summary>
-    /// Returns whether a refusal can pass without help. Just after a loss, servers start, elect, report the previous
+    /// Returns whether a refusal can end by itself. Just after a loss, servers start, elect, report the previous
     /// leader, or do not respond.
     /// </summary>
     public static bool CanPass(PlanRefusal refusal, PetSetObservation set) =>
@@ -127,7 +153,7 @@ internal static class QuorumRepairPlanner
             ErrorId.NoConsulLeader or ErrorId.ConsulHealthUnknown => !LeaderDiagnosis.HasLasted(set),
             ErrorId.ConsulUnreachable => set.Servers.Count > 0,
             ErrorId.ServersCanReturn => set.Pods.Any(pod =>
-                set.Taken - pod.Created < LongestStart
+                set.Taken - pod.Created < MaxStartupTime
                 && !OperationView.IsStuck(pod)
                 && set.Servers.All(server => server.Pod != pod.Name)
             ),
@@ -138,56 +164,65 @@ internal static class QuorumRepairPlanner
     /// Returns whether a complete repair has left the same data on all servers. Their logs are whole, so a restart
     /// brings back what one lacks.
     /// </summary>
-    /// <param name="trusted">The survivor, if its recovery has relied on the start guard.</param>
+    /// <param name="guardedSurvivor">The survivor, if its recovery has relied on the start guard.</param>
     public static Decision<QuorumRepairStep> AfterRepair(
         PetSetObservation set,
         DataComparison data,
-        string? trusted = null
-    ) =>
-        data switch
+        string? guardedSurvivor = null
+    )
+    {
+        if (data.Waiting is { } reason)
         {
-            { Waiting: { } reason } => new(Waiting: $"comparing the data of the servers: {reason}"),
-            _ when ServerStart.UnguardedIn(set).Contains(trusted) => new(
-                Refusal: new(
-                    ErrorId.ServerDataDiffers,
-                    $"'{set.Workload.Name}' has a leader again, but the start guard of {trusted} failed, "
-                        + "so intentions and proxies can be missing.",
-                    "Keep the saved Raft archive, which has all data. "
-                        + "To see what is missing, run Compare-ConsulSnapshot with a saved snapshot or a backup."
-                )
-            ),
-            { Incomplete: [var server, ..] } => new(
-                Refusal: PlanRefusal.Suggest(
-                    set.Workload,
-                    ErrorId.ServerDataDiffers,
-                    $"'{set.Workload.Name}' has a leader again, but {data.Describe(server)}.",
-                    ("let it apply its Raft log again", new Suggestion.Restart(data.Incomplete))
-                )
-            ),
-            _ => new(),
-        };
+            return new(Waiting: $"comparing the data of the servers: {reason}");
+        }
+
+        if (ServerStart.UnguardedIn(set).Contains(guardedSurvivor))
+        {
+            return new PlanRefusal(
+                ErrorId.ServerDataDiffers,
+                $"'{set.Workload.Name}' has a leader again, but the start guard of {guardedSurvivor} failed, "
+                    + "so intentions and proxies can be missing.",
+                "Keep the saved Raft archive, which has all data. "
+                    + "To see what is missing, run Compare-ConsulSnapshot with a saved snapshot or a backup."
+            );
+        }
+
+        if (data.Incomplete is [var server, ..])
+        {
+            return PlanRefusal.Suggest(
+                set.Workload,
+                ErrorId.ServerDataDiffers,
+                $"'{set.Workload.Name}' has a leader again, but {data.Describe(server)}.",
+                ("let it apply its Raft log again", new Suggestion.Restart(data.Incomplete))
+            );
+        }
+
+        return new();
+    }
 
     // A server that has left Raft can have one other voter in its configuration.
     private static bool IsOnlyVoter(ObservedServer server) =>
         server.Peers == 1 && server.Voters.All(voter => voter == server.NodeId);
 
-    private static string NotRestarted(PetSetObservation set, string server)
+    private static string DescribePendingRestart(PetSetObservation set, string server)
     {
-        ObservedPod? stopped = set.Pods.FirstOrDefault(pod => pod.Name == server && !pod.Running);
-        ContainerEnd? end = stopped?.Containers.FirstOrDefault(container => container.Name == stopped.Container)?.End;
-        if (end is null || set.Taken - end.Finished < LongestStart)
+        ObservedPod? stoppedPod = set.Pods.FirstOrDefault(pod => pod.Name == server && !pod.Running);
+        ContainerEnd? termination = stoppedPod
+            ?.Containers.FirstOrDefault(container => container.Name == stoppedPod.Container)
+            ?.End;
+        if (termination is null || set.Taken - termination.Finished < MaxStartupTime)
         {
             return $"{server} is restarting";
         }
 
-        string waiting = $"Kubernetes delays the restart of {server} by up to 5 minutes";
-        bool endsWithPod = set
+        string reason = $"Kubernetes delays the restart of {server} by up to 5 minutes";
+        bool losesDataWithPod = set
             .Pods.Where(static pod => !pod.KeepsData)
             .Concat(PodBoundData.Of(set).Pods)
             .Any(pod => pod.Name == server);
-        return endsWithPod
-            ? waiting
-            : Advice.Run($"{waiting}. To restart it now", $"kubectl delete pod {server}").In(set.Workload.Scope);
+        return losesDataWithPod
+            ? reason
+            : Advice.Run($"{reason}. To restart it now", $"kubectl delete pod {server}").In(set.Workload.Scope);
     }
 
     // The repaired server needs its file when it restarts.
@@ -197,45 +232,53 @@ internal static class QuorumRepairPlanner
         && !observation.Cured.Contains(pod.Name)
         && !observation.Set.LostServers.Contains(pod.Name, StringComparer.OrdinalIgnoreCase);
 
-    private static Decision<QuorumRepairStep> WithLeader(QuorumRepairObservation observation)
+    private static Decision<QuorumRepairStep> DecideWithLeader(QuorumRepairObservation observation)
     {
         PetSetObservation set = observation.Set;
 
         // A server that was alone when it started does not look for the others again.
         ObservedServer? leader = set.Servers.FirstOrDefault(server => server.NodeId == set.Consul!.Leader?.Id);
-        string[] alone = [.. GossipRejoin.Alone(set).Select(static server => server.Pod)];
-        if (leader is not null && alone.Length > 0)
+        string[] isolatedServers = [.. GossipRejoin.Alone(set).Select(static server => server.Pod)];
+        if (leader is not null && isolatedServers.Length > 0)
         {
-            return new(QuorumRepairStep.JoinServers, leader.Pod, alone);
+            return new(QuorumRepairStep.JoinServers, leader.Pod, isolatedServers);
         }
 
-        if (Rejoin(set) is { } rejoin)
+        if (FindRejoinStep(set) is { } rejoin)
         {
             return rejoin;
         }
 
-        WaitVerdict stable = WaitRules.Judge(WaitCondition.Stable, set);
-        return !stable.IsMet ? new(Waiting: stable.Missing)
-            : observation.Repaired is { } repaired ? new(QuorumRepairStep.EndRepair, repaired)
-            : new();
+        WaitVerdict stability = WaitRules.Judge(WaitCondition.Stable, set);
+        if (!stability.IsMet)
+        {
+            return new(Waiting: stability.Missing);
+        }
+
+        return observation.Repaired is null ? new() : new(QuorumRepairStep.EndRepair, observation.Repaired);
     }
 
     // A server that joins again announces that it is alive, which corrects gossip (GossipRejoin).
-    private static Decision<QuorumRepairStep>? Rejoin(PetSetObservation set)
+    private static Decision<QuorumRepairStep>? FindRejoinStep(PetSetObservation set)
     {
-        string? leaving = ReportedAsLeaving(set).FirstOrDefault();
-        string[] others =
+        string? leavingServer = ReportedAsLeaving(set).FirstOrDefault();
+        string[] joinTargets =
         [
             .. from server in set.Servers
             where
-                server.Pod != leaving
+                server.Pod != leavingServer
                 && (server.NodeId == set.Consul!.Leader?.Id || server.Pod == set.Consul.AnsweredBy)
             select server.Pod,
         ];
-        return leaving is null || others.Length == 0 ? null : new(QuorumRepairStep.JoinServers, leaving, others);
+        return leavingServer is null || joinTargets.Length == 0
+            ? null
+            : new(QuorumRepairStep.JoinServers, leavingServer, joinTargets);
     }
 
-    private static Decision<QuorumRepairStep> WithoutMajority(QuorumRepairObservation observation, Survivors survivors)
+    private static Decision<QuorumRepairStep> DecideWithoutMajority(
+        QuorumRepairObservation observation,
+        Survivors survivors
+    )
     {
         PetSetObservation set = observation.Set;
         if (set.Servers.Any(static server => server.Leader is not null))
@@ -244,75 +287,93 @@ internal static class QuorumRepairPlanner
             return new(Waiting: "a server still reports the previous leader");
         }
 
-        ObservedServer newest = survivors.WithData.FirstOrDefault(server =>
+        ObservedServer newestSurvivor = survivors.WithData.FirstOrDefault(server =>
             server.Pod == observation.Repaired && server.Log == survivors.Newest!.Log
         ) ?? survivors.Newest!;
-        if (
-            survivors.WithData.FirstOrDefault(static server =>
-                server.Log is null || server.Member?.RaftAddress is null
-            ) is
-            { } unknown
-        )
+        ObservedServer? unreadableServer = survivors.WithData.FirstOrDefault(static server =>
+            server.Log is null || server.Member?.RaftAddress is null
+        );
+        if (unreadableServer is not null)
         {
-            return new(
-                Refusal: new(
-                    ErrorId.ConsulPermissionDenied,
-                    $"The token cannot read the Raft log of '{unknown.Pod}', "
-                        + "so the server with the newest data is unknown.",
-                    "Specify a token with the permission agent:write, with -Token. "
-                        + "After a restart without a leader, a server accepts only the token "
-                        + $"acl.tokens.agent_recovery (agent_master before Consul 1.11). To add it, see {Runbook}."
-                )
+            return new PlanRefusal(
+                ErrorId.ConsulPermissionDenied,
+                $"The token cannot read the Raft log of '{unreadableServer.Pod}', "
+                    + "so the server with the newest data is unknown.",
+                "Specify a token with the permission agent:write, with -Token. "
+                    + "After a restart without a leader, a server accepts only the token "
+                    + $"acl.tokens.agent_recovery (agent_master before Consul 1.11). To add it, see {Runbook}."
             );
         }
 
         // The servers that have lost their data could not join the survivor.
-        if (NewServerKey.Refusal(set.Workload, observation.GossipKeys, isRequired: false) is { } differs)
+        if (NewServerKey.Refusal(set.Workload, observation.GossipKeys, isRequired: false) is { } keyRefusal)
         {
-            return differs;
+            return keyRefusal;
         }
 
-        if (observation.Repaired is { } repaired && repaired != newest.Pod && observation.HasPeersFile == true)
+        if (
+            observation.Repaired is { } recoveryServer
+            && recoveryServer != newestSurvivor.Pod
+            && observation.HasPeersFile == true
+        )
         {
-            return new(QuorumRepairStep.RemovePeersFile, repaired);
+            return new(QuorumRepairStep.RemovePeersFile, recoveryServer);
         }
 
-        // While the survivor restarts, nobody tells the empty servers that there is a cluster. A server that has met it
-        // knows (hashicorp/consul, agent/consul/server_serf.go, maybeBootstrap).
+        if (PreventSecondCluster(observation, survivors, newestSurvivor) is { } precaution)
+        {
+            return precaution;
+        }
+
+        // An annotation can be left from an earlier loss. The file is written after the data is saved.
+        bool mustSaveData = observation.HasPeersFile is false && !observation.IsSaved;
+        if (observation.Repaired != newestSurvivor.Pod || mustSaveData)
+        {
+            return new(QuorumRepairStep.StartRepair, newestSurvivor.Pod);
+        }
+
+        QuorumRepairStep step = observation.HasPeersFile is true
+            ? QuorumRepairStep.RestartServer
+            : QuorumRepairStep.WritePeersFile;
+        return new(step, newestSurvivor.Pod);
+    }
+
+    // While the survivor restarts, the empty servers could bootstrap a cluster of their own. A server that has met the
+    // survivor in gossip does not (hashicorp/consul, agent/consul/server_serf.go, maybeBootstrap).
+    private static Decision<QuorumRepairStep>? PreventSecondCluster(
+        QuorumRepairObservation observation,
+        Survivors survivors,
+        ObservedServer newestSurvivor
+    )
+    {
+        PetSetObservation set = observation.Set;
         int size = set.Workload.Replicas;
-        int empty = Math.Max(size - survivors.WithData.Count, 0);
-        if (observation.Bootstrap.Fixed < size && observation.Bootstrap.Fixed <= empty)
+        int emptyCount = Math.Max(size - survivors.WithData.Count, 0);
+        if (observation.Bootstrap.Fixed is { } fixedExpect && fixedExpect < size && fixedExpect <= emptyCount)
         {
-            return OfBootstrapExpect(set, observation.Bootstrap.Fixed.Value, empty);
+            return RefuseFixedBootstrapExpect(set, fixedExpect, emptyCount);
         }
 
-        if (observation.Bootstrap.Configured.Any(expected => expected < size))
+        if (observation.Bootstrap.Configured.Any(bootstrapExpect => bootstrapExpect < size))
         {
             return new(QuorumRepairStep.SetBootstrapExpect, set.Workload.Name);
         }
 
-        string[] unaware =
-        [
-            .. set
-                .Servers.Where(server =>
-                    !server.HasData && Expects(server) <= empty && server.Alive?.Contains(newest.NodeId) == false
-                )
-                .Select(static server => server.Pod),
-        ];
-        return unaware.Length > 0 ? new(QuorumRepairStep.JoinServers, newest.Pod, unaware)
-            // An annotation can be left from an earlier loss. The file is written after the data is saved.
-            : observation.Repaired != newest.Pod || (observation.HasPeersFile == false && !observation.IsSaved)
-                ? new(QuorumRepairStep.StartRepair, newest.Pod)
-            : new(
-                observation.HasPeersFile == true ? QuorumRepairStep.RestartServer : QuorumRepairStep.WritePeersFile,
-                newest.Pod
-            );
+        string[] serversToJoin = [.. set.Servers.Where(CouldBootstrap).Select(static server => server.Pod)];
+        return serversToJoin.Length == 0 ? null : new(QuorumRepairStep.JoinServers, newestSurvivor.Pod, serversToJoin);
+
+        bool CouldBootstrap(ObservedServer server)
+        {
+            bool hasEnoughPeers = GetBootstrapExpect(server) is { } bootstrapExpect && bootstrapExpect <= emptyCount;
+            bool hasNotMetSurvivor = server.Alive is not null && !server.Alive.Contains(newestSurvivor.NodeId);
+            return !server.HasData && hasEnoughPeers && hasNotMetSurvivor;
+        }
     }
 
-    private static int? Expects(ObservedServer server) =>
-        int.TryParse(server.Member?.Tags.GetValueOrDefault("expect"), out int expected) ? expected : null;
+    private static int? GetBootstrapExpect(ObservedServer server) =>
+        int.TryParse(server.Member?.Tags.GetValueOrDefault("expect"), out int bootstrapExpect) ? bootstrapExpect : null;
 
-    private static Decision<QuorumRepairStep> Join(PetSetObservation set)
+    private static Decision<QuorumRepairStep> JoinSurvivors(PetSetObservation set)
     {
         IReadOnlyList<ObservedServer> survivors = new Survivors(set).WithData;
         return new(
@@ -322,8 +383,8 @@ internal static class QuorumRepairPlanner
         );
     }
 
-    // Nobody can undo a repair. So no command here gives up the missing data, even if somebody runs all of them.
-    private static PlanRefusal OfReturn(PetSetObservation set, LeaderDiagnosis diagnosis)
+    // A repair cannot be undone, so none of the suggested commands abandons the data of the missing servers.
+    private static PlanRefusal RefuseWhileServersCanReturn(PetSetObservation set, LeaderDiagnosis diagnosis)
     {
         PlanRefusal refusal = PlanRefusal.Suggest(
             set.Workload,
@@ -335,7 +396,7 @@ internal static class QuorumRepairPlanner
     }
 
     // Indexes of different clusters cannot be compared, so only the user knows which data to keep.
-    private static PlanRefusal OfTwoClusters(PetSetObservation set, LeaderDiagnosis diagnosis)
+    private static PlanRefusal RefuseTwoClusters(PetSetObservation set, LeaderDiagnosis diagnosis)
     {
         IEnumerable<string> commands = set
             .Pods.Where(pod => set.Servers.Any(server => server.HasData && server.Pod == pod.Name))
@@ -352,13 +413,13 @@ internal static class QuorumRepairPlanner
         );
     }
 
-    private static PlanRefusal OfBootstrapExpect(PetSetObservation set, int expected, int empty) =>
+    private static PlanRefusal RefuseFixedBootstrapExpect(PetSetObservation set, int bootstrapExpect, int emptyCount) =>
         new(
             ErrorId.BootstrapExpectNotManaged,
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"With bootstrap_expect {expected}, the {empty} empty servers of '{set.Workload.Name}' could "
-                    + $"start a second cluster. "
+                $"With bootstrap_expect {bootstrapExpect}, "
+                    + $"the {emptyCount} empty servers of '{set.Workload.Name}' could start a second cluster. "
             ) + "The value is in the command line or in an immutable ConfigMap, so this command cannot change it.",
             "Set the update strategy to OnDelete. Then set "
                 + Invariant(

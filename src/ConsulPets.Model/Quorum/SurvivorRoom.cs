@@ -14,12 +14,20 @@ internal readonly record struct SurvivorRoom(MemoryLimit? Limit, long? Used)
     /// <summary>
     /// A snapshot creates garbage for each item, and Go lets the heap double before it collects garbage.
     /// </summary>
-    public bool AllowsSnapshot => HasRoom(0);
+    public bool AllowsSnapshot => HasFreeMemory(0);
 
     /// <summary>
     /// Returns whether a second server fits beside the survivor, even if the heap of the survivor doubles.
     /// </summary>
-    public bool AllowsReplay(long raftBytes) => HasRoom(ForAgents + (MemoryPerStoredByte * raftBytes));
+    public bool AllowsReplay(long raftBytes) => HasFreeMemory(ForAgents + (MemoryPerStoredByte * raftBytes));
 
-    private bool HasRoom(long bytes) => Limit is null || (Used is { } used && Limit.Peak(used) + bytes < Limit.Bytes);
+    private bool HasFreeMemory(long bytes)
+    {
+        if (Limit is null)
+        {
+            return true;
+        }
+
+        return Used is { } usedBytes && Limit.Peak(usedBytes) + bytes < Limit.Bytes;
+    }
 }
