@@ -51,25 +51,24 @@ internal static class AutopilotPlanner
     {
         return change switch
         {
-            _ when change == new AutopilotChange() => Invalid(
+            _ when change == new AutopilotChange() => RefuseValue(
                 "No setting was specified.",
                 "Specify -CleanupDeadServers, -LastContactThreshold, -MaxTrailingLogs, -MinQuorum, "
                     + "or -ServerStabilizationTime."
             ),
-            { MinQuorum: < 0 } => Invalid(
-                $"MinQuorum cannot be {Number(change.MinQuorum)}.",
+            { MinQuorum: < 0 } => RefuseValue(
+                $"MinQuorum cannot be {FormatNumber(change.MinQuorum)}.",
                 "Specify a number of servers, or 0 for no lower limit."
             ),
-            { MaxTrailingLogs: < 0 } => Invalid(
-                $"MaxTrailingLogs cannot be {Number(change.MaxTrailingLogs)}.",
+            { MaxTrailingLogs: < 0 } => RefuseValue(
+                $"MaxTrailingLogs cannot be {FormatNumber(change.MaxTrailingLogs)}.",
                 "Specify a number of log entries, for example 250."
             ),
-            { LastContactThreshold: { } threshold } when threshold < ShortestTime => Invalid(
+            { LastContactThreshold: { } threshold } when threshold < ShortestTime => RefuseValue(
                 $"With a LastContactThreshold of {ConsulDuration.Text(threshold)}, every server would be unhealthy.",
                 "Specify a time with a unit, for example 200ms, which is Consul's default."
             ),
-            { ServerStabilizationTime: { } time }
-                when time < TimeSpan.Zero || (time > TimeSpan.Zero && time < ShortestTime) => Invalid(
+            { ServerStabilizationTime: { } time } when time != TimeSpan.Zero && time < ShortestTime => RefuseValue(
                 $"ServerStabilizationTime cannot be {ConsulDuration.Text(time)}.",
                 "Specify a time with a unit, for example 10s, which is Consul's default."
             ),
@@ -77,13 +76,13 @@ internal static class AutopilotPlanner
         };
     }
 
-    /// <param name="servers">The number of servers, or the set's size if that is larger.</param>
+    /// <param name="serverCount">The number of servers, or the set's size if that is larger.</param>
     /// <returns>One step for each setting that changes.</returns>
     public static ConsulPetPlan Plan(
         string target,
         AutopilotChange change,
         AutopilotConfiguration settings,
-        int servers,
+        int serverCount,
         bool force = false
     )
     {
@@ -94,59 +93,56 @@ internal static class AutopilotPlanner
 
         // Consul accepts such a value, but its cleanup stops at this number of servers. So each dead server counts for
         // the quorum until somebody removes it.
-        if (change.MinQuorum is { } minimum && minimum != settings.MinQuorum && minimum > servers && !force)
+        if (change.MinQuorum is { } minimum && minimum != settings.MinQuorum && minimum > serverCount && !force)
         {
-            return new ConsulPetPlan(
-                target,
-                [],
-                new PlanRefusal(
-                    ErrorId.MinQuorumTooLarge,
-                    string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"With MinQuorum {minimum} and {servers} servers, Autopilot would never remove a dead "
-                            + $"server of '{target}'."
-                    ),
-                    string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"Specify {RaftQuorum.Majority(servers)}, the majority of {servers}. "
-                            + $"If you will add servers, use -Force."
-                    )
+            var minQuorumRefusal = new PlanRefusal(
+                ErrorId.MinQuorumTooLarge,
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"With MinQuorum {minimum} and {serverCount} servers, Autopilot would never remove a dead "
+                        + $"server of '{target}'."
+                ),
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"Specify {RaftQuorum.Majority(serverCount)}, the majority of {serverCount}. "
+                        + $"If you will add servers, use -Force."
                 )
             );
+            return new ConsulPetPlan(target, [], minQuorumRefusal);
         }
 
-        AutopilotConfiguration wanted = change.ApplyTo(settings);
+        AutopilotConfiguration desired = change.ApplyTo(settings);
         var steps = new List<ConsulPetStep>();
-        Add(
+        AddIfChanged(
             "CleanupDeadServers",
             settings.CleanupDeadServers ? "true" : "false",
-            wanted.CleanupDeadServers ? "true" : "false"
+            desired.CleanupDeadServers ? "true" : "false"
         );
-        Add(
+        AddIfChanged(
             "LastContactThreshold",
             ConsulDuration.Text(settings.LastContactThreshold),
-            ConsulDuration.Text(wanted.LastContactThreshold)
+            ConsulDuration.Text(desired.LastContactThreshold)
         );
-        Add("MaxTrailingLogs", Number(settings.MaxTrailingLogs), Number(wanted.MaxTrailingLogs));
-        Add("MinQuorum", Number(settings.MinQuorum), Number(wanted.MinQuorum));
-        Add(
+        AddIfChanged("MaxTrailingLogs", FormatNumber(settings.MaxTrailingLogs), FormatNumber(desired.MaxTrailingLogs));
+        AddIfChanged("MinQuorum", FormatNumber(settings.MinQuorum), FormatNumber(desired.MinQuorum));
+        AddIfChanged(
             "ServerStabilizationTime",
             ConsulDuration.Text(settings.ServerStabilizationTime),
-            ConsulDuration.Text(wanted.ServerStabilizationTime)
+            ConsulDuration.Text(desired.ServerStabilizationTime)
         );
         return new ConsulPetPlan(target, steps);
 
-        void Add(string name, string before, string after)
+        void AddIfChanged(string name, string oldValue, string newValue)
         {
-            if (before != after)
+            if (oldValue != newValue)
             {
-                steps.Add(new($"set {name} to", after, $"was {before}"));
+                steps.Add(new($"set {name} to", newValue, $"was {oldValue}"));
             }
         }
     }
 
-    private static PlanRefusal Invalid(string message, string action) =>
+    private static PlanRefusal RefuseValue(string message, string action) =>
         new(ErrorId.AutopilotValueInvalid, message, action);
 
-    private static string Number(long? value) => Invariant($"{value}");
+    private static string FormatNumber(long? value) => Invariant($"{value}");
 }

@@ -42,17 +42,24 @@ internal static class CatalogRules
             || line.Contains("failed to sync remote state", StringComparison.Ordinal)
         );
 
-    public static string DescribeMissingToken(ObservedWorkload workload, IReadOnlyList<string> servers) =>
-        $"{string.Join(", ", servers)} {(servers.Count == 1 ? "has" : "have")} no valid ACL token for the "
-        + "agent, so Consul does not update the catalog. "
-        + TokenCure(workload);
+    public static string DescribeMissingToken(ObservedWorkload workload, IReadOnlyList<string> servers)
+    {
+        string verb = servers.Count == 1 ? "has" : "have";
+        return $"{string.Join(", ", servers)} {verb} no valid ACL token for the agent, "
+            + $"so Consul does not update the catalog. {TokenCure(workload)}";
+    }
 
-    public static string TokenCure(ObservedWorkload workload) =>
-        workload is { IsOfChart: true, Release: not null }
-            ? "The chart sets these tokens only without a pause: when no rollout is pending, run 'helm upgrade' "
-                + "with the installed version of the chart, --reuse-values, and --set server.updatePartition=0."
-            : $"Run {(workload.Release is null ? null : "'helm upgrade', or run ")}'consul acl set-agent-token "
-                + "agent <token>' in each of these Pods.";
+    public static string TokenCure(ObservedWorkload workload)
+    {
+        if (workload is { IsOfChart: true, Release: not null })
+        {
+            return "The chart sets these tokens only without a pause: when no rollout is pending, run 'helm upgrade' "
+                + "with the installed version of the chart, --reuse-values, and --set server.updatePartition=0.";
+        }
+
+        string? helmAlternative = workload.Release is null ? null : "'helm upgrade', or run ";
+        return $"Run {helmAlternative}'consul acl set-agent-token agent <token>' in each of these Pods.";
+    }
 
     /// <summary>
     /// Returns the result of a command that has started servers with empty volumes. The chart keeps their agent tokens
@@ -64,9 +71,8 @@ internal static class CatalogRules
             .Servers.Select(static server => server.Member)
             .OfType<ObservedMember>()
             .Concat(set.Consul?.Members ?? []);
-        return
-            set.Workload.IsOfChart
-            && members.Any(static member => member.Tags.GetValueOrDefault("acls") is not (null or "0"))
+        bool hasAcls = members.Any(static member => member.Tags.GetValueOrDefault("acls") is not (null or "0"));
+        return set.Workload.IsOfChart && hasAcls
             ? $"{result} Servers that started with an empty volume need their agent token again. "
                 + $"{TokenCure(set.Workload)}"
             : result;
@@ -80,15 +86,13 @@ internal static class CatalogRules
                 member is { IsServer: true, Status: ConsulMemberStatus.Alive, NodeId: not null }
             ),
         ];
-        CatalogNode? EntryOf(ObservedMember server) =>
+        CatalogNode? FindEntry(ObservedMember server) =>
             nodes.FirstOrDefault(node => node.Name.Equals(server.Name, StringComparison.OrdinalIgnoreCase));
-        ObservedMember? hidden = servers.FirstOrDefault(server =>
-            EntryOf(server) is { } entry && entry.Id != server.NodeId
+        ObservedMember? hiddenServer = servers.FirstOrDefault(server =>
+            FindEntry(server) is { } entry && entry.Id != server.NodeId
         );
-        return new Decision(
-            hidden is null ? null : EntryOf(hidden),
-            hidden,
-            servers.FirstOrDefault(server => EntryOf(server) is null)?.Name
-        );
+        CatalogNode? outdatedNode = hiddenServer is null ? null : FindEntry(hiddenServer);
+        ObservedMember? unregisteredServer = servers.FirstOrDefault(server => FindEntry(server) is null);
+        return new Decision(outdatedNode, hiddenServer, unregisteredServer?.Name);
     }
 }

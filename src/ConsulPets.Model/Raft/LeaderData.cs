@@ -1,7 +1,7 @@
 namespace ConsulPets.Raft;
 
 /// <summary>
-/// Judges a new leader by its data. The leader answers most reads and provides the backups, so what it lacks is gone
+/// Checks the data of a new leader. The leader answers most reads and provides the backups, so what it lacks is gone
 /// for all clients.
 /// </summary>
 internal sealed class LeaderData(PetSetObservation set, DataComparison data)
@@ -9,7 +9,7 @@ internal sealed class LeaderData(PetSetObservation set, DataComparison data)
     private readonly ServerMatcher matcher = new(set);
 
     /// <inheritdoc cref="DataComparison.RankAsSuccessor"/>
-    public int Rank(ObservedPeer peer) => data.RankAsSuccessor(NameOf(peer), NameOf(set.Consul!.Leader!));
+    public int Rank(ObservedPeer peer) => data.RankAsSuccessor(GetPodName(peer), GetPodName(set.Consul!.Leader!));
 
     /// <summary>
     /// Refuses a successor that lacks data of the leader. Without a majority that has all data, the user may know
@@ -18,15 +18,15 @@ internal sealed class LeaderData(PetSetObservation set, DataComparison data)
     /// <param name="isNamed">Whether the user has chosen the successor.</param>
     public PlanRefusal? Refusal(ObservedPeer successor, bool isNamed)
     {
-        if (!Loses(successor) || (isNamed && !data.HasWholeMajority))
+        if (!LacksLeaderData(successor) || (isNamed && !data.HasWholeMajority))
         {
             return null;
         }
 
-        string others = isNamed ? string.Empty : " No other healthy voter has all data of the leader.";
-        return new(
+        string otherVotersNote = isNamed ? string.Empty : " No other healthy voter has all data of the leader.";
+        return new PlanRefusal(
             ErrorId.ServerDataDiffers,
-            $"{data.Describe(NameOf(successor))}, so it cannot become the leader.{others}",
+            $"{data.Describe(GetPodName(successor))}, so it cannot become the leader.{otherVotersNote}",
             Advice.Run(
                 $"Bring the data back first, as {DataComparison.Runbook} explains. To find the cure",
                 $"Test-ConsulPetSet {set.Workload.Name} -Deep"
@@ -36,13 +36,14 @@ internal sealed class LeaderData(PetSetObservation set, DataComparison data)
 
     /// <summary>Returns the warning for a new leader that lacks data of the present one. Otherwise null.</summary>
     public string? Warning(ObservedPeer successor) =>
-        Loses(successor)
-            ? $"{data.Describe(NameOf(successor))}. While it leads, clients and backups lack that too. "
+        LacksLeaderData(successor)
+            ? $"{data.Describe(GetPodName(successor))}. While it leads, clients and backups lack that too. "
                 + $"See {DataComparison.Runbook}."
             : null;
 
-    private bool Loses(ObservedPeer successor) => data.IsBehind(NameOf(successor), NameOf(set.Consul!.Leader!));
+    private bool LacksLeaderData(ObservedPeer successor) =>
+        data.IsBehind(GetPodName(successor), GetPodName(set.Consul!.Leader!));
 
-    private string NameOf(ObservedPeer peer) =>
+    private string GetPodName(ObservedPeer peer) =>
         set.Pods.FirstOrDefault(pod => matcher.IdOf(pod) == peer.Id)?.Name ?? string.Empty;
 }

@@ -14,30 +14,34 @@ internal static class LeaderTransferPlanner
     /// </summary>
     public static readonly Version FirstVersion = new(1, 15);
 
-    private const string Risk = "A newer leader can write entries that older servers cannot read.";
+    private const string NewerLeaderRisk = "A newer leader can write entries that older servers cannot read.";
 
-    /// <param name="to">
+    /// <param name="requestedLeader">
     /// The new leader. Null for the healthy voter with the oldest version, then the latest log entry.
     /// </param>
     /// <param name="data">Null if the servers were not compared.</param>
-    public static LeaderTransfer Plan(string? to, PetSetObservation observation, DataComparison? data = null)
+    public static LeaderTransfer Plan(
+        string? requestedLeader,
+        PetSetObservation observation,
+        DataComparison? data = null
+    )
     {
         string set = observation.Workload.Name;
         string target = $"{observation.Workload.Namespace}/{set}";
-        if (ConsulPreconditions.Refusal(observation) is { } unknown)
+        if (ConsulPreconditions.Refusal(observation) is { } preconditionRefusal)
         {
-            return Refuse(unknown);
+            return Refuse(preconditionRefusal);
         }
 
         ObservedConsul consul = observation.Consul!;
         ObservedPeer leader = consul.Leader!;
         var matcher = new ServerMatcher(observation);
         ObservedPod? pod = observation.Pods.FirstOrDefault(candidate =>
-            string.Equals(candidate.Name, to, StringComparison.OrdinalIgnoreCase)
+            string.Equals(candidate.Name, requestedLeader, StringComparison.OrdinalIgnoreCase)
         );
-        if (to is not null && pod is null)
+        if (requestedLeader is not null && pod is null)
         {
-            return Refuse(ConsulPreconditions.PetNotFound(to, observation));
+            return Refuse(ConsulPreconditions.PetNotFound(requestedLeader, observation));
         }
 
         if (pod is not null && matcher.Member(pod)?.NodeId == leader.Id)
@@ -45,17 +49,15 @@ internal static class LeaderTransferPlanner
             return new LeaderTransfer(new ConsulPetPlan(target, []), leader, leader, VersionWarning(consul, leader));
         }
 
-        if (TooOld(consul) is { } old)
+        if (TooOld(consul) is { } oldServer)
         {
+            string leaderName = FindPod(leader, observation, matcher)?.Name ?? leader.Name;
             return Refuse(
                 new PlanRefusal(
                     ErrorId.LeaderTransferUnsupported,
-                    $"'{old.Name}' runs Consul {old.Build}. "
+                    $"'{oldServer.Name}' runs Consul {oldServer.Build}. "
                         + $"The API can transfer leadership only if all servers run Consul {FirstVersion} or later.",
-                    Advice.Run(
-                        "To make the others elect a new leader",
-                        $"Restart-ConsulPet {PodOf(leader, observation, matcher)?.Name ?? leader.Name} -PetSet {set}"
-                    )
+                    Advice.Run("To make the others elect a new leader", $"Restart-ConsulPet {leaderName} -PetSet {set}")
                 )
             );
         }
@@ -65,11 +67,11 @@ internal static class LeaderTransferPlanner
             return Refuse(ConsulPreconditions.QuorumWouldBeLost($"An election in '{set}'", consul.Quorum));
         }
 
-        var choice = new LeaderData(observation, data ?? new());
+        var dataCheck = new LeaderData(observation, data ?? new());
         ObservedPeer? successor = pod is null
-            ? Successor(observation, matcher, choice)
+            ? ChooseSuccessor(observation, matcher, dataCheck)
             : matcher.Peer(matcher.Member(pod)?.NodeId);
-        if (pod is not null && Problem(pod, successor, observation) is { } problem)
+        if (pod is not null && CheckCanLead(pod, successor, observation) is { } problem)
         {
             return Refuse(
                 new PlanRefusal(
@@ -94,29 +96,25 @@ internal static class LeaderTransferPlanner
             );
         }
 
-        if (choice.Refusal(successor, isNamed: to is not null) is { } loss)
+        if (dataCheck.Refusal(successor, isNamed: requestedLeader is not null) is { } dataRefusal)
         {
-            return Refuse(loss);
+            return Refuse(dataRefusal);
         }
 
-        if (to is null && consul.IsNewer(successor.Id, leader.Id))
+        if (requestedLeader is null && consul.IsNewer(successor.Id, leader.Id))
         {
-            string name = PodOf(successor, observation, matcher)?.Name ?? successor.Name;
+            string name = FindPod(successor, observation, matcher)?.Name ?? successor.Name;
             string voters = data is { Gaps.Count: > 0 } ? "healthy voters with the right data" : "healthy voters";
-            string remains =
+            string warning =
                 $"'{leader.Name}' remains the leader, because all other {voters} run a newer version than its "
                 + $"Consul {consul.VersionOf(leader.Id)}. "
                 + Advice
-                    .Run($"{Risk} To transfer leadership anyway", $"Move-ConsulLeader {set} -To {name}")
+                    .Run($"{NewerLeaderRisk} To transfer leadership anyway", $"Move-ConsulLeader {set} -To {name}")
                     .In(observation.Workload.Scope);
-            return new LeaderTransfer(new ConsulPetPlan(target, []), leader, leader, remains);
+            return new LeaderTransfer(new ConsulPetPlan(target, []), leader, leader, warning);
         }
 
-        string reason =
-            to is not null ? "as requested"
-            : data is { Gaps.Count: > 0 } ? "the data of the servers differs, and it has all that the leader has"
-            : consul.Peers!.Any(peer => consul.IsNewer(peer.Id, successor.Id)) ? "so that the older version leads"
-            : "the healthy voter with the latest log entry";
+        string reason = requestedLeader is not null ? "as requested" : ExplainChoice(consul, successor, data);
         var step = new ConsulPetStep($"transfer leadership from {leader.Name} to", successor.Name, reason)
         {
             VotersBefore = quorum.Voters,
@@ -128,7 +126,7 @@ internal static class LeaderTransferPlanner
             new ConsulPetPlan(target, [step]),
             leader,
             successor,
-            choice.Warning(successor) ?? VersionWarning(consul, successor)
+            dataCheck.Warning(successor) ?? VersionWarning(consul, successor)
         );
 
         LeaderTransfer Refuse(PlanRefusal refusal) => new(new ConsulPetPlan(target, [], refusal), null, null);
@@ -138,9 +136,10 @@ internal static class LeaderTransferPlanner
     /// Returns a warning if a server that leads, or will lead, runs a newer version than others. Otherwise null.
     /// </summary>
     public static string? VersionWarning(ObservedConsul consul, ObservedPeer leader) =>
-        OlderThan(consul, leader) is { Length: > 0 } older
-            ? $"'{leader.Name}' runs Consul {consul.VersionOf(leader.Id)}, which is newer than the version of "
-                + $"{Phrases.List(older)}. {Risk} Let an older server lead until the upgrade is complete."
+        GetOlderServers(consul, leader) is { Length: > 0 } olderServers
+            ? $"'{leader.Name}' runs Consul {consul.VersionOf(leader.Id)}, "
+                + $"which is newer than the version of {Phrases.List(olderServers)}. "
+                + $"{NewerLeaderRisk} Let an older server lead until the upgrade is complete."
             : null;
 
     /// <summary>
@@ -154,36 +153,75 @@ internal static class LeaderTransferPlanner
                 ConsulBuild.Parse(member.Build) is { } build && build.Number < FirstVersion
             );
 
-    private static ObservedPeer? Successor(PetSetObservation observation, ServerMatcher matcher, LeaderData choice) =>
+    private static string ExplainChoice(ObservedConsul consul, ObservedPeer successor, DataComparison? data)
+    {
+        if (data is { Gaps.Count: > 0 })
+        {
+            return "the data of the servers differs, and it has all that the leader has";
+        }
+
+        bool hasNewerPeer = consul.Peers!.Any(peer => consul.IsNewer(peer.Id, successor.Id));
+        return hasNewerPeer ? "so that the older version leads" : "the healthy voter with the latest log entry";
+    }
+
+    private static ObservedPeer? ChooseSuccessor(
+        PetSetObservation observation,
+        ServerMatcher matcher,
+        LeaderData dataCheck
+    ) =>
         observation
             .Consul!.Peers!.Where(peer =>
-                !peer.IsLeader && Problem(PodOf(peer, observation, matcher), peer, observation) is null
+                !peer.IsLeader && CheckCanLead(FindPod(peer, observation, matcher), peer, observation) is null
             )
-            .OrderBy(choice.Rank)
-            .ThenBy(peer => OlderThan(observation.Consul, peer).Length)
+            .OrderBy(dataCheck.Rank)
+            .ThenBy(peer => GetOlderServers(observation.Consul, peer).Length)
             .ThenByDescending(static peer => peer.LastIndex ?? 0)
             .ThenBy(static peer => peer.Name, PetNameOrder.Instance)
             .FirstOrDefault();
 
-    private static string[] OlderThan(ObservedConsul consul, ObservedPeer server) =>
+    private static string[] GetOlderServers(ObservedConsul consul, ObservedPeer server) =>
         [.. consul.Peers!.Where(peer => consul.IsNewer(server.Id, peer.Id)).Select(static peer => peer.Name)];
 
-    private static ObservedPod? PodOf(ObservedPeer peer, PetSetObservation observation, ServerMatcher matcher) =>
+    private static ObservedPod? FindPod(ObservedPeer peer, PetSetObservation observation, ServerMatcher matcher) =>
         observation.Pods.FirstOrDefault(pod => matcher.Member(pod)?.NodeId == peer.Id);
 
     // A server outside of the set has no Pod, but can become the leader.
-    private static string? Problem(ObservedPod? pod, ObservedPeer? peer, PetSetObservation observation) =>
-        (pod, peer) switch
+    private static string? CheckCanLead(ObservedPod? pod, ObservedPeer? peer, PetSetObservation observation)
+    {
+        if (pod is { Deleting: true })
         {
-            ({ Deleting: true }, _) => "it is stopping",
-            ({ Running: false }, _) => $"Consul is not running ({pod.Phase})",
-            (_, null) => "it is not in the Raft configuration",
-            _ when observation.Consul!.NeedsNoVote(peer.Id) => "it is a read replica or a standby server",
-            (_, { IsVoter: false }) => "it is not a voter yet",
-            _ when !observation.Consul!.IsHealthy(peer.Id) => "Autopilot reports it as unhealthy",
-            _ when !observation.Consul!.Members.Any(member =>
-                    member.NodeId == peer.Id && member.Status == ConsulMemberStatus.Alive
-                ) => "it is not alive in gossip",
-            _ => null,
-        };
+            return "it is stopping";
+        }
+
+        if (pod is { Running: false })
+        {
+            return $"Consul is not running ({pod.Phase})";
+        }
+
+        if (peer is null)
+        {
+            return "it is not in the Raft configuration";
+        }
+
+        ObservedConsul consul = observation.Consul!;
+        if (consul.NeedsNoVote(peer.Id))
+        {
+            return "it is a read replica or a standby server";
+        }
+
+        if (!peer.IsVoter)
+        {
+            return "it is not a voter yet";
+        }
+
+        if (!consul.IsHealthy(peer.Id))
+        {
+            return "Autopilot reports it as unhealthy";
+        }
+
+        bool isAlive = consul.Members.Any(member =>
+            member.NodeId == peer.Id && member.Status == ConsulMemberStatus.Alive
+        );
+        return isAlive ? null : "it is not alive in gossip";
+    }
 }

@@ -11,9 +11,9 @@ internal static class RemoveRaftPeerPlanner
     public static ConsulPetPlan Plan(string nodeId, PetSetObservation observation)
     {
         string target = observation.Workload.FullName;
-        if (ConsulPreconditions.Refusal(observation) is { } unknown)
+        if (ConsulPreconditions.Refusal(observation) is { } preconditionRefusal)
         {
-            return new ConsulPetPlan(target, [], unknown);
+            return new ConsulPetPlan(target, [], preconditionRefusal);
         }
 
         ObservedConsul consul = observation.Consul!;
@@ -22,35 +22,35 @@ internal static class RemoveRaftPeerPlanner
             return new ConsulPetPlan(target, []);
         }
 
-        if (Refusal(peer, observation) is { } refusal)
+        if (CheckRemovable(peer, observation) is { } refusal)
         {
             return new ConsulPetPlan(target, [], refusal);
         }
 
-        RaftQuorum before = consul.Quorum!;
-        RaftQuorum after = before with { Voters = before.Voters - (peer.IsVoter ? 1 : 0) };
+        RaftQuorum quorumBefore = consul.Quorum!;
+        RaftQuorum quorumAfter = quorumBefore with { Voters = quorumBefore.Voters - (peer.IsVoter ? 1 : 0) };
         ObservedMember? member = consul.Members.FirstOrDefault(member => member.NodeId == peer.Id);
         string reason = member is null
             ? "it is not in gossip and has no Pod"
-            : $"{member.Name} has {Status(member)} and has no Pod";
+            : $"{member.Name} has {FormatStatus(member)} and has no Pod";
         var step = new ConsulPetStep(peer.IsVoter ? "remove the Raft voter" : "remove the Raft peer", peer.Id, reason)
         {
-            VotersBefore = before.Voters,
-            VotersAfter = after.Voters,
-            ToleranceBefore = before.Tolerance,
-            ToleranceAfter = after.Tolerance,
+            VotersBefore = quorumBefore.Voters,
+            VotersAfter = quorumAfter.Voters,
+            ToleranceBefore = quorumBefore.Tolerance,
+            ToleranceAfter = quorumAfter.Tolerance,
         };
         return new ConsulPetPlan(target, [step]);
     }
 
-    private static PlanRefusal? Refusal(ObservedPeer peer, PetSetObservation observation)
+    private static PlanRefusal? CheckRemovable(ObservedPeer peer, PetSetObservation observation)
     {
         string set = observation.Workload.Name;
-        if (WhyAlive(peer, observation.Consul!) is { } alive)
+        if (FindSignOfLife(peer, observation.Consul!) is { } evidence)
         {
             return new PlanRefusal(
                 ErrorId.RaftPeerIsAlive,
-                $"The Raft peer {peer.Id} is alive: {alive}.",
+                $"The Raft peer {peer.Id} is alive: {evidence}.",
                 Advice.Run(
                     "Keep the peer while its server runs. To see which peers are not in gossip",
                     $"Get-ConsulRaftPeer -PetSet {set}"
@@ -58,11 +58,11 @@ internal static class RemoveRaftPeerPlanner
             );
         }
 
-        if (WhyInSet(peer, observation) is { } owner)
+        if (DescribeOwningPod(peer, observation) is { } ownership)
         {
             return new PlanRefusal(
                 ErrorId.RaftPeerHasPod,
-                $"The Raft peer {peer.Id} {owner}.",
+                $"The Raft peer {peer.Id} {ownership}.",
                 Advice.Run(
                     "Keep the peer, because the server uses it again when it recovers. To check the servers",
                     $"Get-ConsulPet -PetSet {set}"
@@ -74,7 +74,7 @@ internal static class RemoveRaftPeerPlanner
             ?? ConsulPreconditions.RemovalRefusal(peer.Id, peer, observation);
     }
 
-    private static string? WhyAlive(ObservedPeer peer, ObservedConsul consul)
+    private static string? FindSignOfLife(ObservedPeer peer, ObservedConsul consul)
     {
         if (peer.IsLeader)
         {
@@ -90,19 +90,17 @@ internal static class RemoveRaftPeerPlanner
         // is this one.
         ObservedMember? member = consul.Members.FirstOrDefault(candidate =>
             candidate is { IsServer: true, Status: ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving }
-            && (
-                candidate.NodeId == peer.Id
-                || (
-                    HostOf(peer.Address) == candidate.Address
-                    && !consul.Peers!.Any(other => other.Id == candidate.NodeId)
-                )
-            )
+            && (candidate.NodeId == peer.Id || MatchesByAddress(candidate))
         );
-        return member is null ? null : $"gossip reports '{member.Name}' as {Status(member)}";
+        return member is null ? null : $"gossip reports '{member.Name}' as {FormatStatus(member)}";
+
+        bool MatchesByAddress(ObservedMember candidate) =>
+            GetHost(peer.Address) == candidate.Address
+            && !consul.Peers!.Any(otherPeer => otherPeer.Id == candidate.NodeId);
     }
 
     // A Pod without a known member can be any peer.
-    private static string? WhyInSet(ObservedPeer peer, PetSetObservation observation)
+    private static string? DescribeOwningPod(ObservedPeer peer, PetSetObservation observation)
     {
         var matcher = new ServerMatcher(observation);
 
@@ -114,14 +112,12 @@ internal static class RemoveRaftPeerPlanner
                 .Select(static member => member.Name)
                 .DefaultIfEmpty(peer.Name),
         ];
-        if (
-            observation.Pods.FirstOrDefault(pod =>
-                pod.AgentNodeId == peer.Id || matcher.Member(pod)?.NodeId == peer.Id || names.Contains(pod.Name)
-            ) is
-            { } found
-        )
+        ObservedPod? owningPod = observation.Pods.FirstOrDefault(pod =>
+            pod.AgentNodeId == peer.Id || matcher.Member(pod)?.NodeId == peer.Id || names.Contains(pod.Name)
+        );
+        if (owningPod is not null)
         {
-            return $"belongs to '{found.Name}', whose Pod exists";
+            return $"belongs to '{owningPod.Name}', whose Pod exists";
         }
 
         ObservedWorkload[] sets =
@@ -129,23 +125,23 @@ internal static class RemoveRaftPeerPlanner
             observation.Workload,
             .. observation.Neighbors.Select(static neighbor => neighbor.Workload),
         ];
-        if (
-            names.FirstOrDefault(name =>
-                sets.Any(set => PetName.Ordinal(name, set.Name) is { } ordinal && set.Wants(ordinal))
-            ) is
-            { } expected
-        )
+        string? expectedPodName = names.FirstOrDefault(name =>
+            sets.Any(set => PetName.Ordinal(name, set.Name) is { } ordinal && set.Wants(ordinal))
+        );
+        if (expectedPodName is not null)
         {
-            return $"belongs to '{expected}', which the set will start again";
+            return $"belongs to '{expectedPodName}', which the set will start again";
         }
 
-        return observation.Pods.FirstOrDefault(pod => matcher.Member(pod) is null) is { } unknown
-            ? $"can belong to '{unknown.Name}', which is not in gossip yet"
-            : null;
+        ObservedPod? unmatchedPod = observation.Pods.FirstOrDefault(pod => matcher.Member(pod) is null);
+        return unmatchedPod is null ? null : $"can belong to '{unmatchedPod.Name}', which is not in gossip yet";
     }
 
-    private static string Status(ObservedMember member) => member.Status.ToString().ToLowerInvariant();
+    private static string FormatStatus(ObservedMember member) => member.Status.ToString().ToLowerInvariant();
 
-    private static string HostOf(string address) =>
-        address.LastIndexOf(':') is var colon and >= 0 ? address[..colon].Trim('[', ']') : address;
+    private static string GetHost(string address)
+    {
+        int colon = address.LastIndexOf(':');
+        return colon < 0 ? address : address[..colon].Trim('[', ']');
+    }
 }

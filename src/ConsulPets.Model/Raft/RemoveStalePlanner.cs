@@ -3,138 +3,164 @@ namespace ConsulPets.Raft;
 /// <summary>Decides how to remove a stale member, peer, or volume.</summary>
 internal static class RemoveStalePlanner
 {
-    public static ConsulPetPlan Plan(StalePet stale, PetSetObservation observation)
+    public static ConsulPetPlan Plan(StalePet staleItem, PetSetObservation observation)
     {
         string target = observation.Workload.FullName;
-        if (IsGone(stale, observation))
+        if (IsGone(staleItem, observation))
         {
             return new ConsulPetPlan(target, []);
         }
 
-        if (Refusal(stale, observation) is { } refusal)
+        if (CheckRemovable(staleItem, observation) is { } refusal)
         {
             return new ConsulPetPlan(target, [], refusal);
         }
 
-        RaftQuorum? before = observation.Consul?.Quorum;
-        ObservedPeer? peer = Peer(stale, observation);
-        RaftQuorum? after =
-            peer is { IsVoter: true } && before is not null ? before with { Voters = before.Voters - 1 } : before;
+        RaftQuorum? quorumBefore = observation.Consul?.Quorum;
+        ObservedPeer? peer = Peer(staleItem, observation);
+        RaftQuorum? quorumAfter =
+            peer is { IsVoter: true } && quorumBefore is not null
+                ? quorumBefore with
+                {
+                    Voters = quorumBefore.Voters - 1,
+                }
+                : quorumBefore;
         var steps = new List<ConsulPetStep>();
-        if (stale.Kind is StalePetKind.Member or StalePetKind.WanMember)
+        if (staleItem.Kind is StalePetKind.Member or StalePetKind.WanMember)
         {
-            Add("remove the gossip member", stale.Name, stale.Reason);
+            AddStep("remove the gossip member", staleItem.Name, staleItem.Reason);
         }
 
-        if (stale.Kind == StalePetKind.RaftPeer || peer is not null)
+        if (staleItem.Kind == StalePetKind.RaftPeer || peer is not null)
         {
-            Add(
+            AddStep(
                 "remove the Raft peer",
-                stale.NodeId ?? stale.Name,
-                stale.Kind == StalePetKind.RaftPeer ? stale.Reason : "if it still exists"
+                staleItem.NodeId ?? staleItem.Name,
+                staleItem.Kind == StalePetKind.RaftPeer ? staleItem.Reason : "if it still exists"
             );
         }
 
-        if (stale.Kind == StalePetKind.Volume)
+        if (staleItem.Kind == StalePetKind.Volume)
         {
-            Add("delete the data volume", stale.Name, stale.Reason);
+            AddStep("delete the data volume", staleItem.Name, staleItem.Reason);
         }
 
         return new ConsulPetPlan(target, steps);
 
-        void Add(string action, string name, string reason) =>
+        void AddStep(string action, string name, string reason) =>
             steps.Add(
                 new ConsulPetStep(action, name, reason)
                 {
-                    VotersBefore = before?.Voters,
-                    VotersAfter = after?.Voters,
-                    ToleranceBefore = before?.Tolerance,
-                    ToleranceAfter = after?.Tolerance,
+                    VotersBefore = quorumBefore?.Voters,
+                    VotersAfter = quorumAfter?.Voters,
+                    ToleranceBefore = quorumBefore?.Tolerance,
+                    ToleranceAfter = quorumAfter?.Tolerance,
                 }
             );
     }
 
     /// <summary>Returns whether nothing is left in gossip, Raft, and Kubernetes.</summary>
-    public static bool IsGone(StalePet stale, PetSetObservation observation) =>
-        stale.Kind switch
+    public static bool IsGone(StalePet staleItem, PetSetObservation observation) =>
+        staleItem.Kind switch
         {
-            StalePetKind.Volume => !observation.Claims.Any(claim => claim.Name == stale.Name),
+            StalePetKind.Volume => !observation.Claims.Any(claim => claim.Name == staleItem.Name),
             _ when observation.Consul is null => false,
-            StalePetKind.WanMember => !(observation.Consul.WanMembers ?? []).Any(member => member.Name == stale.Name),
-            StalePetKind.RaftPeer => Peer(stale, observation) is null,
-            _ => Peer(stale, observation) is null && !observation.Consul.Members.Any(member => IsThis(member, stale)),
+            StalePetKind.WanMember => !(observation.Consul.WanMembers ?? []).Any(member =>
+                member.Name == staleItem.Name
+            ),
+            StalePetKind.RaftPeer => Peer(staleItem, observation) is null,
+            _ => Peer(staleItem, observation) is null
+                && !observation.Consul.Members.Any(member => IsThis(member, staleItem)),
         };
 
     /// <summary>
     /// Returns the Raft peer of a stale member. Null if it has none, or if its ID has another name now (a Pod that kept
     /// its data on the node).
     /// </summary>
-    public static ObservedPeer? Peer(StalePet stale, PetSetObservation observation)
+    public static ObservedPeer? Peer(StalePet staleItem, PetSetObservation observation)
     {
-        bool isReused = observation.Consul?.Members.Any(member =>
-            member.NodeId == stale.NodeId
-            && member.Name != stale.Name
+        if (staleItem.NodeId is null || observation.Consul is not { } consul)
+        {
+            return null;
+        }
+
+        bool isReused = consul.Members.Any(member =>
+            member.NodeId == staleItem.NodeId
+            && member.Name != staleItem.Name
             && member.Status is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving
-        ) ?? false;
-        return stale.NodeId is null || isReused
-            ? null
-            : observation.Consul?.Peers?.FirstOrDefault(peer => peer.Id == stale.NodeId);
+        );
+        return isReused ? null : consul.Peers?.FirstOrDefault(peer => peer.Id == staleItem.NodeId);
     }
 
-    public static bool IsThis(ObservedMember member, StalePet stale) =>
-        member.Name == stale.Name && (member.NodeId is null || stale.NodeId is null || member.NodeId == stale.NodeId);
+    public static bool IsThis(ObservedMember member, StalePet staleItem) =>
+        member.Name == staleItem.Name
+        && (member.NodeId is null || staleItem.NodeId is null || member.NodeId == staleItem.NodeId);
 
-    private static PlanRefusal? Refusal(StalePet stale, PetSetObservation observation)
+    private static PlanRefusal? CheckRemovable(StalePet staleItem, PetSetObservation observation)
     {
         // If Consul's answer is incomplete, it proves nothing, and the preconditions below refuse.
         if (
             observation.Consul is { FilteredByAcls: false, Leader: not null }
-            && !StaleRules.Find(observation).Any(found => StaleRules.IsSame(found, stale))
+            && !StaleRules.Find(observation).Any(item => StaleRules.IsSame(item, staleItem))
         )
         {
             return new PlanRefusal(
                 ErrorId.MemberNotStale,
-                stale.Kind == StalePetKind.Volume
-                    ? $"'{stale.Name}' is not stale: the set uses it, or it might contain the data of a server "
+                staleItem.Kind == StalePetKind.Volume
+                    ? $"'{staleItem.Name}' is not stale: the set uses it, or it might contain the data of a server "
                         + "that Raft still knows."
-                    : $"'{stale.Name}' is no longer stale: it is alive again, or the set uses its name.",
+                    : $"'{staleItem.Name}' is no longer stale: it is alive again, or the set uses its name.",
                 Advice.Run("To list what is stale", $"Find-StalePet -PetSet {observation.Workload.Name}")
             );
         }
 
-        if (
-            stale.Kind == StalePetKind.WanMember
-            && observation.Consul?.Members.Any(static member =>
-                member is { IsServer: true, Status: ConsulMemberStatus.Alive }
-                && ConsulBuild.Parse(member.Build) is { Number: { Major: 1, Minor: < 11 } }
-            ) == true
-        )
+        IEnumerable<ObservedMember> members = observation.Consul?.Members ?? [];
+        if (staleItem.Kind == StalePetKind.WanMember && members.Any(IsTooOldForWanRemoval))
         {
             return new PlanRefusal(
                 ErrorId.StaleMemberNotRemoved,
-                $"Consul before 1.11 cannot remove the WAN member '{stale.Name}' by name.",
+                $"Consul before 1.11 cannot remove the WAN member '{staleItem.Name}' by name.",
                 "Wait until Consul removes it itself, by default within 72 hours. It does not affect quorum."
             );
         }
 
-        // An update of a StatefulSet never starts a server with an ordinal that the set does not have, or with an ID
-        // that no server has although all run. It can wait for the removal.
-        bool isGone =
-            observation.Workload.Kind == PetSetKind.StatefulSet
-            && (
-                stale.Kind == StalePetKind.Member
-                || (
-                    stale.Kind == StalePetKind.RaftPeer
-                    && observation.Pods.Count == observation.Workload.Replicas
-                    && observation.Pods.All(static pod => pod is { Running: true, Deleting: false })
-                )
-            );
-        PlanRefusal? updating = isGone ? null : ConsulPreconditions.UpdateRefusal(observation);
-        return ConsulPreconditions.Refusal(observation)
-            ?? (
-                stale.Kind == StalePetKind.Volume
-                    ? null
-                    : updating ?? ConsulPreconditions.RemovalRefusal(stale.Name, Peer(stale, observation), observation)
-            );
+        if (ConsulPreconditions.Refusal(observation) is { } refusal)
+        {
+            return refusal;
+        }
+
+        if (staleItem.Kind == StalePetKind.Volume)
+        {
+            return null;
+        }
+
+        if (
+            !CanRemoveDuringUpdate(staleItem, observation)
+            && ConsulPreconditions.UpdateRefusal(observation) is { } updateRefusal
+        )
+        {
+            return updateRefusal;
+        }
+
+        return ConsulPreconditions.RemovalRefusal(staleItem.Name, Peer(staleItem, observation), observation);
+    }
+
+    private static bool IsTooOldForWanRemoval(ObservedMember member) =>
+        member is { IsServer: true, Status: ConsulMemberStatus.Alive }
+        && ConsulBuild.Parse(member.Build) is { Number: { Major: 1, Minor: < 11 } };
+
+    // An update of a StatefulSet cannot bring back a member whose ordinal is outside the set. While all Pods run, it
+    // cannot bring back a peer that belongs to none of them either. The update may even be waiting for this removal.
+    private static bool CanRemoveDuringUpdate(StalePet staleItem, PetSetObservation observation)
+    {
+        if (observation.Workload.Kind != PetSetKind.StatefulSet)
+        {
+            return false;
+        }
+
+        bool areAllPodsRunning =
+            observation.Pods.Count == observation.Workload.Replicas
+            && observation.Pods.All(static pod => pod is { Running: true, Deleting: false });
+        return staleItem.Kind == StalePetKind.Member || (staleItem.Kind == StalePetKind.RaftPeer && areAllPodsRunning);
     }
 }
