@@ -9,29 +9,16 @@ namespace ConsulPets.Reports;
 internal static class HtmlReport
 {
     // The default of Autopilot's MaxTrailingLogs.
-    private const long FullLagBar = 250;
+    private const long MaxDisplayedLag = 250;
 
     public static string Render(Report report)
     {
-        string title = report.Sets is [var only]
-            ? $"{only.Name}: {only.Status}"
+        string title = report.Sets is [var onlySet]
+            ? $"{onlySet.Name}: {onlySet.Status}"
             : Phrases.Count(report.Sets.Count, "pet set");
-        XElement? index =
-            report.Sets.Count < 2
-                ? null
-                : Tag(
-                    "nav",
-                    null,
-                    report.WorstFirst.Select(
-                        (set, number) =>
-                            Tag(
-                                "a",
-                                $"badge {report.ResultOf(set)}",
-                                new XAttribute("href", Invariant($"#set{number}")),
-                                $"{set.Name}: {set.Status}"
-                            )
-                    )
-                );
+        XElement? navigation = report.Sets.Count < 2 ? null : RenderNavigation(report);
+        IEnumerable<XElement> articles = report.WorstFirst.Select((set, index) => RenderSet(report, set, index));
+        XElement body = Tag("body", null, navigation, Tag("main", null, articles));
         return $"""
             <!DOCTYPE html>
             <html lang="en">
@@ -44,117 +31,118 @@ internal static class HtmlReport
             {HtmlStyle.Text}
             </style>
             </head>
-            {Tag(
-                "body",
-                null,
-                index,
-                Tag("main", null, report.WorstFirst.Select((set, number) => Set(report, set, number)))
-            )}
+            {body}
             </html>
 
             """;
     }
 
-    private static XElement Set(Report report, ReportedSet set, int number)
+    private static XElement RenderNavigation(Report report)
     {
-        ConsulPetSetCheck[] others = [.. set.Checks.Except(set.Findings)];
-        return Tag(
-            "article",
-            null,
-            new XAttribute("id", Invariant($"set{number}")),
-            Tag(
-                "header",
-                report.ResultOf(set),
-                Tag("p", "note", Join("Consul servers", set.State?.Context, report.Time)),
-                Tag(
-                    "h1",
-                    null,
-                    $"{set.Name} ",
-                    Tag("span", set.Status == PetSetStatus.Healthy ? "badge Passed" : "badge", set.Status)
-                ),
-                set.State is null ? null : Folded(null, set.State.Message, ". "),
-                Tag("a", "state", new XAttribute("href", Invariant($"#checks{number}")), set.Counts)
-            ),
-            Tag(
-                "dl",
-                "facts",
-                set.Facts.Select(fact =>
-                    Tag(
-                        "div",
-                        set.Findings.FirstOrDefault(check => check.Name == fact.Check)?.Result,
-                        Tag("dt", "note", fact.Name),
-                        Tag("dd", null, fact.Value)
-                    )
-                )
-            ),
-            set.State is { } state ? Picture(set, state) : null,
-            Tag("div", null, new XAttribute("id", Invariant($"checks{number}"))),
-            set.Findings.Any() ? Tag("section", null, Tag("h2", null, "Findings"), set.Findings.Select(Check)) : null,
-            others.Length > 0
-                ? Tag(
-                    "details",
-                    null,
-                    Tag("summary", null, $"{Phrases.Count(others.Length, "check")} without a finding"),
-                    others.Select(Check)
-                )
-                : null
-        );
+        return Tag("nav", null, report.WorstFirst.Select(RenderLink));
+
+        XElement RenderLink(ReportedSet set, int index)
+        {
+            var target = new XAttribute("href", Invariant($"#set{index}"));
+            return Tag("a", $"badge {report.ResultOf(set)}", target, $"{set.Name}: {set.Status}");
+        }
     }
 
-    private static XElement Picture(ReportedSet set, ConsulPetSetState state)
+    private static XElement RenderSet(Report report, ReportedSet set, int index)
     {
-        string[] unused =
+        var id = new XAttribute("id", Invariant($"set{index}"));
+        XElement article = Tag(
+            "article",
+            null,
+            id,
+            RenderHeader(report, set, index),
+            Tag("dl", "facts", RenderFacts(set))
+        );
+        if (set.State is { } state)
+        {
+            article.Add(RenderServers(set, state));
+        }
+
+        article.Add(Tag("div", null, new XAttribute("id", Invariant($"checks{index}"))));
+        if (set.Findings.Any())
+        {
+            article.Add(Tag("section", null, Tag("h2", null, "Findings"), set.Findings.Select(RenderCheck)));
+        }
+
+        ConsulPetSetCheck[] otherChecks = [.. set.Checks.Except(set.Findings)];
+        if (otherChecks.Length > 0)
+        {
+            XElement summary = Tag("summary", null, $"{Phrases.Count(otherChecks.Length, "check")} without a finding");
+            article.Add(Tag("details", null, summary, otherChecks.Select(RenderCheck)));
+        }
+
+        return article;
+    }
+
+    private static XElement RenderHeader(Report report, ReportedSet set, int index)
+    {
+        XElement caption = Tag("p", "note", Join("Consul servers", set.State?.Context, report.Time));
+        string badgeClasses = set.Status == PetSetStatus.Healthy ? "badge Passed" : "badge";
+        XElement heading = Tag("h1", null, $"{set.Name} ", Tag("span", badgeClasses, set.Status));
+        XElement? message = set.State is null ? null : RenderCollapsible(null, set.State.Message, ". ");
+        XElement checksLink = Tag("a", "state", new XAttribute("href", Invariant($"#checks{index}")), set.Counts);
+        return Tag("header", report.ResultOf(set), caption, heading, message, checksLink);
+    }
+
+    private static IEnumerable<XElement> RenderFacts(ReportedSet set)
+    {
+        foreach ((string name, string checkName, string value) in set.Facts)
+        {
+            ConsulPetSetCheck? finding = set.Findings.FirstOrDefault(check => check.Name == checkName);
+            yield return Tag("div", finding?.Result, Tag("dt", "note", name), Tag("dd", null, value));
+        }
+    }
+
+    private static XElement RenderServers(ReportedSet set, ConsulPetSetState state)
+    {
+        string[] unusedClaims =
         [
             .. set
                 .Claims.Select(static claim => claim.Name)
                 .Where(name => state.Servers.All(server => server.Volume != name)),
         ];
-        return Tag(
-            "section",
-            null,
-            Tag("h2", null, "Servers"),
-            state.Servers.Count == 0 ? Tag("p", "note", "The pet set has no servers.") : null,
-            Tag(
-                "div",
-                "nodes",
-                state.Servers.GroupBy(static server => server.Node).Select(servers => Node(set, servers))
-            ),
-            unused.Length > 0
-                ? Tag(
-                    "div",
-                    "unused",
-                    Tag("p", "note", "Other volumes of the set"),
-                    unused.Select(name => Volume(set, name))
-                )
-                : null
-        );
+        XElement section = Tag("section", null, Tag("h2", null, "Servers"));
+        if (state.Servers.Count == 0)
+        {
+            section.Add(Tag("p", "note", "The pet set has no servers."));
+        }
+
+        IEnumerable<XElement> nodes = state
+            .Servers.GroupBy(static server => server.Node)
+            .Select(servers => RenderNode(set, servers));
+        section.Add(Tag("div", "nodes", nodes));
+        if (unusedClaims.Length > 0)
+        {
+            IEnumerable<XElement> volumes = unusedClaims.Select(name => RenderVolume(set, name));
+            section.Add(Tag("div", "unused", Tag("p", "note", "Other volumes of the set"), volumes));
+        }
+
+        return section;
     }
 
-    private static XElement Node(ReportedSet set, IGrouping<string?, ConsulPetState> servers)
+    private static XElement RenderNode(ReportedSet set, IGrouping<string?, ConsulPetState> servers)
     {
         ObservedNode? node = set.Nodes.FirstOrDefault(candidate => candidate.Name == servers.Key);
-        return Tag(
-            "div",
-            servers.Key is null ? "node absent" : "node",
-            new XAttribute("style", Invariant($"--servers: {servers.Count()}")),
-            Tag(
-                "h3",
-                "note",
-                servers.Key is null
-                    ? "Not on a node"
-                    : Join($"Node {servers.Key}", node?.Labels.GetValueOrDefault("topology.kubernetes.io/zone")),
-                node is { Ready: false } ? Tag("span", "state Failed", " · not ready") : null,
-                node is { Cordoned: true } ? Tag("span", "state Warning", " · cordoned") : null
-            ),
-            Tag(
-                "div",
-                "servers",
-                servers.Select(server => Tag("div", "stack", Server(server), Volume(set, server.Volume)))
-            )
+        string? zone = node?.Labels.GetValueOrDefault("topology.kubernetes.io/zone");
+        string title = servers.Key is null ? "Not on a node" : Join($"Node {servers.Key}", zone);
+        XElement? notReadyMark = node is { Ready: false } ? Tag("span", "state Failed", " · not ready") : null;
+        XElement? cordonedMark = node is { Cordoned: true } ? Tag("span", "state Warning", " · cordoned") : null;
+        XElement heading = Tag("h3", "note", title, notReadyMark, cordonedMark);
+
+        IEnumerable<XElement> stacks = servers.Select(server =>
+            Tag("div", "stack", RenderServer(server), RenderVolume(set, server.Volume))
         );
+        string classes = servers.Key is null ? "node absent" : "node";
+        var style = new XAttribute("style", Invariant($"--servers: {servers.Count()}"));
+        return Tag("div", classes, style, heading, Tag("div", "servers", stacks));
     }
 
-    private static XElement Server(ConsulPetState server)
+    private static XElement RenderServer(ConsulPetState server)
     {
         (string result, string sign) = server switch
         {
@@ -163,40 +151,37 @@ internal static class HtmlReport
             { Healthy: true } => (CheckResult.Passed, "✓"),
             _ => (CheckResult.Unknown, "?"),
         };
-        bool leads = server.RaftRole == RaftRole.Leader;
-        long percent = (long)Math.Ceiling(100.0 * Math.Min(server.LogLag ?? 0, FullLagBar) / FullLagBar);
+        XElement roleBadge =
+            server.RaftRole == RaftRole.Leader
+                ? Tag("span", "badge leader", "★ ", ReportText.Role(server))
+                : Tag("span", "badge Skipped", ReportText.Role(server));
+        string? version = server.Version is null ? null : $"Consul {server.Version}";
+        string? restarts = server.Restarts is { } count ? Phrases.Count(count, "restart") : null;
         return Tag(
             "div",
             $"server {result}",
-            Tag(
-                "div",
-                "row",
-                Tag("span", "sign", sign),
-                Tag("h4", null, server.Name),
-                Tag("span", leads ? "badge leader" : "badge Skipped", leads ? "★ " : null, ReportText.Role(server))
-            ),
-            Folded("state", ReportText.Health(server), ": "),
+            Tag("div", "row", Tag("span", "sign", sign), Tag("h4", null, server.Name), roleBadge),
+            RenderCollapsible("state", ReportText.Health(server), ": "),
             Tag("p", "note", server.Image),
-            Tag(
-                "p",
-                "note",
-                Join(
-                    server.Version is null ? null : $"Consul {server.Version}",
-                    server.Restarts is { } count ? Phrases.Count(count, "restart") : null
-                )
-            ),
+            Tag("p", "note", Join(version, restarts)),
             Tag("p", "row lag", Tag("span", "note", "Raft log"), Tag("span", null, ReportText.Lag(server))),
-            Tag(
-                "div",
-                "bar",
-                server.LogLag is null
-                    ? null
-                    : Tag("div", null, new XAttribute("style", Invariant($"width: {100 - percent}%")))
-            )
+            RenderLagBar(server)
         );
     }
 
-    private static XElement Volume(ReportedSet set, string? name)
+    private static XElement RenderLagBar(ConsulPetState server)
+    {
+        if (server.LogLag is not { } lag)
+        {
+            return Tag("div", "bar");
+        }
+
+        long percent = (long)Math.Ceiling(100.0 * Math.Min(lag, MaxDisplayedLag) / MaxDisplayedLag);
+        var style = new XAttribute("style", Invariant($"width: {100 - percent}%"));
+        return Tag("div", "bar", Tag("div", null, style));
+    }
+
+    private static XElement RenderVolume(ReportedSet set, string? name)
     {
         ObservedClaim? claim = set.Claims.FirstOrDefault(candidate => candidate.Name == name);
         string? phase = claim is { Deleting: true } ? "Terminating" : claim?.Phase;
@@ -208,7 +193,7 @@ internal static class HtmlReport
         );
     }
 
-    private static XElement Check(ConsulPetSetCheck check) =>
+    private static XElement RenderCheck(ConsulPetSetCheck check) =>
         Tag(
             "div",
             $"check {check.Result}",
@@ -217,9 +202,9 @@ internal static class HtmlReport
         );
 
     // A message from Kubernetes can fill a screen.
-    private static XElement Folded(string? classes, string text, string separator) =>
-        text.Split(separator, 2) is [var start, { Length: > 60 } rest]
-            ? Tag("details", null, Tag("summary", classes, start), Tag("p", "note", rest))
+    private static XElement RenderCollapsible(string? classes, string text, string separator) =>
+        text.Split(separator, 2) is [var summary, { Length: > 60 } details]
+            ? Tag("details", null, Tag("summary", classes, summary), Tag("p", "note", details))
             : Tag("p", classes, text);
 
     private static string Join(params string?[] parts) => string.Join(" · ", parts.OfType<string>());
@@ -233,7 +218,11 @@ internal static class HtmlReport
         element.SetAttributeValue("class", classes);
 
         // Browsers do not read <div /> as a closed element.
-        element.Add(element.IsEmpty ? string.Empty : null);
+        if (element.IsEmpty)
+        {
+            element.Add(string.Empty);
+        }
+
         return element;
     }
 }

@@ -10,7 +10,13 @@ internal static class JUnitReport
 {
     public static string Render(Report report)
     {
-        XElement[] cases = [.. report.Sets.SelectMany(set => set.Checks.Select(check => Case(report, set, check)))];
+        XElement[] cases =
+        [
+            .. report.Sets.SelectMany(set => set.Checks.Select(check => RenderTestCase(report, set, check))),
+        ];
+        IEnumerable<string> findings = report.Sets.SelectMany(static set =>
+            set.Findings.Select(check => ReportText.Finding(set, check))
+        );
         var suite = new XElement(
             "testsuite",
             new XAttribute("id", 0),
@@ -26,31 +32,33 @@ internal static class JUnitReport
             new XElement("properties"),
             cases,
             // The schema has no other place for warnings.
-            new XElement(
-                "system-out",
-                string.Join(
-                    '\n',
-                    report.Sets.SelectMany(static set => set.Findings.Select(check => ReportText.Finding(set, check)))
-                )
-            ),
+            new XElement("system-out", string.Join('\n', findings)),
             new XElement("system-err")
         );
         return $"{new XDeclaration("1.0", "utf-8", null)}\n{new XElement("testsuites", suite)}\n";
     }
 
-    private static XElement Case(Report report, ReportedSet set, ConsulPetSetCheck check)
+    private static XElement RenderTestCase(Report report, ReportedSet set, ConsulPetSetCheck check)
     {
         var message = new XAttribute("message", ReportText.Line(check.Detail));
-        string problem = check.Result == CheckResult.Unknown ? "error" : "failure";
-        return new XElement(
+        var testCase = new XElement(
             "testcase",
             new XAttribute("classname", ReportText.Line(set.Name)),
             new XAttribute("name", ReportText.Line($"{check.Name} of {set.Name}")),
-            new XAttribute("time", 0),
-            report.Fails(check)
-                ? new XElement(problem, message, new XAttribute("type", check.Result), ReportText.Finding(set, check))
-                : null,
-            check.Result == CheckResult.Skipped ? new XElement("skipped", message) : null
+            new XAttribute("time", 0)
         );
+        if (report.Fails(check))
+        {
+            string elementName = check.Result == CheckResult.Unknown ? "error" : "failure";
+            var type = new XAttribute("type", check.Result);
+            testCase.Add(new XElement(elementName, message, type, ReportText.Finding(set, check)));
+        }
+
+        if (check.Result == CheckResult.Skipped)
+        {
+            testCase.Add(new XElement("skipped", message));
+        }
+
+        return testCase;
     }
 }

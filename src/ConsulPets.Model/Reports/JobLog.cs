@@ -10,10 +10,10 @@ internal enum CISystem
 /// <summary>The lines that a report adds to the log of a job.</summary>
 internal static class JobLog
 {
-    // Both systems show 10 errors and 10 warnings of a step. One counts the rest, and the runner adds one for the exit
-    // code.
-    private const int MostAnnotations = 8;
-    private const int LongestAnnotation = 4000;
+    // Both systems show 10 errors and 10 warnings of a step. Two are reserved: we report the number of remaining
+    // findings, and the runner reports the exit code.
+    private const int MaxAnnotations = 8;
+    private const int MaxAnnotationLength = 4000;
 
     /// <summary>Returns a line for each finding, and one for each set. The worst findings are annotations.</summary>
     public static IEnumerable<string> Lines(Report report, CISystem system)
@@ -23,39 +23,49 @@ internal static class JobLog
         [
             .. report.WorstFirst.SelectMany(static set => set.Findings.Select((check, rank) => (set, check, rank))),
         ];
-        var levels = findings
-            .OrderBy(static item => item.Check.Result != CheckResult.Failed)
-            .ThenBy(static item => item.Rank)
-            .Where(_ => system != CISystem.None)
-            .ToLookup(item => report.Fails(item.Check));
+        var candidates = system == CISystem.None ? [] : findings;
+        var candidatesByLevel = candidates
+            .OrderBy(static finding => GetPriority(finding.Check))
+            .ThenBy(static finding => finding.Rank)
+            .ToLookup(finding => report.Fails(finding.Check));
         foreach ((ReportedSet set, ConsulPetSetCheck check, int rank) in findings)
         {
             string text = ReportText.Finding(set, check);
-            bool isAnnotated = levels[report.Fails(check)].Take(MostAnnotations).Contains((set, check, rank));
+            bool isAnnotated = candidatesByLevel[report.Fails(check)].Take(MaxAnnotations).Contains((set, check, rank));
             if (isAnnotated)
             {
                 // A suggested command that is cut off could do something else.
-                string shown =
-                    text.Length <= LongestAnnotation
+                string annotationText =
+                    text.Length <= MaxAnnotationLength
                         ? text
                         : ReportText.Finding(set, check with { Detail = "See the log.", Fix = null });
-                yield return Annotation(system, report.Fails(check), $"Consul check {check.Name}", shown);
+                yield return FormatAnnotation(
+                    system,
+                    report.Fails(check),
+                    $"Consul check {check.Name}",
+                    annotationText
+                );
             }
 
-            if (!isAnnotated || text.Length > LongestAnnotation)
+            if (!isAnnotated || text.Length > MaxAnnotationLength)
             {
                 yield return text;
             }
         }
 
-        foreach (
-            bool isError in levels
-                .Where(static level => level.Count() > MostAnnotations)
-                .Select(static level => level.Key)
-        )
+        foreach (var level in candidatesByLevel)
         {
-            string rest = Phrases.Count(levels[isError].Count() - MostAnnotations, "more finding");
-            yield return Annotation(system, isError, "Consul checks", $"The log and the summary have {rest}.");
+            int omittedCount = level.Count() - MaxAnnotations;
+            if (omittedCount > 0)
+            {
+                string omittedFindings = Phrases.Count(omittedCount, "more finding");
+                yield return FormatAnnotation(
+                    system,
+                    isError: level.Key,
+                    "Consul checks",
+                    $"The log and the summary have {omittedFindings}."
+                );
+            }
         }
 
         foreach (ReportedSet set in report.Sets)
@@ -67,7 +77,9 @@ internal static class JobLog
     /// <summary>Returns the command that adds a file to the summary of a run in Azure DevOps.</summary>
     public static string UploadSummary(string path) => $"##vso[task.uploadsummary]{EscapeForAzure(path)}";
 
-    private static string Annotation(CISystem system, bool isError, string title, string text)
+    private static int GetPriority(ConsulPetSetCheck check) => check.Result == CheckResult.Failed ? 0 : 1;
+
+    private static string FormatAnnotation(CISystem system, bool isError, string title, string text)
     {
         string level = isError ? "error" : "warning";
         return system == CISystem.GitHub

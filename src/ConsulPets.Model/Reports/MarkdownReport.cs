@@ -6,17 +6,18 @@ namespace ConsulPets.Reports;
 internal static partial class MarkdownReport
 {
     public static string Render(Report report) =>
-        string.Concat(report.WorstFirst.SelectMany(set => Blocks(report, set)).Select(static block => $"{block}\n\n"));
+        string.Concat(
+            report.WorstFirst.SelectMany(set => RenderBlocks(report, set)).Select(static block => $"{block}\n\n")
+        );
 
-    private static IEnumerable<string> Blocks(Report report, ReportedSet set)
+    private static IEnumerable<string> RenderBlocks(Report report, ReportedSet set)
     {
-        yield return $"## {Icon(report.ResultOf(set))} {Text(set.Name)}: {set.Status}";
-        yield return "Checks at "
-            + $"{report.Time}{(set.State?.Context is { } context ? $" in context {Text(context)}" : null)}: "
-            + $"{set.Counts}.";
+        yield return $"## {GetIcon(report.ResultOf(set))} {Escape(set.Name)}: {set.Status}";
+        string? contextSuffix = set.State?.Context is { } context ? $" in context {Escape(context)}" : null;
+        yield return $"Checks at {report.Time}{contextSuffix}: {set.Counts}.";
         foreach (ConsulPetSetCheck check in set.Findings)
         {
-            yield return $"{Icon(check.Result)} **{check.Name}** ({check.Result}): {Text(check.Detail)}";
+            yield return $"{GetIcon(check.Result)} **{check.Name}** ({check.Result}): {Escape(check.Detail)}";
             if (check.Fix is { } fix)
             {
                 // Unlike a fence, an indented block has no end that its text could contain.
@@ -29,29 +30,27 @@ internal static partial class MarkdownReport
             yield break;
         }
 
-        yield return Table(
+        yield return RenderTable(
             [.. set.Facts.Select(static fact => fact.Name)],
             [set.Facts.Select(static fact => fact.Value)]
         );
         if (state.Servers.Count > 0)
         {
-            yield return Table(
+            yield return RenderTable(
                 ["Server", "Role", "Health", "Raft log", "Version", "Node", "Volume"],
-                state.Servers.Select(Cells)
+                state.Servers.Select(GetCells)
             );
         }
 
-        foreach (
-            IGrouping<string, ConsulPetSetCheck> same in set
-                .Checks.Except(set.Findings)
-                .GroupBy(static check => check.Result)
-        )
+        IEnumerable<ConsulPetSetCheck> otherChecks = set.Checks.Except(set.Findings);
+        foreach (IGrouping<string, ConsulPetSetCheck> group in otherChecks.GroupBy(static check => check.Result))
         {
-            yield return $"{same.Key}: {string.Join(", ", same.Select(static check => check.Name))}.";
+            string names = string.Join(", ", group.Select(static check => check.Name));
+            yield return $"{group.Key}: {names}.";
         }
     }
 
-    private static string?[] Cells(ConsulPetState server) =>
+    private static string?[] GetCells(ConsulPetState server) =>
         [
             server.Name,
             ReportText.Role(server),
@@ -62,15 +61,16 @@ internal static partial class MarkdownReport
             server.Volume,
         ];
 
-    private static string Table(string[] header, IEnumerable<IEnumerable<string?>> rows) =>
-        string.Join(
-            '\n',
-            rows.Prepend(header.Select(static _ => "---"))
-                .Prepend(header)
-                .Select(static row => $"| {string.Join(" | ", row.Select(Text))} |")
-        );
+    private static string RenderTable(string[] header, IEnumerable<IEnumerable<string?>> rows)
+    {
+        IEnumerable<string> separator = header.Select(static _ => "---");
+        string[] lines = [RenderRow(header), RenderRow(separator), .. rows.Select(RenderRow)];
+        return string.Join('\n', lines);
+    }
 
-    private static string Icon(string result) =>
+    private static string RenderRow(IEnumerable<string?> cells) => $"| {string.Join(" | ", cells.Select(Escape))} |";
+
+    private static string GetIcon(string result) =>
         result switch
         {
             CheckResult.Passed => "✅",
@@ -80,8 +80,8 @@ internal static partial class MarkdownReport
         };
 
     // Dialects differ in what a backslash escapes, but all read character references.
-    private static string Text(string? text) =>
-        Markup()
+    private static string Escape(string? text) =>
+        MarkupPattern()
             .Replace(ReportText.Line(text ?? string.Empty), static match =>
                 FormattableString.Invariant($"&#{(int)match.Value[0]};")
             );
@@ -90,5 +90,5 @@ internal static partial class MarkdownReport
         @"[\\`*\[\]<>&|~$#@]|(?<![a-z0-9])_|_(?![a-z0-9])|:(?=//)|(?<=www)\.",
         RegexOptions.CultureInvariant | RegexOptions.IgnoreCase
     )]
-    private static partial Regex Markup();
+    private static partial Regex MarkupPattern();
 }

@@ -15,14 +15,20 @@ internal sealed record Report(
     public string Time => FormattableString.Invariant($"{Started.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC");
 
     /// <summary>The sets, with the failed ones first.</summary>
-    public IEnumerable<ReportedSet> WorstFirst => Sets.OrderBy(set => !set.Checks.Any(Fails));
+    public IEnumerable<ReportedSet> WorstFirst => Sets.Where(HasFailure).Concat(Sets.Where(set => !HasFailure(set)));
 
     /// <summary>The names of the checks whose findings do not fail the report.</summary>
     public IReadOnlyList<string> Accepted { get; private init; } = [];
 
-    public bool Fails(ConsulPetSetCheck check) =>
-        !Accepted.Contains(check.Name)
-        && (!PetSetChecks.AllWell([check]) || (WarningAsError && check.Result == CheckResult.Warning));
+    public bool Fails(ConsulPetSetCheck check)
+    {
+        if (Accepted.Contains(check.Name))
+        {
+            return false;
+        }
+
+        return !PetSetChecks.AllWell([check]) || (WarningAsError && check.Result == CheckResult.Warning);
+    }
 
     /// <summary>
     /// Returns the report in which the findings of some checks keep their results, but say that they are accepted.
@@ -31,32 +37,19 @@ internal sealed record Report(
         this with
         {
             Accepted = names,
-            Sets =
-            [
-                .. Sets.Select(set =>
-                    set with
-                    {
-                        Checks =
-                        [
-                            .. set.Checks.Select(check =>
-                                names.Contains(check.Name) && set.Findings.Contains(check)
-                                    ? check with
-                                    {
-                                        Detail = $"Accepted with -Except. {check.Detail}",
-                                    }
-                                    : check
-                            ),
-                        ],
-                    }
-                ),
-            ],
+            Sets = [.. Sets.Select(set => MarkAccepted(set, names))],
         };
 
     /// <summary>Returns Failed, Warning, or Passed.</summary>
-    public string ResultOf(ReportedSet set) =>
-        set.Checks.Any(Fails) ? CheckResult.Failed
-        : set.Findings.Any() ? CheckResult.Warning
-        : CheckResult.Passed;
+    public string ResultOf(ReportedSet set)
+    {
+        if (HasFailure(set))
+        {
+            return CheckResult.Failed;
+        }
+
+        return set.Findings.Any() ? CheckResult.Warning : CheckResult.Passed;
+    }
 
     /// <summary>
     /// Returns the error that fails a step, or null. PowerShell wraps its message, so it has no free text that could
@@ -64,21 +57,41 @@ internal sealed record Report(
     /// </summary>
     public ConsulPetsException? Failure()
     {
-        ConsulPetSetCheck[] failed = [.. Checks.Where(Fails)];
-        string[] sets =
-        [
-            .. Sets.Where(set => set.Checks.Any(Fails))
-                .Select(set =>
-                    $"{set.Name} ({Phrases.List([.. set.Checks.Where(Fails).Select(static check => check.Name)])})"
-                ),
-        ];
-        return failed.Length == 0
-            ? null
-            : new ConsulPetsException(
-                ErrorId.PetSetCheckFailed,
-                ReportText.Line($"{Phrases.Count(failed.Length, "check")} did not pass: {Phrases.List(sets)}."),
-                "Start with the first finding above, because it can cause the others.",
-                failed
-            );
+        ConsulPetSetCheck[] failedChecks = [.. Checks.Where(Fails)];
+        if (failedChecks.Length == 0)
+        {
+            return null;
+        }
+
+        string[] sets = [.. Sets.Where(HasFailure).Select(DescribeFailures)];
+        return new ConsulPetsException(
+            ErrorId.PetSetCheckFailed,
+            ReportText.Line($"{Phrases.Count(failedChecks.Length, "check")} did not pass: {Phrases.List(sets)}."),
+            "Start with the first finding above, because it can cause the others.",
+            failedChecks
+        );
+    }
+
+    private bool HasFailure(ReportedSet set) => set.Checks.Any(Fails);
+
+    private string DescribeFailures(ReportedSet set)
+    {
+        string[] names = [.. set.Checks.Where(Fails).Select(static check => check.Name)];
+        return $"{set.Name} ({Phrases.List(names)})";
+    }
+
+    private static ReportedSet MarkAccepted(ReportedSet set, IReadOnlyList<string> names)
+    {
+        List<ConsulPetSetCheck> checks = [];
+        foreach (ConsulPetSetCheck check in set.Checks)
+        {
+            bool isAccepted = names.Contains(check.Name) && set.Findings.Contains(check);
+            checks.Add(isAccepted ? check with { Detail = $"Accepted with -Except. {check.Detail}" } : check);
+        }
+
+        return set with
+        {
+            Checks = checks,
+        };
     }
 }

@@ -10,22 +10,20 @@ internal static partial class ReportText
     /// Returns one line that XML can hold, and that contains no command for a terminal or a CI system. It must not
     /// begin a line of a log.
     /// </summary>
-    public static string Line(string text) =>
-        Attachment()
-            .Replace(
-                PlainText.Of(
-                    StateProjection.Printable(
-                        string.Concat(text.EnumerateRunes().Where(static one => one.Value is not (0xFFFE or 0xFFFF)))
-                    )
-                ),
-                "$0 "
-            );
-
-    public static string Finding(ReportedSet set, ConsulPetSetCheck check) =>
-        Line(
-            $"{check.Result}: {check.Name} of {set.Name}: "
-                + $"{check.Detail}{(check.Fix is null ? null : $" Run: {check.Fix}")}"
+    public static string Line(string text)
+    {
+        string xmlText = string.Concat(
+            text.EnumerateRunes().Where(static rune => rune.Value is not (0xFFFE or 0xFFFF))
         );
+        string plainText = PlainText.Of(StateProjection.Printable(xmlText));
+        return AttachmentPattern().Replace(plainText, "$0 ");
+    }
+
+    public static string Finding(ReportedSet set, ConsulPetSetCheck check)
+    {
+        string? fix = check.Fix is null ? null : $" Run: {check.Fix}";
+        return Line($"{check.Result}: {check.Name} of {set.Name}: {check.Detail}{fix}");
+    }
 
     public static string Health(ConsulPetState server) =>
         server.Reason ?? (server.Healthy == true ? "healthy" : "health unknown");
@@ -50,5 +48,5 @@ internal static partial class ReportText
 
     // In a JUnit file, "[[ATTACHMENT|path]]" uploads a file.
     [GeneratedRegex(@"\[(?=\[ATTACHMENT)", RegexOptions.CultureInvariant | RegexOptions.IgnoreCase)]
-    private static partial Regex Attachment();
+    private static partial Regex AttachmentPattern();
 }

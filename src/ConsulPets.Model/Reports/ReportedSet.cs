@@ -19,70 +19,58 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
         );
 
     /// <summary>For example "2 failed, 1 warning, 20 passed".</summary>
-    public string Counts =>
-        string.Join(
-            ", ",
-            Checks
-                .GroupBy(static check => check.Result)
-                .Select(static same =>
-                    same.Key == CheckResult.Warning
-                        ? Phrases.Count(same.Count(), "warning")
-                        : Invariant($"{same.Count()} {same.Key.ToLowerInvariant()}")
-                )
-        );
+    public string Counts => string.Join(", ", Checks.GroupBy(static check => check.Result).Select(FormatCount));
 
     /// <summary>The answer in one line, with the names of the checks that found something.</summary>
     public string Verdict
     {
         get
         {
-            string[] failed =
+            string[] failedNames =
             [
                 .. Checks.Where(static check => !PetSetChecks.AllWell([check])).Select(static check => check.Name),
             ];
-            string[] others = [.. Findings.Select(static check => check.Name)];
-            if (failed.Length > 0)
+            string[] findingNames = [.. Findings.Select(static check => check.Name)];
+            if (failedNames.Length > 0)
             {
-                return $"{Name} does not pass {Phrases.List(failed)}: {Counts}.";
+                return $"{Name} does not pass {Phrases.List(failedNames)}: {Counts}.";
             }
 
-            string state = others.Length > 0 ? $"passes, but see {Phrases.List(others)}" : "is healthy";
+            string state = findingNames.Length > 0 ? $"passes, but see {Phrases.List(findingNames)}" : "is healthy";
             return $"{Name} {state}: {Counts}. If an application fails, use Test-ConsulService.";
         }
     }
 
-    /// <summary>The key figures, each with the check that judges it.</summary>
-    public IReadOnlyList<(string Name, string Check, string Value)> Facts =>
-        State is null
-            ? []
-            :
+    /// <summary>The key figures, each with the check that evaluates it.</summary>
+    public IReadOnlyList<(string Name, string Check, string Value)> Facts
+    {
+        get
+        {
+            if (State is null)
+            {
+                return [];
+            }
+
+            string noLeader = State.Status is PetSetStatus.Unreachable or PetSetStatus.Unknown ? "unknown" : "none";
+            string voters = State is { HealthyVoters: { } healthyCount, Voters: { } voterCount }
+                ? Invariant($"{healthyCount} of {voterCount}")
+                : "unknown";
+            string tolerance = State.FailureTolerance is { } count ? Phrases.Count(count, "server") : "unknown";
+            return
             [
-                (
-                    "Leader",
-                    "Leader",
-                    State.Leader
-                        ?? (State.Status is PetSetStatus.Unreachable or PetSetStatus.Unknown ? "unknown" : "none")
-                ),
-                (
-                    "Healthy voters",
-                    "Voters",
-                    State is { HealthyVoters: { } healthy, Voters: { } voters }
-                        ? Invariant($"{healthy} of {voters}")
-                        : "unknown"
-                ),
-                (
-                    "Failure tolerance",
-                    "Quorum",
-                    State.FailureTolerance is { } tolerance ? Phrases.Count(tolerance, "server") : "unknown"
-                ),
+                ("Leader", "Leader", State.Leader ?? noLeader),
+                ("Healthy voters", "Voters", voters),
+                ("Failure tolerance", "Quorum", tolerance),
                 ("Backup", "Backups", State.Backup),
                 ("Certificate", "Certificates", State.Certificate),
             ];
+        }
+    }
 
     public static ReportedSet Of(PetSetObservation observation, PetSetSurroundings surroundings)
     {
-        ObservedCertificate[]? certificates = surroundings.Certificates.Value is { } own
-            ? [.. own, .. surroundings.CACertificates.Value ?? []]
+        ObservedCertificate[]? certificates = surroundings.Certificates.Value is { } serverCertificates
+            ? [.. serverCertificates, .. surroundings.CACertificates.Value ?? []]
             : null;
         ConsulPetSetState state = observation.ToState(surroundings.Backups.Value, certificates);
         return new ReportedSet(observation.Workload.FullName, PetSetChecks.Run(observation, surroundings), state)
@@ -113,13 +101,17 @@ internal sealed record ReportedSet(string Name, IReadOnlyList<ConsulPetSetCheck>
     /// <summary>
     /// Adds the context to the names if the sets are in several clusters, where they often have the same name.
     /// </summary>
-    public static IReadOnlyList<ReportedSet> Distinguish(IReadOnlyList<ReportedSet> sets) =>
-        sets.Select(static set => set.State?.Context).OfType<string>().Distinct().Count() < 2
-            ? sets
-            :
-            [
-                .. sets.Select(static set =>
-                    set.State?.Context is { } context ? set with { Name = $"{set.Name} in {context}" } : set
-                ),
-            ];
+    public static IReadOnlyList<ReportedSet> Distinguish(IReadOnlyList<ReportedSet> sets)
+    {
+        int contextCount = sets.Select(static set => set.State?.Context).OfType<string>().Distinct().Count();
+        return contextCount < 2 ? sets : [.. sets.Select(AddContextToName)];
+    }
+
+    private static ReportedSet AddContextToName(ReportedSet set) =>
+        set.State?.Context is { } context ? set with { Name = $"{set.Name} in {context}" } : set;
+
+    private static string FormatCount(IGrouping<string, ConsulPetSetCheck> checks) =>
+        checks.Key == CheckResult.Warning
+            ? Phrases.Count(checks.Count(), "warning")
+            : Invariant($"{checks.Count()} {checks.Key.ToLowerInvariant()}");
 }
