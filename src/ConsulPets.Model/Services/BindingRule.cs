@@ -18,52 +18,90 @@ internal sealed partial record BindingRule(string Method, string Selector, strin
     /// </summary>
     public bool? Matches(ServicePod pod)
     {
-        var words = new Queue<string>(Word().Matches(Selector).Select(static word => word.Value));
-        if (words.Count is 0 or > 500)
+        const int MaxWords = 500;
+        var words = new Queue<string>(WordPattern().Matches(Selector).Select(static word => word.Value));
+        if (words.Count == 0)
         {
-            return words.Count == 0 ? true : null;
+            return true;
         }
 
-        bool? result = Any();
+        if (words.Count > MaxWords)
+        {
+            return null;
+        }
+
+        bool? result = EvaluateOr();
         return words.Count == 0 ? result : null;
 
-        bool? Any() => All() | (Take("or") ? Any() : false);
-
-        bool? All() => One() & (Take("and") ? All() : true);
-
-        bool? One()
+        // Null means "unknown" here: true | null is true, and false & null is false.
+        bool? EvaluateOr()
         {
-            if (Take("not"))
+            bool? left = EvaluateAnd();
+            if (!TryConsume("or"))
             {
-                return !One();
+                return left;
             }
 
-            if (Take("("))
-            {
-                bool? inner = Any();
-                return Take(")") ? inner : null;
-            }
-
-            string left = Next();
-            return Take("not") ^ Compare(pod, left, Next(), Next());
+            return left | EvaluateOr();
         }
 
-        string Next() => words.TryDequeue(out string? word) ? word : string.Empty;
+        bool? EvaluateAnd()
+        {
+            bool? left = EvaluateTerm();
+            if (!TryConsume("and"))
+            {
+                return left;
+            }
 
-        bool Take(string word) => words.TryPeek(out string? next) && next == word && words.TryDequeue(out _);
+            return left & EvaluateAnd();
+        }
+
+        bool? EvaluateTerm()
+        {
+            if (TryConsume("not"))
+            {
+                return !EvaluateTerm();
+            }
+
+            if (TryConsume("("))
+            {
+                bool? innerResult = EvaluateOr();
+                return TryConsume(")") ? innerResult : null;
+            }
+
+            string left = ReadWord();
+            bool isNegated = TryConsume("not");
+            string operation = ReadWord();
+            string right = ReadWord();
+            bool? comparison = Compare(pod, left, operation, right);
+            return isNegated ? !comparison : comparison;
+        }
+
+        string ReadWord() => words.TryDequeue(out string? word) ? word : string.Empty;
+
+        bool TryConsume(string word)
+        {
+            if (!words.TryPeek(out string? nextWord) || nextWord != word)
+            {
+                return false;
+            }
+
+            words.Dequeue();
+            return true;
+        }
     }
 
     private static bool? Compare(ServicePod pod, string left, string operation, string right)
     {
         (string name, string value) = operation == "in" ? (right, left) : (left, right);
-        string? actual = name switch
+        string? podValue = name switch
         {
             "serviceaccount.name" => pod.Account,
             "serviceaccount.namespace" => pod.Id.Namespace,
             _ => null,
         };
         if (
-            actual is null
+            podValue is null
             || value.Contains('\\', StringComparison.Ordinal)
             || value.Contains("[:", StringComparison.Ordinal)
         )
@@ -76,10 +114,10 @@ internal sealed partial record BindingRule(string Method, string Selector, strin
         {
             return operation switch
             {
-                "==" => actual == value,
-                "!=" => actual != value,
-                "in" or "contains" => actual.Contains(value, StringComparison.Ordinal),
-                "matches" => Regex.IsMatch(actual, value, RegexOptions.NonBacktracking),
+                "==" => podValue == value,
+                "!=" => podValue != value,
+                "in" or "contains" => podValue.Contains(value, StringComparison.Ordinal),
+                "matches" => Regex.IsMatch(podValue, value, RegexOptions.NonBacktracking),
                 _ => null,
             };
         }
@@ -90,5 +128,5 @@ internal sealed partial record BindingRule(string Method, string Selector, strin
     }
 
     [GeneratedRegex("""[=!]=|"[^"]*"|`[^`]*`|[\w./-]+|\S""", RegexOptions.CultureInvariant)]
-    private static partial Regex Word();
+    private static partial Regex WordPattern();
 }

@@ -8,70 +8,75 @@ internal static class DiscoveryLink
 {
     public static CheckVerdict Run(ServiceView view)
     {
-        if (
-            view.Routes.FirstOrDefault(static route =>
-                route.Failover.Append(route.Target).All(static target => target.Healthy == 0)
-            ) is
-            { } broken
-        )
+        ServiceRoute? brokenRoute = view.Routes.FirstOrDefault(static route =>
+            route.AllTargets.All(static target => target.Healthy == 0)
+        );
+        if (brokenRoute is not null)
         {
-            return DeadEnd(view, broken.Target);
+            return DescribeBrokenRoute(view, brokenRoute.Target);
         }
 
-        if (Unsynced(view.Resources.Where(static resource => resource.Kind != ResourceKind.Intentions)) is { } unsynced)
+        IEnumerable<MeshResource> routingResources = view.Resources.Where(static resource =>
+            resource.Kind != ResourceKind.Intentions
+        );
+        if (Unsynced(routingResources) is { } syncFault)
         {
-            return unsynced;
+            return syncFault;
         }
 
-        if (
-            view.Routes.FirstOrDefault(static route => route.Target.PeeringState is not (null or "ACTIVE")) is
-            { Target: var outdated }
-        )
+        RouteTarget? inactiveTarget = view
+            .Routes.Select(static route => route.Target)
+            .FirstOrDefault(static target => target.PeeringState is not (null or "ACTIVE"));
+        if (inactiveTarget is not null)
         {
-            return Peering(view, outdated.Peer!, outdated.PeeringState)! with { Result = CheckResult.Warning };
+            CheckVerdict peeringFault = Peering(view, inactiveTarget.Peer!, inactiveTarget.PeeringState)!;
+            return peeringFault with { Result = CheckResult.Warning };
         }
 
-        if (
-            view.Routes.FirstOrDefault(static route =>
-                route.Failover.Append(route.Target).All(static target => target.Healthy is not > 0)
-            ) is
-            { } open
-        )
+        List<string> activeTargets = [];
+        foreach (ServiceRoute route in view.Routes)
         {
-            return CheckVerdict.Unknown(
-                $"Cannot read the instances of {open.Target}. That needs service:read and node:read."
-            );
+            RouteTarget? healthyTarget = route.AllTargets.FirstOrDefault(static target => target.IsKnownHealthy);
+            if (healthyTarget is null)
+            {
+                return CheckVerdict.Unknown(
+                    $"Cannot read the instances of {route.Target}. That needs service:read and node:read."
+                );
+            }
+
+            activeTargets.Add(healthyTarget.ToString());
         }
 
-        if (view.Routes.Count > 0 && (view.IsInMesh || view.IsVirtual))
+        if (activeTargets.Count > 0 && (view.IsInMesh || view.IsVirtual))
         {
-            IEnumerable<RouteTarget> used = view.Routes.Select(static route =>
-                route.Failover.Prepend(route.Target).First(static target => target.Healthy > 0)
-            );
-            return CheckVerdict.Passed(
-                $"The mesh sends requests to {Phrases.List([.. used.Select(static target => $"{target}")])}."
-            );
+            return CheckVerdict.Passed($"The mesh sends requests to {Phrases.List(activeTargets)}.");
         }
 
-        return view.Instances.Count == 0 ? CheckVerdict.Skipped("No instance was found.") : Dns(view);
+        return view.Instances.Count == 0 ? CheckVerdict.Skipped("No instance was found.") : CheckDns(view);
     }
 
     public static bool IsDnsLabel(string name) =>
         name.Length <= 63
         && name.Trim('-') == name
-        && name.All(static one => char.IsAsciiLetterOrDigit(one) || one == '-');
+        && name.All(static character => char.IsAsciiLetterOrDigit(character) || character == '-');
 
-    public static CheckVerdict? Unsynced(IEnumerable<MeshResource> resources) =>
-        resources.FirstOrDefault(static one => one.IsSynced == false) is { } resource
-            ? CheckVerdict.Failed(
-                $"The {resource} is not synced ({resource.Reason}), so Consul does not apply it. "
-                    + "Its status has the error.",
-                new Suggestion.Show(
-                    $"kubectl get {resource.Kind.Plural} --field-selector metadata.name={resource.Name} "
-                        + $"--output yaml --namespace {resource.Namespace}"
-                )
+    public static CheckVerdict? Unsynced(IEnumerable<MeshResource> resources)
+    {
+        MeshResource? resource = resources.FirstOrDefault(static resource => resource.IsSynced is false);
+        if (resource is null)
+        {
+            return null;
+        }
+
+        return CheckVerdict.Failed(
+            $"The {resource} is not synced ({resource.Reason}), so Consul does not apply it. "
+                + "Its status has the error.",
+            new Suggestion.Show(
+                $"kubectl get {resource.Kind.Plural} --field-selector metadata.name={resource.Name} "
+                    + $"--output yaml --namespace {resource.Namespace}"
             )
-            : null;
+        );
+    }
 
     public static CheckVerdict? Peering(ServiceView view, string peer, string? state) =>
         state switch
@@ -87,12 +92,11 @@ internal static class DiscoveryLink
             ),
         };
 
-    private static CheckVerdict DeadEnd(ServiceView view, RouteTarget target)
+    private static CheckVerdict DescribeBrokenRoute(ServiceView view, RouteTarget target)
     {
-        string detail =
-            $"Requests for '{view.Name}' go to {target}, "
-            + $"which has no {(target.HasInstances ? "healthy " : null)}instance.";
-        Suggestion chain = view.ShowApi($"discovery-chain/{Uri.EscapeDataString(view.Name)}");
+        string qualifier = target.HasInstances ? "healthy " : string.Empty;
+        string detail = $"Requests for '{view.Name}' go to {target}, which has no {qualifier}instance.";
+        Suggestion showChain = view.ShowApi($"discovery-chain/{Uri.EscapeDataString(view.Name)}");
         return target switch
         {
             { Peer: { } peer, HasInstances: false } => Peering(view, peer, target.PeeringState)
@@ -103,9 +107,9 @@ internal static class DiscoveryLink
             { IsRemote: true } => CheckVerdict.Failed($"{detail} Test the service there.", null),
             { Filter: { } filter } => CheckVerdict.Failed(
                 $"{detail} Correct the instances, or the filter in the service-resolver: {filter}",
-                chain
+                showChain
             ),
-            _ when target.Service == view.Name => CheckVerdict.Failed(detail, chain),
+            _ when target.Service == view.Name => CheckVerdict.Failed(detail, showChain),
             _ => CheckVerdict.Failed(
                 $"{detail} Start that service, or correct the resolver, splitter, or router.",
                 view.TestService(target.Service)
@@ -115,7 +119,7 @@ internal static class DiscoveryLink
 
     // No server reports whether it has a token for DNS, and an application can use the HTTP API instead. So these are
     // only warnings.
-    private static CheckVerdict Dns(ServiceView view)
+    private static CheckVerdict CheckDns(ServiceView view)
     {
         if (!IsDnsLabel(view.Name))
         {
@@ -138,16 +142,20 @@ internal static class DiscoveryLink
                 );
         }
 
-        return view.Settings is { DnsOmitsWarnings: true } && !view.Instances.Any(static instance => instance.IsPassing)
-            ? CheckVerdict.Failed(
+        bool hasPassingInstance = view.Instances.Any(static instance => instance.IsPassing);
+        if (view.Settings is { DnsOmitsWarnings: true } && !hasPassingInstance)
+        {
+            return CheckVerdict.Failed(
                 "DNS returns no instance, because 'dns_config.only_passing' also omits those with a warning. "
                     + "Fix their checks.",
                 null
-            )
-            : CheckVerdict.Passed(
-                view.IsPublic is null
-                    ? "The name is valid in DNS."
-                    : "The name is valid in DNS, and visible without a token."
             );
+        }
+
+        return CheckVerdict.Passed(
+            view.IsPublic is null
+                ? "The name is valid in DNS."
+                : "The name is valid in DNS, and visible without a token."
+        );
     }
 }

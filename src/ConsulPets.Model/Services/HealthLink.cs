@@ -15,41 +15,56 @@ internal static class HealthLink
 
         CheckVerdict?[] faults =
         [
-            Unhealthy(view, instances, "instance"),
-            Unhealthy(view, [.. view.Concerned(view.Proxies ?? [])], "proxy instance"),
+            CheckInstances(view, instances, "instance"),
+            CheckInstances(view, [.. view.Concerned(view.Proxies ?? [])], "proxy instance"),
         ];
         bool hasChecks =
             view.Name == "consul"
             || instances.All(static instance => instance.Checks.Any(static check => !check.IsOfNode));
-        return faults.OfType<CheckVerdict>().MinBy(static fault => fault.Result != CheckResult.Failed)
-            ?? CheckVerdict.Passed(
-                hasChecks
-                    ? "All checks pass."
-                    : "No check fails, but an instance has no check, so Consul cannot notice its failure."
-            );
+        if (ServiceChecks.FindMostSevere(faults) is { } fault)
+        {
+            return fault;
+        }
+
+        return CheckVerdict.Passed(
+            hasChecks
+                ? "All checks pass."
+                : "No check fails, but an instance has no check, so Consul cannot notice its failure."
+        );
     }
 
     /// <summary>Returns the check that explains most. A failed node makes the other checks meaningless.</summary>
-    public static (CatalogInstance? Instance, InstanceCheck? Check) Worst(IEnumerable<CatalogInstance> instances) =>
-        (
+    public static (CatalogInstance? Instance, InstanceCheck? Check) Worst(IEnumerable<CatalogInstance> instances)
+    {
+        IEnumerable<(CatalogInstance, InstanceCheck)> failingChecks =
             from instance in instances
             from check in instance.Checks
             where !check.IsPassing
-            orderby check.IsCritical descending, check.IsOfNode descending
-            select (instance, check)
-        ).FirstOrDefault();
+            orderby GetSeverity(check) descending
+            select (instance, check);
+        return failingChecks.FirstOrDefault();
+    }
 
-    private static CheckVerdict? Unhealthy(ServiceView view, CatalogInstance[] instances, string noun)
+    private static int GetSeverity(InstanceCheck check) =>
+        check switch
+        {
+            { IsCritical: true, IsOfNode: true } => 3,
+            { IsCritical: true } => 2,
+            { IsOfNode: true } => 1,
+            _ => 0,
+        };
+
+    private static CheckVerdict? CheckInstances(ServiceView view, CatalogInstance[] instances, string noun)
     {
         if (Worst(instances) is not ({ } instance, { } check))
         {
             return null;
         }
 
-        int healthy = instances.Count(static one => !one.IsCritical);
+        int healthyCount = instances.Count(static candidate => !candidate.IsCritical);
         string owner = check.IsOfNode ? $"the node '{instance.Node}'" : $"'{instance.Id}'";
         string output = string.IsNullOrWhiteSpace(check.Output) ? "." : $": {ServiceChecks.Quote(check.Output)}";
-        string? cure = check switch
+        string? remedy = check switch
         {
             { Id: "serfHealth" } => " Start the agent of this node, or allow its gossip.",
             _ when check.Id.Split(':')[0] is "_node_maintenance" or "_service_maintenance" =>
@@ -60,13 +75,16 @@ internal static class HealthLink
                 $" The agent '{instance.Node}' runs this check, so the address must work from there.",
             _ => null,
         };
-        return new(
-            healthy == 0 ? CheckResult.Failed : CheckResult.Warning,
-            $"{healthy} of {Phrases.Count(instances.Length, noun)} can serve. "
-                + $"The check '{check.Name}' of {owner} has the status {check.Status}{output}{cure}",
-            view.Pods.FirstOrDefault(pod => !pod.IsReady && pod.Owns(instance))?.Describe()
-                ?? view.ShowApi($"health/node/{Uri.EscapeDataString(instance.Node)}"),
-            [.. instances.Where(static one => !one.IsPassing).Select(static one => one.Id)]
-        );
+        ServicePod? unreadyPod = view.Pods.FirstOrDefault(pod => !pod.IsReady && pod.Owns(instance));
+        Suggestion fix = unreadyPod?.Describe() ?? view.ShowApi($"health/node/{Uri.EscapeDataString(instance.Node)}");
+        string[] affectedIds =
+        [
+            .. instances.Where(static candidate => !candidate.IsPassing).Select(static candidate => candidate.Id),
+        ];
+        string result = healthyCount == 0 ? CheckResult.Failed : CheckResult.Warning;
+        string detail =
+            $"{healthyCount} of {Phrases.Count(instances.Length, noun)} can serve. "
+            + $"The check '{check.Name}' of {owner} has the status {check.Status}{output}{remedy}";
+        return new CheckVerdict(result, detail, fix, affectedIds);
     }
 }

@@ -7,7 +7,7 @@ namespace ConsulPets.Services;
 /// <summary>Answers whether the Pods get a token, and whether that token is for this service.</summary>
 internal static class LoginLink
 {
-    private static readonly TimeSpan Recent = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MaxDenialAge = TimeSpan.FromMinutes(2);
 
     public static CheckVerdict Run(ServiceView view)
     {
@@ -18,12 +18,12 @@ internal static class LoginLink
 
         CheckVerdict?[] faults =
         [
-            .. view.Pods.Where(static pod => !pod.IsEnding).Select(pod => OfPod(view, pod)),
-            Denied(view),
+            .. view.Pods.Where(static pod => !pod.IsEnding).Select(pod => CheckPod(view, pod)),
+            CheckDenials(view),
         ];
-        if (faults.OfType<CheckVerdict>().MinBy(static fault => fault.Result != CheckResult.Failed) is { } first)
+        if (ServiceChecks.FindMostSevere(faults) is { } fault)
         {
-            return first;
+            return fault;
         }
 
         int count = view.Pods.Count(pod => TokensOf(view, pod).Any());
@@ -40,15 +40,18 @@ internal static class LoginLink
         };
 
     public static IEnumerable<LoginToken> TokensOf(ServiceView view, ServicePod pod) =>
-        (view.Logins.Tokens ?? []).Where(token => pod.Mesh?.CanHold(token) == true);
+        (view.Logins.Tokens ?? []).Where(token => pod.Mesh is not null && pod.Mesh.CanHold(token));
 
     /// <summary>
     /// Returns the newest denial that still matters. A denied registration no longer does when the instance exists.
     /// </summary>
     public static (Denial? Denial, bool IsCause) DenialOf(ServiceView view)
     {
-        HashSet<string> waiting = [.. view.Unregistered.Select(static pod => pod.Address).OfType<string>()];
-        HashSet<string> all =
+        HashSet<string> unregisteredAddresses =
+        [
+            .. view.Unregistered.Select(static pod => pod.Address).OfType<string>(),
+        ];
+        HashSet<string> podAddresses =
         [
             .. view
                 .Pods.Select(static pod => pod.Address)
@@ -56,54 +59,69 @@ internal static class LoginLink
                 .OfType<string>(),
         ];
         Denial? cause = view.Logins.Denials.FirstOrDefault(denial =>
-            (
-                view.IsMissing
-                && denial.IsRegistration
-                && (denial.Resource == view.Name || denial.Resource == $"{view.Name}-sidecar-proxy")
-            ) || (denial.Sender is { } sender && waiting.Contains(sender))
+            BlocksRegistration(denial) || IsFrom(denial, unregisteredAddresses)
         );
-        Denial? other = view.Logins.Denials.FirstOrDefault(denial =>
-            denial is { IsRegistration: false, IsLogin: false, Sender: { } sender }
-            && all.Contains(sender)
-            && view.Set.Taken - denial.Time < Recent
-        );
-        return (cause ?? other, cause is not null);
-    }
-
-    private static CheckVerdict? OfPod(ServiceView view, ServicePod pod)
-    {
-        if (pod.Mesh is not { } mesh)
+        if (cause is not null)
         {
-            bool logsIn =
-                pod.HasLoginCommand
-                || view.Logins.Denials.Any(denial =>
-                    denial.IsLogin && denial.Sender is not null && denial.Sender == pod.Address
-                );
-            CheckVerdict? fault =
-                view.Logins.Methods.Count > 0 && view.Unregistered.Contains(pod)
-                    ? Unbound(view, pod, view.Logins.Methods)
-                    : null;
-            if (fault is null || logsIn)
-            {
-                return fault;
-            }
-
-            // Nothing shows that the Pod logs in. That is still the best explanation for a Pod in question, unless
-            // there is an injector or a denial.
-            bool isLikely = view is { Asked: not null, Instances: [], Injectors: [] } && !DenialOf(view).IsCause;
-            return fault with
-            {
-                Result = isLikely ? CheckResult.Failed : CheckResult.Warning,
-                Detail = $"{fault.Detail} Ignore this if the Pod has another token.",
-            };
+            return (cause, IsCause: true);
         }
 
-        var alone = new MeshView(view.Set.Taken, view.Set.Consul!.Datacenter)
+        Denial? recentDenial = view.Logins.Denials.FirstOrDefault(IsRecentRequestOfPod);
+        return (recentDenial, IsCause: false);
+
+        bool BlocksRegistration(Denial denial)
+        {
+            bool namesService = denial.Resource == view.Name || denial.Resource == $"{view.Name}-sidecar-proxy";
+            return view.IsMissing && denial.IsRegistration && namesService;
+        }
+
+        bool IsRecentRequestOfPod(Denial denial) =>
+            !denial.IsRegistration
+            && !denial.IsLogin
+            && IsFrom(denial, podAddresses)
+            && view.Set.Taken - denial.Time < MaxDenialAge;
+
+        static bool IsFrom(Denial denial, HashSet<string> addresses) =>
+            denial.Sender is not null && addresses.Contains(denial.Sender);
+    }
+
+    private static CheckVerdict? CheckPod(ServiceView view, ServicePod pod) =>
+        pod.Mesh is null ? CheckPodOutsideMesh(view, pod) : CheckMeshPod(view, pod, pod.Mesh);
+
+    private static CheckVerdict? CheckPodOutsideMesh(ServiceView view, ServicePod pod)
+    {
+        if (view.Logins.Methods.Count == 0 || !view.Unregistered.Contains(pod))
+        {
+            return null;
+        }
+
+        CheckVerdict? fault = CheckBindingRules(view, pod, view.Logins.Methods);
+        bool hasDeniedLogin = view.Logins.Denials.Any(denial =>
+            denial.IsLogin && denial.Sender is not null && denial.Sender == pod.Address
+        );
+        if (fault is null || pod.HasLoginCommand || hasDeniedLogin)
+        {
+            return fault;
+        }
+
+        // Nothing shows that the Pod logs in. A failed login is still the best explanation for a Pod that the user has
+        // named, unless there is an injector or a denial.
+        bool isLikely = view is { Asked: not null, Instances: [], Injectors: [] } && !DenialOf(view).IsCause;
+        return fault with
+        {
+            Result = isLikely ? CheckResult.Failed : CheckResult.Warning,
+            Detail = $"{fault.Detail} Ignore this if the Pod has another token.",
+        };
+    }
+
+    private static CheckVerdict? CheckMeshPod(ServiceView view, ServicePod pod, MeshPod mesh)
+    {
+        var podView = new MeshView(view.Set.Taken, view.Set.Consul!.Datacenter)
         {
             Pods = [mesh],
             Tokens = view.Logins.Tokens,
         };
-        if (!alone.LogsInHere(mesh) || alone.Tokens is null)
+        if (!podView.LogsInHere(mesh) || podView.Tokens is null)
         {
             return null;
         }
@@ -122,31 +140,43 @@ internal static class LoginLink
         ];
         if (grants.Length > 0)
         {
-            bool isOther = grants.All(one =>
-                one is { Others: [], Services: [_, ..] }
-                && !one.Services.Contains(view.Name, StringComparer.OrdinalIgnoreCase)
+            bool isForOtherService = grants.All(grant =>
+                grant is { Others: [], Services: [_, ..] }
+                && !grant.Services.Contains(view.Name, StringComparer.OrdinalIgnoreCase)
             );
-            return isOther ? OtherIdentity(view, pod, grants[0]!.Services[0]) : null;
+            return isForOtherService ? DescribeWrongIdentity(view, pod, grants[0]!.Services[0]) : null;
         }
 
-        return Unbound(view, pod, [mesh.AuthMethod!])
-            ?? Lost(pod, MeshFaults.Of(alone) with { View = alone with { Pods = [mesh, .. view.Injectors] } });
+        if (CheckBindingRules(view, pod, [mesh.AuthMethod!]) is { } bindingFault)
+        {
+            return bindingFault;
+        }
+
+        MeshView viewWithInjectors = podView with { Pods = [mesh, .. view.Injectors] };
+        MeshFaults faults = MeshFaults.Of(podView) with { View = viewWithInjectors };
+        return CheckLostToken(pod, faults);
     }
 
-    private static CheckVerdict? Lost(ServicePod pod, MeshFaults faults) =>
-        faults.WithoutToken.Count == 0
-            ? null
-            : CheckVerdict.Failed(
-                $"The token of {pod} is gone, for example after a restore, so its proxy gets no updates. "
-                    + "A proxy logs in only once, so replace the Pod.",
-                MeshCure
-                    .Restarts(faults, withInjector: false)
-                    .Select(static command => new Suggestion.Configure(command))
-                    .FirstOrDefault(),
-                $"{pod}"
-            );
+    private static CheckVerdict? CheckLostToken(ServicePod pod, MeshFaults faults)
+    {
+        if (faults.WithoutToken.Count == 0)
+        {
+            return null;
+        }
 
-    private static CheckVerdict? Unbound(ServiceView view, ServicePod pod, IReadOnlyList<string> methods)
+        Suggestion? restart = MeshCure
+            .Restarts(faults, withInjector: false)
+            .Select(static command => new Suggestion.Configure(command))
+            .FirstOrDefault();
+        return CheckVerdict.Failed(
+            $"The token of {pod} is gone, for example after a restore, so its proxy gets no updates. "
+                + "A proxy logs in only once, so replace the Pod.",
+            restart,
+            $"{pod}"
+        );
+    }
+
+    private static CheckVerdict? CheckBindingRules(ServiceView view, ServicePod pod, IReadOnlyList<string> methods)
     {
         // A Pod with several services logs in with a ServiceAccount for each.
         if (view.Logins.Rules is null || pod.Names.Count > 1)
@@ -155,31 +185,32 @@ internal static class LoginLink
         }
 
         BindingRule[] rules = [.. view.Logins.Rules.Where(rule => methods.Contains(rule.Method))];
-        BindingRule[] matching = [.. rules.Where(rule => rule.Matches(pod) != false)];
-        if (matching.Length == 0)
+        BindingRule[] matchingRules = [.. rules.Where(rule => rule.Matches(pod) is true or null)];
+        if (matchingRules.Length == 0)
         {
-            string cure =
+            string[] selectors = [.. rules.Select(static rule => rule.Selector)];
+            string remedy =
                 rules.Length == 0
                     ? "Create a binding rule."
-                    : $"The rules select: {Phrases.List([.. rules.Select(static rule => rule.Selector)])}. "
+                    : $"The rules select: {Phrases.List(selectors)}. "
                         + "Give the Pod its own ServiceAccount that matches.";
             return CheckVerdict.Failed(
                 $"The Pod {pod} cannot log in, because no binding rule of '{Phrases.List(methods)}' matches its "
-                    + $"ServiceAccount '{pod.Account}'. {cure}",
+                    + $"ServiceAccount '{pod.Account}'. {remedy}",
                 view.ShowApi("acl/binding-rules"),
                 $"{pod}"
             );
         }
 
-        bool isOther = matching.All(rule =>
+        bool isForOtherService = matchingRules.All(rule =>
             rule.Type == "service" && !view.Name.Equals(rule.NameFor(pod), StringComparison.OrdinalIgnoreCase)
         );
-        return isOther && pod is { IsInjected: true, IsReady: false }
-            ? OtherIdentity(view, pod, matching[0].NameFor(pod))
+        return isForOtherService && pod is { IsInjected: true, IsReady: false }
+            ? DescribeWrongIdentity(view, pod, matchingRules[0].NameFor(pod))
             : null;
     }
 
-    private static CheckVerdict OtherIdentity(ServiceView view, ServicePod pod, string identity) =>
+    private static CheckVerdict DescribeWrongIdentity(ServiceView view, ServicePod pod, string identity) =>
         CheckVerdict.Failed(
             $"The Pod {pod} logs in with the ServiceAccount '{pod.Account}', so its token is for the service "
                 + $"'{identity}', not for '{view.Name}'. Give the ServiceAccount and the service the same name.",
@@ -187,7 +218,7 @@ internal static class LoginLink
             $"{pod}"
         );
 
-    private static CheckVerdict? Denied(ServiceView view)
+    private static CheckVerdict? CheckDenials(ServiceView view)
     {
         if (DenialOf(view) is not ({ } denial, bool isCause))
         {
@@ -207,8 +238,9 @@ internal static class LoginLink
                 .Pods.Where(pod => pod.Address is not null && pod.Address == denial.Sender)
                 .Select(static pod => $"{pod}"),
         ];
-        string? sender = (pods.FirstOrDefault() ?? denial.Sender) is { } name ? $" from {name}" : null;
-        return new(
+        string? senderName = pods.FirstOrDefault() ?? denial.Sender;
+        string? sender = senderName is null ? null : $" from {senderName}";
+        return new CheckVerdict(
             isCause ? CheckResult.Failed : CheckResult.Warning,
             FormattableString.Invariant(
                 $"Consul denied {request}{sender} at {denial.Time.UtcDateTime:HH:mm} UTC. {Explain(view, denial)}"
@@ -221,23 +253,24 @@ internal static class LoginLink
     private static string Explain(ServiceView view, Denial denial)
     {
         string service = denial is { Permission: "service:write", Resource: { } name } ? name : view.Name;
-        string cure = denial.IsRegistration
+        string remedy = denial.IsRegistration
             ? $"Give the application its own token with the service identity '{service}'."
             : "Give the application a token whose policy allows this request.";
         string token = $"The token with the accessor ID {denial.Accessor}";
-        return (denial, view.Logins.Grants.GetValueOrDefault(denial.Accessor ?? string.Empty)) switch
+        TokenGrants? grants = view.Logins.Grants.GetValueOrDefault(denial.Accessor ?? string.Empty);
+        return (denial, grants) switch
         {
             ({ IsLogin: true }, _) => "Check the name of the auth method, and its binding rules.",
             ({ IsTokenUnknown: true }, _) =>
-                $"The token was deleted, has expired, or is from another installation. {cure}",
-            ({ IsOfAgent: true }, _) => $"The agent has the service, but cannot write it to the catalog. {cure}",
-            ({ IsAnonymous: true }, _) => $"The request had no token. {cure}",
-            (_, { Nodes: [var node, ..], Services: [] }) => $"{token} belongs to the agent '{node}'. {cure}",
-            (_, { Services: [var other, ..] }) => $"{token} is for the service '{other}'. {cure}",
-            (_, { Others: [_, ..] others }) =>
-                $"{token} has only these policies and roles: {Phrases.List(others)}. {cure}",
-            ({ Accessor: not null }, _) => $"{token} lacks this permission. {cure}",
-            _ => cure,
+                $"The token was deleted, has expired, or is from another installation. {remedy}",
+            ({ IsOfAgent: true }, _) => $"The agent has the service, but cannot write it to the catalog. {remedy}",
+            ({ IsAnonymous: true }, _) => $"The request had no token. {remedy}",
+            (_, { Nodes: [var node, ..], Services: [] }) => $"{token} belongs to the agent '{node}'. {remedy}",
+            (_, { Services: [var otherService, ..] }) => $"{token} is for the service '{otherService}'. {remedy}",
+            (_, { Others: [_, ..] policiesAndRoles }) =>
+                $"{token} has only these policies and roles: {Phrases.List(policiesAndRoles)}. {remedy}",
+            ({ Accessor: not null }, _) => $"{token} lacks this permission. {remedy}",
+            _ => remedy,
         };
     }
 }

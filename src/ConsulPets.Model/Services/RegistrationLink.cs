@@ -14,19 +14,19 @@ internal static class RegistrationLink
         }
 
         CatalogInstance[] instances = [.. view.Concerned(view.Instances)];
-        const string Permissions =
+        const string PermissionAdvice =
             "Use -Token to specify a token with service:read for this service, and node:read for all nodes.";
         if (instances.Length == 0 && !view.IsComplete)
         {
             return CheckVerdict.Unknown(
                 $"Cannot tell whether '{view.Name}' is registered, because ACLs can hide it from your token. "
-                    + $"{Permissions}"
+                    + $"{PermissionAdvice}"
             );
         }
 
         if (view.Instances.Count == 0)
         {
-            return Missing(view);
+            return DescribeMissingService(view);
         }
 
         // An instance with a wrong address belongs to no Pod, so it can be that of the Pod in question.
@@ -34,85 +34,99 @@ internal static class RegistrationLink
             instances.Length > 0 ? instances : view.Instances.Where(static instance => instance.Pod is null);
         CheckVerdict?[] faults =
         [
-            Dead(view),
-            .. suspects.Select(instance => Misplaced(view, instance)),
-            Unregistered(view),
-            Duplicate(view, instances),
+            CheckOrphans(view),
+            .. suspects.Select(instance => CheckEndpoint(view, instance)),
+            CheckUnregisteredPods(view),
+            CheckDuplicates(view, instances),
         ];
-        string found =
-            $"{Phrases.Count(instances.Length, "instance")}: "
-            + $"{Phrases.List([.. instances.Select(static instance => $"{instance.Address}:{instance.Port}")])}.";
-        return faults.OfType<CheckVerdict>().MinBy(static fault => fault.Result != CheckResult.Failed)
-            ?? CheckVerdict.Passed(view.IsComplete ? found : $"{found} ACLs can hide more. {Permissions}");
+        if (ServiceChecks.FindMostSevere(faults) is { } fault)
+        {
+            return fault;
+        }
+
+        string[] endpoints = [.. instances.Select(static instance => $"{instance.Address}:{instance.Port}")];
+        string summary = $"{Phrases.Count(instances.Length, "instance")}: {Phrases.List(endpoints)}.";
+        return CheckVerdict.Passed(view.IsComplete ? summary : $"{summary} ACLs can hide more. {PermissionAdvice}");
     }
 
-    private static CheckVerdict Missing(ServiceView view)
+    private static CheckVerdict DescribeMissingService(ServiceView view)
     {
-        string missing = $"The catalog has no service '{view.Name}'{(view.Asked is { } pod ? $" for {pod}" : null)}.";
+        string? podSuffix = view.Asked is null ? null : $" for {view.Asked}";
+        string detail = $"The catalog has no service '{view.Name}'{podSuffix}.";
         if (view.Set.Consul!.Members.Any(static member => member is { IsServer: true, IsEnterprise: true }))
         {
             return CheckVerdict.Unknown(
-                $"{missing} It can be in another namespace or partition of Consul Enterprise, "
+                $"{detail} It can be in another namespace or partition of Consul Enterprise, "
                     + "which this command does not read."
             );
         }
 
-        if (view.Pods.Any(static one => one.IsInjected))
+        if (view.Pods.Any(static pod => pod.IsInjected))
         {
-            return CheckVerdict.Failed($"{missing} The injector has not registered its Pods.", view.TestMesh());
+            return CheckVerdict.Failed($"{detail} The injector has not registered its Pods.", view.TestMesh());
         }
 
-        string similar = Spelling.DidYouMean(
-            view.Name,
-            view.OtherNames.Where(static name => !name.EndsWith("-sidecar-proxy", StringComparison.Ordinal))
+        IEnumerable<string> serviceNames = view.OtherNames.Where(static name =>
+            !name.EndsWith("-sidecar-proxy", StringComparison.Ordinal)
         );
-        string advice = view.Logins.Denials.FirstOrDefault(static one =>
-            one is { IsRegistration: true, Permission: null }
-        )
-            is { } denial
+        string spellingHint = Spelling.DidYouMean(view.Name, serviceNames);
+        Denial? denial = view.Logins.Denials.FirstOrDefault(static denial =>
+            denial is { IsRegistration: true, Permission: null }
+        );
+        string advice = denial is not null
             ? $" Consul has denied a registration from {denial.Sender}, without logging its name. "
                 + "Check that the application's token has service:write."
             : " The application, the injector, or catalog sync must register it. "
                 + "An instance also ends with its agent, or by 'DeregisterCriticalServiceAfter'.";
-        return CheckVerdict.Failed(missing + (similar.Length > 0 ? similar : advice), view.ShowApi("catalog/services"));
+        return CheckVerdict.Failed(
+            detail + (spellingHint.Length > 0 ? spellingHint : advice),
+            view.ShowApi("catalog/services")
+        );
     }
 
-    private static CheckVerdict? Dead(ServiceView view)
+    // A Pod name is better evidence than an address, and an instance that is not critical still gets traffic.
+    private static int GetReportOrder(CatalogInstance orphan) =>
+        orphan switch
+        {
+            { Pod: not null, IsCritical: false } => 0,
+            { Pod: not null } => 1,
+            { IsCritical: false } => 2,
+            _ => 3,
+        };
+
+    private static CheckVerdict? CheckOrphans(ServiceView view)
     {
-        if (
-            view
-                .WithoutPod.OrderBy(static instance => instance.Pod is null)
-                .ThenBy(static instance => instance.IsCritical)
-                .ToArray()
-            is not [var first, ..] dead
-        )
+        CatalogInstance[] orphans = [.. view.WithoutPod.OrderBy(GetReportOrder)];
+        if (orphans.Length == 0)
         {
             return null;
         }
 
-        string[] ids = [.. dead.Select(static instance => instance.Id)];
-        string harm = first.IsCritical ? "is still in the catalog" : "still receives traffic";
-        string? others = ids.Length > 1 ? $" The same applies to {Phrases.List(ids[1..])}." : null;
-        if (first.Pod is null)
+        CatalogInstance orphan = orphans[0];
+        string[] ids = [.. orphans.Select(static instance => instance.Id)];
+        string effect = orphan.IsCritical ? "is still in the catalog" : "still receives traffic";
+        string? othersNote = ids.Length > 1 ? $" The same applies to {Phrases.List(ids[1..])}." : null;
+        if (orphan.Pod is null)
         {
             return CheckVerdict.Warning(
-                $"The instance '{first.Id}' {harm}, but no Pod has its address {first.Address}.{others} "
-                    + $"Unless it runs outside this cluster, deregister it from the node '{first.Node}'.",
+                $"The instance '{orphan.Id}' {effect}, but no Pod has its address {orphan.Address}.{othersNote} "
+                    + $"Unless it runs outside this cluster, deregister it from the node '{orphan.Node}'.",
                 view.ShowInstances(),
                 ids
             );
         }
 
-        return new(
-            first.IsCritical && view.Instances.Count > dead.Length ? CheckResult.Warning : CheckResult.Failed,
-            $"The instance '{first.Id}' {harm}, but its Pod {first.Pod.FullName} is gone.{others} If no other "
+        bool isHarmless = orphan.IsCritical && view.Instances.Count > orphans.Length;
+        return new CheckVerdict(
+            isHarmless ? CheckResult.Warning : CheckResult.Failed,
+            $"The instance '{orphan.Id}' {effect}, but its Pod {orphan.Pod.FullName} is gone.{othersNote} If no other "
                 + "Kubernetes cluster uses these servers, pipe the results of Find-StalePet to Remove-StalePet.",
             new Suggestion.Show($"Find-StalePet {view.Set.Workload.Name} -Kind Service -SingleCluster"),
             ids
         );
     }
 
-    private static CheckVerdict? Misplaced(ServiceView view, CatalogInstance instance)
+    private static CheckVerdict? CheckEndpoint(ServiceView view, CatalogInstance instance)
     {
         // The servers register themselves.
         if (view.Name == "consul")
@@ -120,14 +134,15 @@ internal static class RegistrationLink
             return null;
         }
 
-        ServicePod? pod = view.Pods.FirstOrDefault(one => !one.IsEnding && one.Owns(instance));
-        bool hasProxy = view.Proxies?.Any(proxy => proxy.SidecarOf == instance.Id) != false;
+        ServicePod? pod = view.Pods.FirstOrDefault(candidate => !candidate.IsEnding && candidate.Owns(instance));
+        bool mayHaveProxy = view.Proxies is null || view.Proxies.Any(proxy => proxy.SidecarOf == instance.Id);
         bool isLocal =
             instance.Address is "localhost" or "0.0.0.0"
             || (IPAddress.TryParse(instance.Address, out IPAddress? ip) && IPAddress.IsLoopback(ip));
-        if (instance.UsesNodeAddress && view.IsOnServer(instance) && pod?.Ports.Contains(instance.Port) != true)
+        bool isPortOfPod = pod is not null && pod.Ports.Contains(instance.Port);
+        if (instance.UsesNodeAddress && view.IsOnServer(instance) && !isPortOfPod)
         {
-            return Failed(
+            return CreateFailure(
                 $"has no address, so clients get that of the server '{instance.Node}'. "
                     + "Register it with the IP address of its Pod."
             );
@@ -135,7 +150,7 @@ internal static class RegistrationLink
 
         if (instance is { Port: 0, Kind: "" } && view.Source is not null && pod is { IsInjected: true })
         {
-            return Failed(
+            return CreateFailure(
                 "has no port, so its sidecar cannot reach it. "
                     + "Declare the port in its container and its Kubernetes Service."
             );
@@ -143,8 +158,8 @@ internal static class RegistrationLink
 
         if (pod is null)
         {
-            return isLocal && !hasProxy
-                ? Failed(
+            return isLocal && !mayHaveProxy
+                ? CreateFailure(
                     $"has the address {instance.Address}, which no other Pod reaches. "
                         + "Register the IP address of its Pod."
                 )
@@ -153,7 +168,7 @@ internal static class RegistrationLink
 
         if (instance.Address == pod.Id.Name)
         {
-            return Failed(
+            return CreateFailure(
                 $"has the host name of {pod} as its address, which no other Pod can resolve. "
                     + "Register the IP address of the Pod."
             );
@@ -165,7 +180,7 @@ internal static class RegistrationLink
             && pod.Address != instance.Address
         )
         {
-            return Failed(
+            return CreateFailure(
                 $"has the address {instance.Address}, but {pod} has {pod.Address}. The injector has not updated it."
             ) with
             {
@@ -173,9 +188,9 @@ internal static class RegistrationLink
             };
         }
 
-        if (pod is { IsInjected: true, IsReady: true } && instance.Kind.Length == 0 && !hasProxy && view.IsComplete)
+        if (pod is { IsInjected: true, IsReady: true } && instance.Kind.Length == 0 && !mayHaveProxy && view.IsComplete)
         {
-            return Failed("has no sidecar proxy in the catalog, so the mesh cannot reach it. Replace its Pod.");
+            return CreateFailure("has no sidecar proxy in the catalog, so the mesh cannot reach it. Replace its Pod.");
         }
 
         // A container need not declare its ports, and a service that only calls others needs none.
@@ -184,56 +199,62 @@ internal static class RegistrationLink
             return null;
         }
 
-        CheckVerdict port = Failed(
+        CheckVerdict portFault = CreateFailure(
             $"has the port {instance.Port}, but {pod} declares {string.Join(", ", pod.Ports)}. "
                 + "Register the port of the container."
         );
         bool isUnreachable = instance.Checks.Any(static check =>
             check is { IsCritical: true, IsOfNode: false, Type: "http" or "tcp" or "grpc" }
         );
-        return isUnreachable ? port : port with { Result = CheckResult.Warning };
+        return isUnreachable ? portFault : portFault with { Result = CheckResult.Warning };
 
-        CheckVerdict Failed(string text) =>
+        CheckVerdict CreateFailure(string text) =>
             CheckVerdict.Failed($"The instance '{instance.Id}' {text}", view.ShowInstances(), instance.Id);
     }
 
-    private static CheckVerdict? Unregistered(ServiceView view)
+    private static CheckVerdict? CheckUnregisteredPods(ServiceView view)
     {
-        if (view.Unregistered.Where(pod => pod.IsReady || view.Asked is not null).ToArray() is not [var first, ..] pods)
+        ServicePod[] pods = [.. view.Unregistered.Where(pod => pod.IsReady || view.Asked is not null)];
+        if (pods.Length == 0)
         {
             return null;
         }
 
         string[] names = [.. pods.Select(static pod => $"{pod}")];
         string detail = $"'{view.Name}' has no instance for {Phrases.List(names)}.";
-        if (first.IsInjected)
+        if (pods[0].IsInjected)
         {
             return CheckVerdict.Failed($"{detail} The injector must register each Pod.", view.TestMesh(), names);
         }
 
         // These are the default IDs of Consul and of Spring Cloud.
-        CatalogInstance? shared = view.Instances.FirstOrDefault(instance =>
+        CatalogInstance? defaultIdInstance = view.Instances.FirstOrDefault(instance =>
             instance.Id == view.Name || instance.Id == $"{view.Name}-{instance.Port}"
         );
-        string cure = shared is null
+        string remedy = defaultIdInstance is null
             ? "Check that each Pod registers its own address, with an ID that no other Pod uses."
-            : $"Pods that register the same ID '{shared.Id}' on the node '{shared.Node}' overwrite each other. "
-                + "Add the name of the Pod to the ID.";
-        return CheckVerdict.Failed($"{detail} {cure}", view.ShowInstances(), names);
+            : $"Pods that register the same ID '{defaultIdInstance.Id}' on the node '{defaultIdInstance.Node}' "
+                + "overwrite each other. Add the name of the Pod to the ID.";
+        return CheckVerdict.Failed($"{detail} {remedy}", view.ShowInstances(), names);
     }
 
-    private static CheckVerdict? Duplicate(ServiceView view, CatalogInstance[] instances) =>
-        instances
+    private static CheckVerdict? CheckDuplicates(ServiceView view, CatalogInstance[] instances)
+    {
+        var copies = instances
             .Where(view.IsOnServer)
             .GroupBy(static instance => (instance.Id, instance.Address, instance.Port))
-            .FirstOrDefault(static same => same.Count() > 1)
-            is { } copies
-            ? CheckVerdict.Warning(
-                $"The instance '{copies.Key.Id}' is registered on "
-                    + $"{Phrases.List([.. copies.Select(static instance => instance.Node)])}. A deregistration or a "
-                    + "TTL update reaches only one of these servers. Let the application always use the same agent.",
-                view.ShowInstances(),
-                copies.Key.Id
-            )
-            : null;
+            .FirstOrDefault(static group => group.Count() > 1);
+        if (copies is null)
+        {
+            return null;
+        }
+
+        string[] nodes = [.. copies.Select(static instance => instance.Node)];
+        return CheckVerdict.Warning(
+            $"The instance '{copies.Key.Id}' is registered on {Phrases.List(nodes)}. A deregistration or a "
+                + "TTL update reaches only one of these servers. Let the application always use the same agent.",
+            view.ShowInstances(),
+            copies.Key.Id
+        );
+    }
 }

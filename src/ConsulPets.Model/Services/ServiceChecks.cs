@@ -2,7 +2,7 @@ using ConsulPets.Diagnostics;
 
 namespace ConsulPets.Services;
 
-/// <summary>The links between a Pod and its callers, in their order. Scripts rely on these names.</summary>
+/// <summary>The checks along the path from a Pod to its callers, in order. Scripts rely on these names.</summary>
 internal enum ServiceLink
 {
     Servers,
@@ -19,14 +19,14 @@ internal enum ServiceLink
 /// <summary>The checks of Test-ConsulService.</summary>
 internal static class ServiceChecks
 {
-    private static readonly string[] Order = [CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning];
+    private static readonly string[] ResultOrder = [CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning];
 
-    /// <summary>Returns a result for each link, with the first broken link first.</summary>
+    /// <summary>Returns a result for each check, starting with the earliest check that fails.</summary>
     public static IReadOnlyList<ConsulPetSetCheck> Run(ServiceView view)
     {
-        List<(ServiceLink Link, CheckVerdict Verdict)> links =
+        List<(ServiceLink Link, CheckVerdict Verdict)> checks =
         [
-            (ServiceLink.Servers, Servers(view.Set)),
+            (ServiceLink.Servers, CheckServers(view.Set)),
             (ServiceLink.Pod, PodLink.Run(view)),
             (ServiceLink.Login, LoginLink.Run(view)),
             (ServiceLink.Registration, RegistrationLink.Run(view)),
@@ -35,29 +35,34 @@ internal static class ServiceChecks
         ];
         if (view.Source is { } source)
         {
-            links.Add((ServiceLink.Intention, SourceLinks.Intentions(view, source)));
-            links.Add((ServiceLink.Upstream, SourceLinks.Upstream(view, source)));
+            checks.Add((ServiceLink.Intention, SourceLinks.Intentions(view, source)));
+            checks.Add((ServiceLink.Upstream, SourceLinks.Upstream(view, source)));
         }
 
-        if (links.All(static one => one.Verdict.Result != CheckResult.Failed))
+        if (checks.All(static check => check.Verdict.Result != CheckResult.Failed))
         {
-            links.Add((ServiceLink.Traffic, Traffic(view)));
+            checks.Add((ServiceLink.Traffic, SkipTraffic(view)));
         }
 
-        // A container also fails because its login does, so such a finding follows that of the login.
         return
         [
-            .. from one in links
-            let verdict = WithUnread(view, one.Link, one.Verdict)
-            orderby Order.TakeWhile(result => result != verdict.Result).Count(), verdict.IsMinor
-                ? ServiceLink.Login
-                : one.Link, verdict.IsMinor
-            select Result(one.Link, verdict, view.Set),
+            .. checks
+                .Select(check => (check.Link, Verdict: ApplyReadFailures(view, check.Link, check.Verdict)))
+                .OrderBy(static check => GetResultRank(check.Verdict.Result))
+                .ThenBy(static check => GetPosition(check.Link, check.Verdict))
+                .Select(check => Result(check.Link, check.Verdict, view.Set)),
         ];
     }
 
-    public static ConsulPetSetCheck Result(ServiceLink link, CheckVerdict verdict, PetSetObservation set) =>
-        PetSetChecks.Result($"{link}", verdict with { Target = [.. verdict.Target.Select(PlainText.Of)] }, set);
+    /// <summary>Returns the first failure, or else the first other fault. Null if there is no fault.</summary>
+    public static CheckVerdict? FindMostSevere(IEnumerable<CheckVerdict?> verdicts)
+    {
+        CheckVerdict[] faults = [.. verdicts.OfType<CheckVerdict>()];
+        return faults.FirstOrDefault(static fault => fault.Result == CheckResult.Failed) ?? faults.FirstOrDefault();
+    }
+
+    public static ConsulPetSetCheck Result(ServiceLink checkName, CheckVerdict verdict, PetSetObservation set) =>
+        PetSetChecks.Result($"{checkName}", verdict with { Target = [.. verdict.Target.Select(PlainText.Of)] }, set);
 
     public static string Describe(ObservedFailure failure, PetSetObservation set) =>
         failure.ErrorId == ErrorId.KubernetesForbidden
@@ -66,7 +71,17 @@ internal static class ServiceChecks
 
     public static string Quote(string text) => LogEnd.Quote(SecretPatterns.Hide(text.Trim().Split('\n')[0]));
 
-    private static CheckVerdict Servers(PetSetObservation set) =>
+    private static int GetResultRank(string result)
+    {
+        int index = Array.IndexOf(ResultOrder, result);
+        return index >= 0 ? index : ResultOrder.Length;
+    }
+
+    // A failed login also makes a container fail, so a minor finding comes directly after the result of the login.
+    private static (ServiceLink Check, int Offset) GetPosition(ServiceLink checkName, CheckVerdict verdict) =>
+        verdict.IsMinor ? (ServiceLink.Login, 1) : (checkName, 0);
+
+    private static CheckVerdict CheckServers(PetSetObservation set) =>
         set.Consul!.Quorum is { } quorum && quorum.HealthyVoters < quorum.Voters
             ? CheckVerdict.Warning(
                 $"Only {quorum.HealthyVoters} of {quorum.Voters} voters are healthy, "
@@ -75,7 +90,7 @@ internal static class ServiceChecks
             )
             : CheckVerdict.Passed($"{set.Workload.FullName} has a leader.");
 
-    private static CheckVerdict Traffic(ServiceView view) =>
+    private static CheckVerdict SkipTraffic(ServiceView view) =>
         CheckVerdict.Skipped(
             view.IsInMesh
                 ? "Not seen: the network and Envoy. For Envoy, use 'consul-k8s troubleshoot'."
@@ -83,25 +98,26 @@ internal static class ServiceChecks
         );
 
     // A missing permission is not a fault of the service. Any other error leaves the answer open.
-    private static CheckVerdict WithUnread(ServiceView view, ServiceLink link, CheckVerdict verdict)
+    private static CheckVerdict ApplyReadFailures(ServiceView view, ServiceLink checkName, CheckVerdict verdict)
     {
-        ObservedFailure? failure = view
-            .Unread.Where(one => one.Link == link)
-            .Select(static one => one.Failure)
-            .MinBy(static one => one.IsDenied);
+        ObservedFailure[] failures =
+        [
+            .. view.Unread.Where(read => read.Link == checkName).Select(static read => read.Failure),
+        ];
+        ObservedFailure? failure = failures.FirstOrDefault(static failure => !failure.IsDenied)
+            ?? failures.FirstOrDefault();
         if (failure is null || verdict.Result == CheckResult.Failed)
         {
             return verdict;
         }
 
         string reason = Describe(failure, view.Set);
+        if (!failure.IsDenied)
+        {
+            return CheckVerdict.Unknown(reason);
+        }
+
         string result = verdict.Result == CheckResult.Passed ? CheckResult.Skipped : verdict.Result;
-        return failure.IsDenied
-            ? verdict with
-            {
-                Result = result,
-                Detail = $"{verdict.Detail} {reason}",
-            }
-            : CheckVerdict.Unknown(reason);
+        return verdict with { Result = result, Detail = $"{verdict.Detail} {reason}" };
     }
 }

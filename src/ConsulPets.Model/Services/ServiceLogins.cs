@@ -60,31 +60,31 @@ internal sealed partial record Denial(
     /// <summary>Returns null unless the line, as text or as JSON, reports a denial.</summary>
     public static Denial? Parse(string line, DateTimeOffset time)
     {
-        bool isOfAgent = Has("Service registration blocked by ACLs");
-        if (!isOfAgent && !Has("Permission denied") && !Has("ACL not found"))
+        bool isAgentSync = LineContains("Service registration blocked by ACLs");
+        if (!isAgentSync && !LineContains("Permission denied") && !LineContains("ACL not found"))
         {
             return null;
         }
 
-        MatchCollection fields = Fields().Matches(line);
-        string? sender = NetworkAddress.Parse(Field("sender"))?.Value.ToString();
-        return new(
+        MatchCollection fields = FieldPattern().Matches(line);
+        string? sender = NetworkAddress.Parse(FindField("sender"))?.Value.ToString();
+        return new Denial(
             time,
             sender,
-            Field("path"),
-            Field("accessor"),
-            isOfAgent ? "service:write" : Field("permission"),
-            Field("resource")
+            FindField("path"),
+            FindField("accessor"),
+            isAgentSync ? "service:write" : FindField("permission"),
+            FindField("resource")
         )
         {
-            IsTokenUnknown = Has("ACL not found"),
-            IsAnonymous = Has("anonymous token") || Has("00000000-0000-0000-0000-000000000002"),
-            IsOfAgent = isOfAgent,
+            IsTokenUnknown = LineContains("ACL not found"),
+            IsAnonymous = LineContains("anonymous token") || LineContains("00000000-0000-0000-0000-000000000002"),
+            IsOfAgent = isAgentSync,
         };
 
-        bool Has(string text) => line.Contains(text, StringComparison.Ordinal);
+        bool LineContains(string text) => line.Contains(text, StringComparison.Ordinal);
 
-        string? Field(string name) =>
+        string? FindField(string name) =>
             fields.Select(match => match.Groups[name]).FirstOrDefault(static group => group.Success)?.Value;
     }
 
@@ -99,5 +99,5 @@ internal sealed partial record Denial(
             """,
         RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace
     )]
-    private static partial Regex Fields();
+    private static partial Regex FieldPattern();
 }

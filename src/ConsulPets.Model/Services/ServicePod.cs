@@ -45,10 +45,16 @@ internal sealed record ServicePod(NamedPod Id, string Account, string? Address)
     /// <summary>The last error in the log of that container.</summary>
     public string? LastError { get; init; }
 
-    public bool Owns(CatalogInstance instance) =>
-        instance.Pod is { } named
-            ? named.FullName == Id.FullName && (named.Uid ?? Id.Uid) == Id.Uid
-            : instance.Address == Address || instance.Address.Split('.')[0] == Id.Name;
+    public bool Owns(CatalogInstance instance)
+    {
+        if (instance.Pod is { } registeredPod)
+        {
+            bool matchesUid = registeredPod.Uid is null || registeredPod.Uid == Id.Uid;
+            return registeredPod.FullName == Id.FullName && matchesUid;
+        }
+
+        return instance.Address == Address || instance.Address.Split('.')[0] == Id.Name;
+    }
 
     public Suggestion Describe() => new Suggestion.Show($"kubectl describe pod {Id.Name} --namespace {Id.Namespace}");
 

@@ -74,14 +74,17 @@ internal sealed record ServiceView(PetSetObservation Set, string Name)
 
     /// <summary>Returns the instances that the user has asked about.</summary>
     public IEnumerable<CatalogInstance> Concerned(IEnumerable<CatalogInstance> instances) =>
-        instances.Where(instance => Asked?.Owns(instance) != false);
+        instances.Where(instance => Asked is null || Asked.Owns(instance));
 
     public bool IsOnServer(CatalogInstance instance) =>
         Set.Consul!.Members.Any(member => member.IsServer && member.Name == instance.Node);
 
-    public bool HasVersion(int major, int minor) =>
-        Set.Consul!.Members.Where(static member => member.IsServer)
-            .Min(static member => ConsulBuild.Parse(member.Build)?.Number) >= new Version(major, minor);
+    public bool HasVersion(int major, int minor)
+    {
+        Version? oldestVersion = Set.Consul!.Members.Where(static member => member.IsServer)
+            .Min(static member => ConsulBuild.Parse(member.Build)?.Number);
+        return oldestVersion is not null && oldestVersion >= new Version(major, minor);
+    }
 
     /// <summary>Returns whether a Pod looks for its servers in another namespace.</summary>
     public bool UsesOtherServers(ServicePod pod) =>
@@ -125,13 +128,17 @@ internal sealed record RouteTarget(string Service, string? Datacenter = null, st
     /// <summary>Empty if the peering does not exist, and null if it was not read.</summary>
     public string? PeeringState { get; init; }
 
-    public bool IsRemote => (Datacenter ?? Peer) is not null;
+    public bool IsRemote => Datacenter is not null || Peer is not null;
 
-    public override string ToString() =>
-        (Subset is null ? null : $"the subset '{Subset}' of ")
-        + $"'{Service}'"
-        + (Peer is null ? null : $" of the peer '{Peer}'")
-        + (Datacenter is null ? null : $" in the datacenter '{Datacenter}'");
+    public bool IsKnownHealthy => Healthy is > 0;
+
+    public override string ToString()
+    {
+        string? subset = Subset is null ? null : $"the subset '{Subset}' of ";
+        string? peer = Peer is null ? null : $" of the peer '{Peer}'";
+        string? datacenter = Datacenter is null ? null : $" in the datacenter '{Datacenter}'";
+        return $"{subset}'{Service}'{peer}{datacenter}";
+    }
 }
 
 /// <param name="IsRest">Whether it gets only the requests that no rule of a router matches.</param>
@@ -139,7 +146,10 @@ internal sealed record ServiceRoute(RouteTarget Target, IReadOnlyList<RouteTarge
 {
     /// <summary>The target that gets the requests now.</summary>
     public RouteTarget Active =>
-        Target.Healthy == 0 ? Failover.FirstOrDefault(static target => target.Healthy > 0, Target) : Target;
+        Target.Healthy == 0 ? Failover.FirstOrDefault(static target => target.IsKnownHealthy, Target) : Target;
+
+    /// <summary>The target and its failover targets, in the order in which the mesh tries them.</summary>
+    public IEnumerable<RouteTarget> AllTargets => Failover.Prepend(Target);
 }
 
 /// <summary>The service of -From.</summary>
@@ -177,8 +187,8 @@ internal sealed record Intention(
     /// <summary>Null if the default decides. No request gets past a rule for all paths.</summary>
     public bool? AllowsAnyRequest =>
         Permissions
-            .Where(static one => one.Allows || one.Requests is "/*" or ".*" or "/.*")
-            .Select(static one => (bool?)one.Allows)
+            .Where(static permission => permission.Allows || permission.Requests is "/*" or ".*" or "/.*")
+            .Select(static permission => (bool?)permission.Allows)
             .FirstOrDefault();
 
     public override string ToString() => $"'{Source} => {Destination}'";

@@ -23,35 +23,48 @@ internal static class SourceLinks
             return CheckVerdict.Unknown("Cannot read the intentions.");
         }
 
-        CheckVerdict verdict = source
-            .Intentions.Select(one => Decide(view, source, one.Key, one.Value))
-            .MinBy(static one => one.Result == CheckResult.Passed)
-            ?? CheckVerdict.Skipped("The intentions of the peer decide. Test the service there.");
-        return
-            DiscoveryLink.Unsynced(view.Resources.Where(static resource => resource.Kind == ResourceKind.Intentions))
-                is { } unsynced
-            ? unsynced with
-            {
-                Result = verdict.Result == CheckResult.Passed ? CheckResult.Warning : verdict.Result,
-                Detail = $"{unsynced.Detail} {verdict.Detail}",
-            }
-            : verdict;
+        CheckVerdict[] verdicts =
+        [
+            .. source.Intentions.Select(pair => CheckDestination(view, source, pair.Key, pair.Value)),
+        ];
+        CheckVerdict verdict =
+            verdicts.Length == 0
+                ? CheckVerdict.Skipped("The intentions of the peer decide. Test the service there.")
+                : verdicts.FirstOrDefault(static verdict => verdict.Result != CheckResult.Passed, verdicts[0]);
+
+        IEnumerable<MeshResource> resources = view.Resources.Where(static resource =>
+            resource.Kind == ResourceKind.Intentions
+        );
+        CheckVerdict? syncFault = DiscoveryLink.Unsynced(resources);
+        if (syncFault is null)
+        {
+            return verdict;
+        }
+
+        return syncFault with
+        {
+            Result = verdict.Result == CheckResult.Passed ? CheckResult.Warning : verdict.Result,
+            Detail = $"{syncFault.Detail} {verdict.Detail}",
+        };
     }
 
     public static CheckVerdict Upstream(ServiceView view, ServiceSource source)
     {
         if (source.Peer is { } peer)
         {
-            return DiscoveryLink.Peering(view, peer, source.PeeringState) ?? Export(view, source);
+            return DiscoveryLink.Peering(view, peer, source.PeeringState) ?? CheckExport(view, source);
         }
 
-        Suggestion test = view.TestService(source.Name);
+        Suggestion testSource = view.TestService(source.Name);
         return source switch
         {
             { Instances: null } or { Proxies: null } => CheckVerdict.Unknown(
                 $"Cannot read '{source}'. That needs service:read and node:read."
             ),
-            { Instances: [], Proxies: [] } => CheckVerdict.Failed($"The catalog has no service '{source}'.", test),
+            { Instances: [], Proxies: [] } => CheckVerdict.Failed(
+                $"The catalog has no service '{source}'.",
+                testSource
+            ),
             { Instances: [{ IsGateway: true }, ..] } => CheckVerdict.Skipped(
                 $"'{source}' is a gateway, whose routes this command does not read."
             ),
@@ -63,13 +76,13 @@ internal static class SourceLinks
             ),
             { Proxies: [] } => CheckVerdict.Failed(
                 $"'{source}' has no sidecar, so it cannot connect through the mesh. Inject its Pods.",
-                test
+                testSource
             ),
-            _ => OfProxies(view, source, source.Proxies),
+            _ => CheckProxies(view, source, source.Proxies),
         };
     }
 
-    private static CheckVerdict Export(ServiceView view, ServiceSource source) =>
+    private static CheckVerdict CheckExport(ServiceView view, ServiceSource source) =>
         source.IsExported switch
         {
             null => CheckVerdict.Unknown("Cannot read the exported services."),
@@ -81,56 +94,57 @@ internal static class SourceLinks
             ),
         };
 
-    private static CheckVerdict OfProxies(
+    private static CheckVerdict CheckProxies(
         ServiceView view,
         ServiceSource source,
         IReadOnlyList<CatalogInstance> proxies
     )
     {
-        int port = proxies.Max(PortOf);
+        int port = proxies.Max(GetFirstUpstreamPort);
         if (view is { Proxies: [], IsVirtual: false, IsComplete: true })
         {
             string detail =
                 $"'{view.Name}' has no proxy, so the mesh cannot reach it. "
                 + "Inject its Pods, or link it to a terminating gateway.";
-            return new(port > 0 ? CheckResult.Failed : CheckResult.Warning, detail, null, []);
+            return new CheckVerdict(port > 0 ? CheckResult.Failed : CheckResult.Warning, detail, null, []);
         }
 
-        if (
-            proxies.FirstOrDefault(instance =>
-                instance is { Kind: "connect-proxy", IsTransparent: false } && !Matching(instance).Any()
-            ) is
-            { } lacking
-        )
+        CatalogInstance? proxyWithoutUpstream = proxies.FirstOrDefault(proxy =>
+            proxy is { Kind: "connect-proxy", IsTransparent: false } && !GetUpstreamPorts(proxy).Any()
+        );
+        if (proxyWithoutUpstream is not null)
         {
-            string? others =
-                lacking.Upstreams.Count == 0
-                    ? null
-                    : $", only for {Phrases.List([.. lacking.Upstreams.Select(static one => $"{one.Target}")])}";
+            string[] targets = [.. proxyWithoutUpstream.Upstreams.Select(static upstream => $"{upstream.Target}")];
+            string? otherUpstreams = targets.Length == 0 ? null : $", only for {Phrases.List(targets)}";
             return CheckVerdict.Failed(
-                $"The proxy '{lacking.Id}' is not transparent, and has no upstream for '{view.Name}'{others}. "
-                    + $"Add '{view.Name}:PORT' to the annotation 'consul.hashicorp.com/connect-service-upstreams', "
-                    + "and connect to localhost:PORT.",
+                $"The proxy '{proxyWithoutUpstream.Id}' is not transparent, "
+                    + $"and has no upstream for '{view.Name}'{otherUpstreams}. Add '{view.Name}:PORT' to the "
+                    + "annotation 'consul.hashicorp.com/connect-service-upstreams', and connect to localhost:PORT.",
                 null,
-                lacking.Id
+                proxyWithoutUpstream.Id
             );
         }
 
-        return proxies.All(static instance => instance.IsCritical)
-            ? CheckVerdict.Warning($"No proxy of '{source}' is healthy.", view.TestService(source.Name))
-            : CheckVerdict.Passed(
-                port > 0
-                    ? $"'{source}' must connect to localhost:{port}."
-                    : $"'{source}' needs no local port for '{view.Name}'."
-            );
+        if (proxies.All(static proxy => proxy.IsCritical))
+        {
+            return CheckVerdict.Warning($"No proxy of '{source}' is healthy.", view.TestService(source.Name));
+        }
 
-        IEnumerable<int> Matching(CatalogInstance proxy) =>
-            proxy.Upstreams.Where(one => one.Target.Service == view.Name).Select(static one => one.Port);
+        return CheckVerdict.Passed(
+            port > 0
+                ? $"'{source}' must connect to localhost:{port}."
+                : $"'{source}' needs no local port for '{view.Name}'."
+        );
 
-        int PortOf(CatalogInstance proxy) => Matching(proxy).FirstOrDefault();
+        IEnumerable<int> GetUpstreamPorts(CatalogInstance proxy) =>
+            proxy
+                .Upstreams.Where(upstream => upstream.Target.Service == view.Name)
+                .Select(static upstream => upstream.Port);
+
+        int GetFirstUpstreamPort(CatalogInstance proxy) => GetUpstreamPorts(proxy).FirstOrDefault();
     }
 
-    private static CheckVerdict Decide(
+    private static CheckVerdict CheckDestination(
         ServiceView view,
         ServiceSource source,
         string destination,
@@ -140,53 +154,65 @@ internal static class SourceLinks
         Intention? rule = intentions.FirstOrDefault(intention =>
             intention.Peer == source.Peer && (intention.Source == source.Name || intention.Source == "*")
         );
-        bool? byDefault = view.Settings?.AllowsConnections;
+        bool? allowsByDefault = view.Settings?.AllowsConnections;
         bool isOutsideMesh =
             source is { Proxies: [], Instances: not [{ IsGateway: true }, ..] }
             && view is { IsInMesh: false, IsVirtual: false };
-        string? jwt = rule is { JwtProviders: [_, ..] providers }
-            ? $" Requests need a JWT from {Phrases.List(providers)}."
-            : null;
-        return rule switch
+        if (rule is null)
         {
-            { Destination: "*" } when isOutsideMesh => CheckVerdict.Skipped(
-                $"Neither service has a proxy, so nothing enforces the intention {rule}."
-            ),
-            null when isOutsideMesh => CheckVerdict.Skipped("No intention matches, and neither service has a proxy."),
-            null when byDefault is null => CheckVerdict.Unknown(
-                "No intention matches. To read the default, the token needs agent:read."
-            ),
-            null when byDefault == true => CheckVerdict.Passed(
-                "No intention matches, and the default allows the connection."
-            ),
-            null => Denied("No intention matches, and the default denies the connection."),
-            { Permissions: [], Allows: true } => CheckVerdict.Passed(
-                $"The intention {rule} allows the connection.{jwt}"
-            ),
-            { Permissions: [] } => Denied($"The intention {rule} denies the connection."),
-            _ when (rule.AllowsAnyRequest ?? byDefault) == false => Denied(
-                $"The intention {rule} allows no HTTP request."
-            ),
-            { AllowsAnyRequest: null } when byDefault is null => CheckVerdict.Unknown(
+            if (isOutsideMesh)
+            {
+                return CheckVerdict.Skipped("No intention matches, and neither service has a proxy.");
+            }
+
+            return allowsByDefault switch
+            {
+                null => CheckVerdict.Unknown("No intention matches. To read the default, the token needs agent:read."),
+                true => CheckVerdict.Passed("No intention matches, and the default allows the connection."),
+                false => CreateDenial("No intention matches, and the default denies the connection."),
+            };
+        }
+
+        if (rule.Destination == "*" && isOutsideMesh)
+        {
+            return CheckVerdict.Skipped($"Neither service has a proxy, so nothing enforces the intention {rule}.");
+        }
+
+        string? jwtNote =
+            rule.JwtProviders.Count > 0 ? $" Requests need a JWT from {Phrases.List(rule.JwtProviders)}." : null;
+        if (rule.Permissions.Count == 0)
+        {
+            return rule.Allows
+                ? CheckVerdict.Passed($"The intention {rule} allows the connection.{jwtNote}")
+                : CreateDenial($"The intention {rule} denies the connection.");
+        }
+
+        bool? allowsAnyRequest = rule.AllowsAnyRequest ?? allowsByDefault;
+        if (allowsAnyRequest is null)
+        {
+            return CheckVerdict.Unknown(
                 $"The intention {rule} only denies requests. To read the default for the others, "
                     + "the token needs agent:read."
-            ),
-            _ => CheckVerdict.Passed(
-                $"The intention {rule} decides for each request: "
-                    + string.Join(
-                        ", then ",
-                        rule.Permissions.Select(static one => $"{(one.Allows ? "allow" : "deny")} {one.Requests}")
-                    )
-                    + (
-                        byDefault == false
-                            ? ". Other requests get status 403."
-                            : ". The default applies to other requests."
-                    )
-                    + jwt
-            ),
-        };
+            );
+        }
 
-        CheckVerdict Denied(string reason) =>
+        if (!allowsAnyRequest.Value)
+        {
+            return CreateDenial($"The intention {rule} allows no HTTP request.");
+        }
+
+        string permissions = string.Join(", then ", rule.Permissions.Select(DescribePermission));
+        string defaultNote = allowsByDefault is false
+            ? "Other requests get status 403."
+            : "The default applies to other requests.";
+        return CheckVerdict.Passed(
+            $"The intention {rule} decides for each request: {permissions}. {defaultNote}{jwtNote}"
+        );
+
+        static string DescribePermission((bool Allows, string Requests) permission) =>
+            permission.Allows ? $"allow {permission.Requests}" : $"deny {permission.Requests}";
+
+        CheckVerdict CreateDenial(string reason) =>
             CheckVerdict.Failed(
                 $"{reason} If '{source}' needs access, allow it in the intentions of '{destination}'.",
                 view.ShowApi($"connect/intentions/match?by=destination&name={Uri.EscapeDataString(destination)}")
