@@ -10,20 +10,33 @@ internal static class NamespaceRules
     /// Returns whether only -AllNamespaces found a namespace. Null if the command does not show it, so that the last
     /// known answer applies.
     /// </summary>
-    /// <param name="chosen">The namespaces of the context and of the command line.</param>
+    /// <param name="explicitNamespaces">The namespaces of the context and of the command line.</param>
     /// <param name="arguments">The values of the parameters, also from the pipeline.</param>
     public static bool? IsOnlyFound(
         string namespaceName,
-        IEnumerable<string?> chosen,
+        IEnumerable<string?> explicitNamespaces,
         bool searchesAll,
         IEnumerable<object?> arguments
-    ) =>
-        chosen.Contains(namespaceName) ? false
-        : searchesAll ? true
-        : arguments.Select(Origin).FirstOrDefault(origin => origin.Namespace == namespaceName).IsOnlyFound;
+    )
+    {
+        if (explicitNamespaces.Contains(namespaceName))
+        {
+            return false;
+        }
 
-    private static (string? Namespace, bool? IsOnlyFound) Origin(object? argument) =>
-        argument is ClusterObject item ? (item.Namespace, item.IsOnlyFound)
-        : argument is PetSetReference set ? (set.Namespace, set.IsOnlyFound)
-        : default;
+        if (searchesAll)
+        {
+            return true;
+        }
+
+        return arguments.Select(GetOrigin).FirstOrDefault(origin => origin.Namespace == namespaceName).IsOnlyFound;
+    }
+
+    private static (string? Namespace, bool? IsOnlyFound) GetOrigin(object? argument) =>
+        argument switch
+        {
+            ClusterObject item => (item.Namespace, item.IsOnlyFound),
+            PetSetReference set => (set.Namespace, set.IsOnlyFound),
+            _ => (null, null),
+        };
 }
