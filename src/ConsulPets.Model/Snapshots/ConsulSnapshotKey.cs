@@ -9,7 +9,11 @@ public sealed class ConsulSnapshotKey
 {
     private readonly KeyEntry entry;
 
-    internal ConsulSnapshotKey(KeyEntry entry, KeyOrigin origin) => (this.entry, Origin) = (entry, origin);
+    internal ConsulSnapshotKey(KeyEntry entry, KeyOrigin origin)
+    {
+        this.entry = entry;
+        Origin = origin;
+    }
 
     /// <summary>The full name.</summary>
     public string Key => entry.Name;

@@ -8,19 +8,21 @@ namespace ConsulPets.Snapshots;
 /// </summary>
 internal sealed partial class KeyPattern(string text)
 {
-    private readonly Regex expression = new($@"\A{Symbol().Replace(text, Translate)}\z", RegexOptions.Singleline);
+    private readonly Regex expression = new($@"\A{SymbolPattern().Replace(text, ToRegex)}\z", RegexOptions.Singleline);
 
     public string Text => text;
 
-    public bool HasWildcard => Symbol().Matches(text).Any(static symbol => symbol.Value is "*" or "?");
+    public bool HasWildcard => SymbolPattern().Matches(text).Any(static symbol => symbol.Value is "*" or "?");
 
     /// <summary>Returns the pattern that matches only this name.</summary>
     public static string Escape(string name) =>
-        string.Concat(name.Select(static letter => letter is '*' or '?' or '`' ? $"`{letter}" : $"{letter}"));
+        string.Concat(
+            name.Select(static character => character is '*' or '?' or '`' ? $"`{character}" : $"{character}")
+        );
 
     public bool Matches(string name) => expression.IsMatch(name);
 
-    private static string Translate(Match symbol) =>
+    private static string ToRegex(Match symbol) =>
         symbol.Value switch
         {
             "*" => ".*",
@@ -29,5 +31,5 @@ internal sealed partial class KeyPattern(string text)
         };
 
     [GeneratedRegex(@"`[`*?\[\]]|.", RegexOptions.Singleline)]
-    private static partial Regex Symbol();
+    private static partial Regex SymbolPattern();
 }

@@ -6,7 +6,7 @@ namespace ConsulPets.Snapshots;
 /// </summary>
 internal static class KeyRestoreRules
 {
-    private static readonly (KeyState State, string Reason, string Action)[] Obstacles =
+    private static readonly (KeyState State, string Reason, string Action)[] SkipReasons =
     [
         (KeyState.Conflict, "that a client changed after the comparison", "To compare again, run the same command."),
         (
@@ -26,13 +26,13 @@ internal static class KeyRestoreRules
         ),
     ];
 
-    public static KeyState Compare(KeyEntry saved, KeyEntry? current) =>
-        current switch
+    public static KeyState Compare(KeyEntry savedKey, KeyEntry? currentKey) =>
+        currentKey switch
         {
-            _ when saved.HasBinaryName => KeyState.Unsupported,
+            _ when savedKey.HasBinaryName => KeyState.Unsupported,
             { IsRejected: true } => KeyState.Rejected,
-            _ when saved.HasContentOf(current) => KeyState.Same,
-            _ when saved is { EncodedSize: > KeyEntry.TransactionBytes, FitsUrl: false } => KeyState.Unsupported,
+            _ when savedKey.HasContentOf(currentKey) => KeyState.Same,
+            _ when savedKey is { EncodedSize: > KeyEntry.TransactionBytes, FitsUrl: false } => KeyState.Unsupported,
             null => KeyState.New,
             { IsLocked: true } => KeyState.Locked,
             _ => KeyState.Changed,
@@ -42,31 +42,53 @@ internal static class KeyRestoreRules
     /// Returns what became of a write that Consul rejected. An earlier attempt can have succeeded without a response.
     /// </summary>
     /// <returns>Null if another key of the transaction was the reason.</returns>
-    public static KeyState? AfterRejection(KeyEntry write, KeyEntry? current) =>
-        current is { IsRejected: true } ? KeyState.Rejected
-        : write.HasContentOf(current) ? KeyState.Restored
-        : write.Index != (current?.Index ?? 0) ? KeyState.Conflict
-        : null;
+    public static KeyState? AfterRejection(KeyEntry write, KeyEntry? currentKey)
+    {
+        if (currentKey is { IsRejected: true })
+        {
+            return KeyState.Rejected;
+        }
+
+        if (write.HasContentOf(currentKey))
+        {
+            return KeyState.Restored;
+        }
+
+        long currentIndex = currentKey?.Index ?? 0;
+        return write.Index == currentIndex ? null : KeyState.Conflict;
+    }
 
     /// <summary>
     /// Returns each key from the pipeline once. Keys from several snapshots could have different values.
     /// </summary>
     /// <exception cref="ConsulPetsException">InvalidArgument.</exception>
-    public static KeyEntry[] Distinct(IReadOnlyList<ConsulSnapshotKey> keys) =>
-        keys.DistinctBy(static key => (key.Origin.Path, key.Origin.Snapshot.Index, key.Entry.Scope)).Count() == 1
-            ? [.. keys.Select(static key => key.Entry).DistinctBy(static key => key.Name)]
-            : throw new ConsulPetsException(
+    public static KeyEntry[] Distinct(IReadOnlyList<ConsulSnapshotKey> keys)
+    {
+        int originCount = keys.DistinctBy(static key => (key.Origin.Path, key.Origin.Snapshot.Index, key.Entry.Scope))
+            .Count();
+        if (originCount != 1)
+        {
+            throw new ConsulPetsException(
                 ErrorId.InvalidArgument,
                 "The keys are from several snapshots, namespaces, or partitions.",
                 "Restore the keys of one snapshot, namespace, and partition at a time.",
                 keys[0].Origin.Path
             );
+        }
 
-    public static bool IsEnterprise(PetSetObservation set) =>
-        set.Consul!.Members.Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive })
-            .Select(static member => member.IsEnterprise)
-            .DefaultIfEmpty()
-            .All(static isEnterprise => isEnterprise);
+        return [.. keys.Select(static key => key.Entry).DistinctBy(static key => key.Name)];
+    }
+
+    public static bool IsEnterprise(PetSetObservation set)
+    {
+        ObservedMember[] servers =
+        [
+            .. set.Consul!.Members.Where(static member =>
+                member is { IsServer: true, Status: ConsulMemberStatus.Alive }
+            ),
+        ];
+        return servers.Length > 0 && servers.All(static server => server.IsEnterprise);
+    }
 
     public static PlanRefusal? Refusal(RestoreRequest request, KeyScope scope, PetSetObservation set)
     {
@@ -95,23 +117,32 @@ internal static class KeyRestoreRules
             );
         }
 
-        return RestoreRules.OtherDatacenter(request.Snapshot, request.File, set, request.Force) is { } other
-            ? new PlanRefusal(
-                ErrorId.SnapshotOfOtherDatacenter,
-                other.Message,
-                "Check the file. To restore from it anyway, use -Force."
-            )
-            : null;
+        PlanRefusal? datacenterRefusal = RestoreRules.OtherDatacenter(
+            request.Snapshot,
+            request.File,
+            set,
+            request.Force
+        );
+        if (datacenterRefusal is null)
+        {
+            return null;
+        }
+
+        return new PlanRefusal(
+            ErrorId.SnapshotOfOtherDatacenter,
+            datacenterRefusal.Message,
+            "Check the file. To restore from it anyway, use -Force."
+        );
     }
 
     /// <summary>Returns an error for each reason why keys were skipped.</summary>
     public static IEnumerable<ConsulPetsException> Errors(KeyTally keys, string set) =>
-        Obstacles
-            .Where(obstacle => keys[obstacle.State] > 0)
-            .Select(obstacle => new ConsulPetsException(
+        SkipReasons
+            .Where(skipReason => keys[skipReason.State] > 0)
+            .Select(skipReason => new ConsulPetsException(
                 ErrorId.SnapshotKeyNotRestored,
-                $"Skipped {keys.CountOf(obstacle.State)} {obstacle.Reason}: {keys.NamesOf(obstacle.State)}.",
-                obstacle.Action,
+                $"Skipped {keys.CountOf(skipReason.State)} {skipReason.Reason}: {keys.NamesOf(skipReason.State)}.",
+                skipReason.Action,
                 set
             ));
 }

@@ -19,7 +19,7 @@ internal enum KeyState
 /// <summary>Counts keys or other items by state, and keeps the first names for messages.</summary>
 internal sealed class KeyTally(string singular = "key", string plural = "keys")
 {
-    private const int ShownNames = 20;
+    private const int MaxNames = 20;
 
     private readonly Dictionary<KeyState, int> counts = [];
     private readonly List<(KeyState State, string Name)> names = [];
@@ -29,22 +29,21 @@ internal sealed class KeyTally(string singular = "key", string plural = "keys")
     public bool IsEmpty => counts.Count == 0;
 
     /// <summary>Returns the first names, and the number of the others.</summary>
-    public static string List(IReadOnlyList<string> names) => List(names.Take(ShownNames), names.Count);
+    public static string List(IReadOnlyList<string> names) => FormatList(names.Take(MaxNames), names.Count);
 
     /// <summary>
     /// Returns the numbers of all items in a state, such as <c>2 keys and 1 intention</c>. Empty if there are none.
     /// </summary>
-    public static string CountOf(KeyState state, IEnumerable<KeyTally> tallies) =>
-        tallies.Where(tally => tally[state] > 0).Select(tally => tally.CountOf(state)).ToArray() switch
-        {
-            [var first, var second, var third] => $"{first}, {second}, and {third}",
-            var parts => string.Join(" and ", parts),
-        };
+    public static string CountOf(KeyState state, IEnumerable<KeyTally> tallies)
+    {
+        string[] parts = [.. tallies.Where(tally => tally[state] > 0).Select(tally => tally.CountOf(state))];
+        return parts.Length == 3 ? $"{parts[0]}, {parts[1]}, and {parts[2]}" : string.Join(" and ", parts);
+    }
 
     public void Add(KeyState state, KeyEntry key)
     {
         counts[state] = this[state] + 1;
-        if (this[state] <= ShownNames)
+        if (this[state] <= MaxNames)
         {
             names.Add((state, $"'{key}'"));
         }
@@ -53,12 +52,14 @@ internal sealed class KeyTally(string singular = "key", string plural = "keys")
     public string CountOf(KeyState state) => this[state] == 1 ? $"1 {singular}" : Invariant($"{this[state]} {plural}");
 
     public string NamesOf(KeyState state) =>
-        List(names.Where(key => key.State == state).Select(static key => key.Name), this[state]);
+        FormatList(names.Where(key => key.State == state).Select(static key => key.Name), this[state]);
 
     public override string ToString() =>
         string.Join('\n', counts.Keys.Order().Select(state => $"  {state} ({CountOf(state)}): {NamesOf(state)}"));
 
-    private static string List(IEnumerable<string> shown, int count) =>
-        string.Join(", ", shown)
-        + (count > ShownNames ? Invariant($", and {count - ShownNames} more (-Verbose lists all)") : null);
+    private static string FormatList(IEnumerable<string> shownNames, int count)
+    {
+        string list = string.Join(", ", shownNames);
+        return count > MaxNames ? Invariant($"{list}, and {count - MaxNames} more (-Verbose lists all)") : list;
+    }
 }

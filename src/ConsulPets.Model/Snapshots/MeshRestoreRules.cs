@@ -7,42 +7,47 @@ namespace ConsulPets.Snapshots;
 internal static class MeshRestoreRules
 {
     /// <summary>Returns the mesh after the restore of a backup of which only the time is known.</summary>
-    public static MeshView Predict(MeshView now, DateTimeOffset? saved)
+    public static MeshView Predict(MeshView currentMesh, DateTimeOffset? backupTime)
     {
-        MeshPod[] older = [.. now.Pods.Where(pod => !(pod.Started > saved))];
-        IEnumerable<LoginToken> assumed = older.Select(pod => new LoginToken(
+        MeshPod[] olderPods = [.. currentMesh.Pods.Where(pod => !IsAfterBackup(pod.Started))];
+        IEnumerable<LoginToken> assumedTokens = olderPods.Select(pod => new LoginToken(
             string.Empty,
             default,
             NamedPod.Parse(pod.Gateway, null) ?? pod.Id
         )
         {
-            Created = saved,
+            Created = backupTime,
             IsShared = pod.Gateway is not null,
         });
-        return now with
+        IEnumerable<LoginToken> olderTokens = (currentMesh.Tokens ?? []).Where(token => !IsAfterBackup(token.Created));
+        return currentMesh with
         {
-            Tokens = [.. assumed, .. now.Tokens?.Where(token => !(token.Created > saved)) ?? []],
-            Registered = [.. older.Select(static pod => pod.Id)],
+            Tokens = [.. assumedTokens, .. olderTokens],
+            Registered = [.. olderPods.Select(static pod => pod.Id)],
             Entries = null,
         };
+
+        bool IsAfterBackup(DateTimeOffset? time) =>
+            time is not null && backupTime is not null && time.Value > backupTime.Value;
     }
 
     /// <summary>
     /// Returns the sentence about Pods that the account cannot list. Consul's data still shows which of them lose
     /// something.
     /// </summary>
-    public static IEnumerable<string> Unlisted(MeshView now, MeshView after)
+    public static IEnumerable<string> Unlisted(MeshView currentMesh, MeshView restoredMesh)
     {
-        IEnumerable<LoginToken> lost = (now.Tokens ?? []).ExceptBy(
-            (after.Tokens ?? []).Select(static token => token.AccessorId),
-            static token => token.AccessorId
+        HashSet<string> restoredIds = [.. (restoredMesh.Tokens ?? []).Select(static token => token.AccessorId)];
+        IEnumerable<LoginToken> lostTokens = (currentMesh.Tokens ?? []).ExceptBy(restoredIds, static token =>
+            token.AccessorId
         );
         string[] names =
         [
-            .. lost.Select(static token => token.Pod.FullName)
-                .Except(now.Pods.SelectMany(static pod => pod.LoginNames)),
+            .. lostTokens
+                .Select(static token => token.Pod.FullName)
+                .Except(currentMesh.Pods.SelectMany(static pod => pod.LoginNames)),
         ];
-        if (!now.HasAllPods)
+        if (!currentMesh.HasAllPods)
         {
             yield return "In other namespaces, each mesh Pod that started after the snapshot needs a restart after "
                 + "that of the injector"
@@ -50,14 +55,14 @@ internal static class MeshRestoreRules
         }
     }
 
-    public static IEnumerable<string> Plan(MeshView after)
+    public static IEnumerable<string> Plan(MeshView restoredMesh)
     {
-        var faults = MeshFaults.Of(after);
+        var faults = MeshFaults.Of(restoredMesh);
         return faults.Exist
             ?
             [
                 "After the restore, the mesh has these faults until you run the commands in the result:",
-                .. Bullets(faults),
+                .. FormatFaults(faults),
                 .. faults.Notes(),
             ]
             : faults.Notes();
@@ -69,12 +74,10 @@ internal static class MeshRestoreRules
         MeshView view = faults.View;
         bool withInjector =
             faults.IsInjectorBroken || faults.NeedsSync || view.BrokenLogins.Count + view.Unread.Count > 0;
-        bool hasDead =
-            view.HasAllPods
-            && (view.Registered ?? [])
-                .ExceptBy(view.Pods.Select(static pod => pod.Id.FullName), static pod => pod.FullName)
-                .Any();
-        if (!faults.Exist && !withInjector && !hasDead)
+        HashSet<string> podNames = [.. view.Pods.Select(static pod => pod.Id.FullName)];
+        IEnumerable<NamedPod> registeredPods = view.Registered ?? [];
+        bool hasStaleInstances = view.HasAllPods && registeredPods.Any(pod => !podNames.Contains(pod.FullName));
+        if (!faults.Exist && !withInjector && !hasStaleInstances)
         {
             return faults.Notes();
         }
@@ -82,7 +85,7 @@ internal static class MeshRestoreRules
         List<string> lines =
         [
             faults.Exist ? "The mesh has these faults now:" : "Consul's data about the mesh can be outdated now.",
-            .. Bullets(faults),
+            .. FormatFaults(faults),
         ];
         List<ShellCommand> commands = [.. MeshCure.Restarts(faults, withInjector)];
         if (view.WithOldDomain.Count > 0)
@@ -94,34 +97,37 @@ internal static class MeshRestoreRules
         {
             (string advice, ShellCommand? repair) = MeshCure.RepairLogins(set);
             lines.Add(advice);
-            commands.InsertRange(0, repair is null ? [] : [repair]);
+            if (repair is not null)
+            {
+                commands.Insert(0, repair);
+            }
         }
 
         // The injector leaves the instances of deleted Services.
-        if (hasDead)
+        if (hasStaleInstances)
         {
             commands.Add($"Find-StalePet {set.Name} -Kind Service, Token | Remove-StalePet");
         }
 
         commands.Add($"Test-ConsulPetSet {set.Name} -Deep");
-        lines.Add(
-            $"To heal the mesh, run these commands in this order. {(withInjector ? MeshCure.LeaseNote : null)}".TrimEnd()
-        );
+        string? leaseNote = withInjector ? $" {MeshCure.LeaseNote}" : null;
+        lines.Add($"To heal the mesh, run these commands in this order.{leaseNote}");
         return [.. lines, .. commands.Select(set.Scope.Locate), .. MeshCure.Unrestartable(faults), .. faults.Notes()];
     }
 
     /// <summary>Returns the note for a snapshot without the token of the command.</summary>
     /// <param name="isCertain">False if only the age of a backup suggests that.</param>
-    public static string LostToken(bool isCertain) =>
-        (
-            isCertain
-                ? "The snapshot lacks the token of this command."
-                : "The backup is older than the set, so it can lack the token of this command."
-        )
-        + " Unless the configuration of the servers has that token, the command stops after it has replaced the "
-        + "data. To finish, run it again with a management token of the installation that saved the snapshot, "
-        + "or with a new one from docs/runbooks/acl-token.md in the module folder.";
+    public static string LostToken(bool isCertain)
+    {
+        string cause = isCertain
+            ? "The snapshot lacks the token of this command."
+            : "The backup is older than the set, so it can lack the token of this command.";
+        return cause
+            + " Unless the configuration of the servers has that token, the command stops after it has replaced the "
+            + "data. To finish, run it again with a management token of the installation that saved the snapshot, "
+            + "or with a new one from docs/runbooks/acl-token.md in the module folder.";
+    }
 
-    private static IEnumerable<string> Bullets(MeshFaults faults) =>
+    private static IEnumerable<string> FormatFaults(MeshFaults faults) =>
         faults.Sentences().Select(static sentence => $"- {sentence}");
 }

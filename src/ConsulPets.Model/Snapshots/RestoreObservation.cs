@@ -94,17 +94,29 @@ internal sealed record RestoreProgress
     /// Returns what the run knows before it carries out a decision. A refusal changes nothing, so a repeated decision
     /// is the same.
     /// </summary>
-    public RestoreProgress Before(RestoreObservation observation, Decision<RestoreStep> decision) =>
-        decision.Refusal is not null
-            ? this
-            : this with
-            {
-                Known = observation.State,
-                Written = decision.Step is RestoreStep.Restore ? Written.Add(RestoreStep.Restore) : Written,
-                Last = decision.Step ?? Last,
-                Waiting =
-                    decision.Waiting is not { } reason ? null
-                    : Waiting?.Reason == reason ? Waiting
-                    : (reason, observation.Set.Taken),
-            };
+    public RestoreProgress Before(RestoreObservation observation, Decision<RestoreStep> decision)
+    {
+        if (decision.Refusal is not null)
+        {
+            return this;
+        }
+
+        return this with
+        {
+            Known = observation.State,
+            Written = decision.Step is RestoreStep.Restore ? Written.Add(RestoreStep.Restore) : Written,
+            Last = decision.Step ?? Last,
+            Waiting = StartOrContinueWait(decision.Waiting, observation.Set.Taken),
+        };
+    }
+
+    private (string Reason, DateTimeOffset Since)? StartOrContinueWait(string? reason, DateTimeOffset now)
+    {
+        if (reason is null)
+        {
+            return null;
+        }
+
+        return Waiting?.Reason == reason ? Waiting : (reason, now);
+    }
 }

@@ -37,51 +37,46 @@ public enum RestoreStep
 internal static class RestoreOutline
 {
     /// <param name="file">The name of the snapshot file.</param>
-    /// <param name="previous">The path for the current data.</param>
-    /// <param name="unfinished">The interrupted restore that the command ends first; null for none.</param>
-    /// <param name="continues">
+    /// <param name="previousDataPath">The path for the current data.</param>
+    /// <param name="interruptedRestore">The interrupted restore that the command ends first; null for none.</param>
+    /// <param name="isResuming">
     /// Whether that is the restore of this snapshot, so that the command only finishes it.
     /// </param>
     public static IReadOnlyList<ConsulPetStep> Of(
         PetSetObservation set,
         string file,
-        string previous,
+        string previousDataPath,
         bool skipTest,
-        RestoreState? unfinished,
-        bool continues
+        RestoreState? interruptedRestore,
+        bool isResuming
     )
     {
         string name = set.Workload.Name;
-        (string Action, string Target, string Reason)[] first =
-        [
-            ("test", file, "in a temporary server of the same version, in its own Pod"),
-            ("save the current data of", name, $"to {previous}"),
-            ("restore", file, $"replaces all data of {name}"),
-        ];
-        (string Action, string Target, string Reason)[] last =
-        [
-            ("compare the data of", name, "with the snapshot"),
-            (
-                "set Autopilot's MinQuorum for",
-                name,
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"to "
-                        + $"{RaftQuorum.Majority(set.Consul?.Peers?.Count(static peer => peer.IsVoter) ?? set.Workload.Replicas)}"
-                )
-            ),
-            ("correct the catalog entries of", name, "if they are outdated"),
-        ];
-        IEnumerable<(string Action, string Target, string Reason)> steps = continues
-            ? last
-            : first.Skip(skipTest ? 1 : 0).Concat(last);
-        if (unfinished is not null && !continues)
+        List<ConsulPetStep> steps = [];
+        if (!isResuming)
         {
-            steps = steps.Prepend(
-                ("end the interrupted restore of", unfinished.File, "without sending that file again")
-            );
+            if (interruptedRestore is not null)
+            {
+                AddStep("end the interrupted restore of", interruptedRestore.File, "without sending that file again");
+            }
+
+            if (!skipTest)
+            {
+                AddStep("test", file, "in a temporary server of the same version, in its own Pod");
+            }
+
+            AddStep("save the current data of", name, $"to {previousDataPath}");
+            AddStep("restore", file, $"replaces all data of {name}");
         }
 
-        return [.. steps.Select(static step => new ConsulPetStep(step.Action, step.Target, step.Reason))];
+        int voterCount = set.Consul?.Peers?.Count(static peer => peer.IsVoter) ?? set.Workload.Replicas;
+        int minQuorum = RaftQuorum.Majority(voterCount);
+        AddStep("compare the data of", name, "with the snapshot");
+        AddStep("set Autopilot's MinQuorum for", name, string.Create(CultureInfo.InvariantCulture, $"to {minQuorum}"));
+        AddStep("correct the catalog entries of", name, "if they are outdated");
+        return [.. steps];
+
+        void AddStep(string action, string target, string reason) =>
+            steps.Add(new ConsulPetStep(action, target, reason));
     }
 }

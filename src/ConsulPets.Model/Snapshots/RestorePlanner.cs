@@ -18,9 +18,10 @@ internal static class RestorePlanner
         RestoreObservation observation
     )
     {
-        (PetSetObservation set, RestoreState? state) = (observation.Set, observation.State);
-        bool isEndingOther = progress.IsEndingOther(request);
-        if (state is null && isEndingOther && progress.Last is RestoreStep.Finish or RestoreStep.Cancel)
+        PetSetObservation set = observation.Set;
+        RestoreState? state = observation.State;
+        bool isEndingOtherRestore = progress.IsEndingOther(request);
+        if (state is null && isEndingOtherRestore && progress.Last is RestoreStep.Finish or RestoreStep.Cancel)
         {
             return Begin(request, progress, observation);
         }
@@ -32,10 +33,12 @@ internal static class RestorePlanner
 
         if (state is null && progress.Last == RestoreStep.Cancel)
         {
-            return NotRestored(set.Workload, progress);
+            return CreateNotRestoredRefusal(set.Workload, progress);
         }
 
-        if (state?.Run != progress.Known?.Run && state?.Run != request.Run)
+        bool isStateUnchanged = state is null ? progress.Known is null : state.Run == progress.Known?.Run;
+        bool isFromThisRun = state is not null && state.Run == request.Run;
+        if (!isStateUnchanged && !isFromThisRun)
         {
             return new PlanRefusal(
                 ErrorId.PetSetChanged,
@@ -44,41 +47,47 @@ internal static class RestorePlanner
             );
         }
 
-        if (state is null || (state.Run == request.Run && !progress.Written.Contains(RestoreStep.Restore)))
+        if (state is null || (isFromThisRun && !progress.Written.Contains(RestoreStep.Restore)))
         {
             return Begin(request, progress, observation);
         }
 
         // The interrupted restore can be the reason why the servers are not healthy, so only the file is checked here.
         if (
-            isEndingOther
-            && RestoreRules.FileRefusal(request.Snapshot, request.File, set, request.Force) is { } unusable
+            isEndingOtherRestore
+            && RestoreRules.FileRefusal(request.Snapshot, request.File, set, request.Force) is { } fileRefusal
         )
         {
-            return unusable;
+            return fileRefusal;
         }
 
-        if (ConsulPreconditions.Refusal(set) is { } unknown)
+        if (ConsulPreconditions.Refusal(set) is { } preconditionRefusal)
         {
             // A set of this module gets its token back from its configuration when the leader has loaded the data.
             TimeSpan timeout =
                 progress.IsConfirmed && !set.Workload.IsOurs ? request.SettlingTime / 10 : request.SettlingTime;
             return IsDenied(set)
-                ? WaitFor(timeout, "Consul does not accept the token", TokenNotRestored(set.Workload, state, progress))
-                : new(Waiting: unknown.Message);
+                ? WaitFor(
+                    timeout,
+                    "Consul does not accept the token",
+                    CreateLostTokenRefusal(set.Workload, state, progress)
+                )
+                : new(Waiting: preconditionRefusal.Message);
         }
 
         return observation.Marker?.Run == state.Run
             ? Wait("the servers still have the previous data", RestoreStep.Cancel)
             : Complete(request, progress, observation, Wait);
 
-        Decision<RestoreStep> Wait(string reason, Decision<RestoreStep> next) =>
-            WaitFor(request.SettlingTime, reason, next);
+        Decision<RestoreStep> Wait(string reason, Decision<RestoreStep> onTimeout) =>
+            WaitFor(request.SettlingTime, reason, onTimeout);
 
-        Decision<RestoreStep> WaitFor(TimeSpan time, string reason, Decision<RestoreStep> next) =>
-            progress.Waiting is { } waiting && waiting.Reason == reason && set.Taken - waiting.Since >= time
-                ? next
-                : new(Waiting: reason);
+        Decision<RestoreStep> WaitFor(TimeSpan duration, string reason, Decision<RestoreStep> onTimeout)
+        {
+            bool hasTimedOut =
+                progress.Waiting is { } waiting && waiting.Reason == reason && set.Taken - waiting.Since >= duration;
+            return hasTimedOut ? onTimeout : new(Waiting: reason);
+        }
     }
 
     private static bool IsDenied(PetSetObservation set) =>
@@ -98,10 +107,18 @@ internal static class RestorePlanner
             return observation.State is null ? refusal : new Decision<RestoreStep>(Waiting: refusal.Message);
         }
 
-        return !request.SkipTest && !progress.Written.Contains(RestoreStep.Test) ? RestoreStep.Test
-            : !progress.Written.Contains(RestoreStep.Save) ? RestoreStep.Save
-            : observation.State is null || observation.Marker?.Run != request.Run ? RestoreStep.Record
-            : RestoreStep.Restore;
+        if (!request.SkipTest && !progress.Written.Contains(RestoreStep.Test))
+        {
+            return RestoreStep.Test;
+        }
+
+        if (!progress.Written.Contains(RestoreStep.Save))
+        {
+            return RestoreStep.Save;
+        }
+
+        bool isRecorded = observation.State is not null && observation.Marker?.Run == request.Run;
+        return isRecorded ? RestoreStep.Restore : RestoreStep.Record;
     }
 
     private static Decision<RestoreStep> Complete(
@@ -118,28 +135,35 @@ internal static class RestorePlanner
         }
 
         if (
-            observation.Autopilot is { HasMinQuorum: true, MinQuorum: var number }
-            && number != RaftQuorum.Majority(set.Consul!.Quorum!.Voters)
+            observation.Autopilot is { HasMinQuorum: true, MinQuorum: var minQuorum }
+            && minQuorum != RaftQuorum.Majority(set.Consul!.Quorum!.Voters)
         )
         {
             return RestoreStep.SetMinQuorum;
         }
 
-        // After a restore, Autopilot calls the servers unhealthy for a few seconds, and the next command would refuse
-        // to run.
-        return CatalogRules.Decide(set.Consul!.Members, observation.Nodes) switch
+        CatalogRules.Decision catalog = CatalogRules.Decide(set.Consul!.Members, observation.Nodes);
+        if (catalog.Missing is not null)
         {
-            { Missing: { } missing } => new(Waiting: $"{missing} is not registered in the catalog yet"),
-            { Outdated: not null } => new(RestoreStep.CorrectCatalog),
-            _ when WaitRules.CanRecoverSoon(set) => wait(
-                "Consul does not report all servers as healthy yet",
-                RestoreStep.Finish
-            ),
-            _ => RestoreStep.Finish,
-        };
+            return new(Waiting: $"{catalog.Missing} is not registered in the catalog yet");
+        }
+
+        if (catalog.Outdated is not null)
+        {
+            return RestoreStep.CorrectCatalog;
+        }
+
+        // After a restore, Autopilot reports the servers as unhealthy for a few seconds, and the next command would
+        // refuse to run.
+        if (WaitRules.CanRecoverSoon(set))
+        {
+            return wait("Consul does not report all servers as healthy yet", RestoreStep.Finish);
+        }
+
+        return RestoreStep.Finish;
     }
 
-    private static PlanRefusal NotRestored(ObservedWorkload workload, RestoreProgress progress)
+    private static PlanRefusal CreateNotRestoredRefusal(ObservedWorkload workload, RestoreProgress progress)
     {
         string reason = progress.Failure?.TrimEnd('.')
             ?? $"the command that restored '{progress.Known?.File}' was interrupted";
@@ -153,22 +177,25 @@ internal static class RestorePlanner
         );
     }
 
-    private static PlanRefusal TokenNotRestored(ObservedWorkload workload, RestoreState state, RestoreProgress progress)
+    private static PlanRefusal CreateLostTokenRefusal(
+        ObservedWorkload workload,
+        RestoreState state,
+        RestoreProgress progress
+    )
     {
-        string restored = progress.IsConfirmed
+        string outcome = progress.IsConfirmed
             ? $"The data of '{workload.Name}' is restored from '{state.File}', with its ACL tokens."
             : $"'{state.File}' replaced the ACL tokens of '{workload.Name}'.";
         string? secret = workload.Credentials.Token?.Name;
-        return new(
+        string? tokenLocation = secret is null ? null : $", which by default is in the Secret '{secret}'";
+        string retryAdvice = secret is null
+            ? "Run the command again, and specify that token with -Token. "
+            : "Store that token in the Secret or specify it with -Token, and run the command again. ";
+        return new PlanRefusal(
             ErrorId.TokenNotRestored,
-            $"{restored} Consul no longer accepts the token of this "
-                + $"command{(secret is null ? null : $", which by default is in the Secret '{secret}'")}.",
+            $"{outcome} Consul no longer accepts the token of this command{tokenLocation}.",
             "You need a management token of the installation that saved the snapshot, such as its bootstrap token. "
-                + (
-                    secret is null
-                        ? "Run the command again, and specify that token with -Token. "
-                        : "Store that token in the Secret or specify it with -Token, and run the command again. "
-                )
+                + retryAdvice
                 + ConsulPreconditions.NewToken
         );
     }

@@ -10,7 +10,7 @@ internal static class RestoreRules
     /// <param name="file">The name of the file, for messages.</param>
     /// <param name="force">Whether the snapshot can be from another datacenter.</param>
     public static PlanRefusal? Refusal(SnapshotContent snapshot, string file, PetSetObservation set, bool force) =>
-        FileRefusal(snapshot, file, set, force) ?? ConsulPreconditions.Refusal(set) ?? Unstable(set);
+        FileRefusal(snapshot, file, set, force) ?? ConsulPreconditions.Refusal(set) ?? CheckStable(set);
 
     /// <summary>Returns the refusal of a file that is damaged, or is not a snapshot.</summary>
     public static PlanRefusal Invalid(string message) =>
@@ -30,9 +30,12 @@ internal static class RestoreRules
             return Invalid($"Cannot restore '{file}': {problem}.");
         }
 
-        return ConsulPreconditions.Refusal(set) is null
-            ? Incompatible(snapshot, file, set) ?? OtherDatacenter(snapshot, file, set, force)
-            : null;
+        if (ConsulPreconditions.Refusal(set) is not null)
+        {
+            return null;
+        }
+
+        return CheckCompatible(snapshot, file, set) ?? OtherDatacenter(snapshot, file, set, force);
     }
 
     /// <summary>
@@ -62,44 +65,42 @@ internal static class RestoreRules
     /// </summary>
     public static string? VersionNote(SnapshotContent snapshot, PetSetObservation set)
     {
-        if (
-            snapshot.ConsulVersion is not { } from
-            || ConsulBuild.Parse(OldestBuild(set)) is not { } to
-            || to.Number <= from
-        )
+        Version? snapshotVersion = snapshot.ConsulVersion;
+        ConsulBuild? serverBuild = ConsulBuild.Parse(GetOldestBuild(set));
+        if (snapshotVersion is null || serverBuild is null || serverBuild.Number <= snapshotVersion)
         {
             return null;
         }
 
-        string versions = $"The snapshot is from Consul {from}, and the servers run {to.Number}";
-        return UpgradeSteps.Between(to with { Number = from }, to) is { Count: > 1 } steps
+        string versions = $"The snapshot is from Consul {snapshotVersion}, and the servers run {serverBuild.Number}";
+        return UpgradeSteps.Between(serverBuild with { Number = snapshotVersion }, serverBuild) is { Count: > 1 } steps
             ? $"{versions}. Consul supports this upgrade only in {steps.Count} steps: {string.Join(", ", steps)}. "
-                + $"The supported way is to restore the snapshot into servers of version {from}, "
+                + $"The supported way is to restore the snapshot into servers of version {snapshotVersion}, "
                 + "and then to update those servers."
             : $"{versions}, which is a supported upgrade of the data.";
     }
 
-    private static string OldestBuild(PetSetObservation set) =>
+    private static string GetOldestBuild(PetSetObservation set) =>
         set.Consul?.Members.Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive })
             .MinBy(static member => ConsulBuild.Parse(member.Build)?.Number)
             ?.Build
         ?? string.Empty;
 
-    private static PlanRefusal? Incompatible(SnapshotContent snapshot, string file, PetSetObservation set)
+    private static PlanRefusal? CheckCompatible(SnapshotContent snapshot, string file, PetSetObservation set)
     {
         string name = set.Workload.Name;
-        string build = OldestBuild(set);
+        string build = GetOldestBuild(set);
         Version? version = ConsulBuild.Parse(build)?.Number;
         if (version is null)
         {
             return ConsulPreconditions.VersionUnknown(name);
         }
 
-        if (snapshot.ConsulVersion > version)
+        if (snapshot.ConsulVersion is not null && snapshot.ConsulVersion > version)
         {
-            ImageReference present = ImageReference.Parse(set.Workload.Image);
-            string image = present.IsConsul
-                ? present.WithVersion(snapshot.ConsulVersion)
+            ImageReference currentImage = ImageReference.Parse(set.Workload.Image);
+            string image = currentImage.IsConsul
+                ? currentImage.WithVersion(snapshot.ConsulVersion)
                 : $"{ConsulRelease.Repository}:{snapshot.ConsulVersion}";
             return new PlanRefusal(
                 ErrorId.SnapshotNotSupported,
@@ -109,40 +110,52 @@ internal static class RestoreRules
             );
         }
 
-        string[] unknown = snapshot.UnreadableFor(ConsulBuild.Parse(build)!);
-        return unknown.Length == 0
-            ? null
-            : new PlanRefusal(
-                ErrorId.SnapshotNotSupported,
-                $"'{file}' contains records that Consul {build} cannot read: {string.Join(", ", unknown)}. "
-                    + "The servers would crash.",
-                Advice.Run(
-                    "Restore the snapshot into servers of the version and edition that saved it. "
-                        + "To see the version and edition",
-                    $"Get-ConsulSnapshot {file}"
-                )
-            );
+        string[] unreadableTypes = snapshot.UnreadableFor(ConsulBuild.Parse(build)!);
+        if (unreadableTypes.Length == 0)
+        {
+            return null;
+        }
+
+        return new PlanRefusal(
+            ErrorId.SnapshotNotSupported,
+            $"'{file}' contains records that Consul {build} cannot read: {string.Join(", ", unreadableTypes)}. "
+                + "The servers would crash.",
+            Advice.Run(
+                "Restore the snapshot into servers of the version and edition that saved it. "
+                    + "To see the version and edition",
+                $"Get-ConsulSnapshot {file}"
+            )
+        );
     }
 
     public static PlanRefusal? OtherDatacenter(SnapshotContent snapshot, string file, PetSetObservation set, bool force)
     {
         string? datacenter = set.Consul!.Members.FirstOrDefault(static member => member.IsServer)?.Datacenter;
-        return force || snapshot.Datacenter is null || snapshot.Datacenter == datacenter
-            ? null
-            : new PlanRefusal(
-                ErrorId.SnapshotOfOtherDatacenter,
-                $"'{file}' is from datacenter '{snapshot.Datacenter}', and '{set.Workload.Name}' is in '{datacenter}'.",
-                $"Check the file. To restore it anyway, use -Force. "
-                    + $"Its catalog entries then stay in datacenter '{snapshot.Datacenter}'."
-            );
+        if (force || snapshot.Datacenter is null || snapshot.Datacenter == datacenter)
+        {
+            return null;
+        }
+
+        return new PlanRefusal(
+            ErrorId.SnapshotOfOtherDatacenter,
+            $"'{file}' is from datacenter '{snapshot.Datacenter}', and '{set.Workload.Name}' is in '{datacenter}'.",
+            $"Check the file. To restore it anyway, use -Force. "
+                + $"Its catalog entries then stay in datacenter '{snapshot.Datacenter}'."
+        );
     }
 
-    private static PlanRefusal? Unstable(PetSetObservation set) =>
-        WaitRules.Judge(WaitCondition.Stable, set) is { IsMet: false, Missing: var missing }
-            ? new PlanRefusal(
-                ErrorId.PetSetNotStable,
-                $"A restore needs all servers of '{set.Workload.Name}' to be healthy voters: {missing}.",
-                Advice.Run("To wait for them", new Suggestion.Wait(WaitCondition.Stable).For(set.Workload.Name))
-            )
-            : null;
+    private static PlanRefusal? CheckStable(PetSetObservation set)
+    {
+        WaitVerdict stability = WaitRules.Judge(WaitCondition.Stable, set);
+        if (stability.IsMet)
+        {
+            return null;
+        }
+
+        return new PlanRefusal(
+            ErrorId.PetSetNotStable,
+            $"A restore needs all servers of '{set.Workload.Name}' to be healthy voters: {stability.Missing}.",
+            Advice.Run("To wait for them", new Suggestion.Wait(WaitCondition.Stable).For(set.Workload.Name))
+        );
+    }
 }

@@ -41,15 +41,16 @@ internal sealed record RestoreState
     /// </summary>
     public string DescribePrevious(string computer)
     {
-        const string On = " on ";
-        int end = Previous.LastIndexOf(On, StringComparison.Ordinal);
-        if (end < 0)
+        const string Separator = " on ";
+        int separatorIndex = Previous.LastIndexOf(Separator, StringComparison.Ordinal);
+        if (separatorIndex < 0)
         {
             return Previous;
         }
 
-        (string path, string owner) = (Previous[..end], Previous[(end + On.Length)..]);
-        return owner == computer ? path : $"{path} on the computer '{owner}'";
+        string path = Previous[..separatorIndex];
+        string savingComputer = Previous[(separatorIndex + Separator.Length)..];
+        return savingComputer == computer ? path : $"{path} on the computer '{savingComputer}'";
     }
 
     public static string IdOf(SnapshotContent snapshot) =>

@@ -43,17 +43,17 @@ internal sealed record SnapshotContent
     public int Count(byte type) => Records.GetValueOrDefault(type);
 
     /// <summary>Returns the names of the record types on which a server would crash.</summary>
-    public string[] UnreadableFor(ConsulBuild build) =>
-        [
-            .. Records
-                .Keys.Order()
-                .Where(type => !ConsulVersions.CanRead(build, type) && !IsFrom(build, type))
-                .Select(SnapshotRecordType.NameOf),
-            .. ConsulVersions
-                .Entries.Where(row => row.Series > build.Series && !IsKnownTo(build))
-                .SelectMany(static row => row.Kinds)
-                .Intersect(EntryKinds),
-        ];
+    public string[] UnreadableFor(ConsulBuild build)
+    {
+        IEnumerable<string> recordTypes = Records
+            .Keys.Order()
+            .Where(type => !ConsulVersions.CanRead(build, type) && !IsReadableCommunityRecord(build, type))
+            .Select(SnapshotRecordType.NameOf);
+        IEnumerable<string> newerEntryKinds = ConsulVersions
+            .Entries.Where(row => row.Series > build.Series && !IsFromSameOrOlderSeries(build))
+            .SelectMany(static row => row.Kinds);
+        return [.. recordTypes, .. newerEntryKinds.Intersect(EntryKinds)];
+    }
 
     /// <summary>Returns the object that users see.</summary>
     /// <param name="path">The full path of the file.</param>
@@ -84,10 +84,10 @@ internal sealed record SnapshotContent
         };
 
     // Whatever the tables say, a series reads what it or an earlier one has written.
-    private bool IsKnownTo(ConsulBuild build) =>
-        ConsulVersion is { } writer && new ConsulBuild(writer).Series <= build.Series;
+    private bool IsFromSameOrOlderSeries(ConsulBuild build) =>
+        ConsulVersion is { } snapshotVersion && new ConsulBuild(snapshotVersion).Series <= build.Series;
 
     // Only its records show that a snapshot is from Consul Enterprise. The highest bit of a type is a flag.
-    private bool IsFrom(ConsulBuild build, byte type) =>
-        IsKnownTo(build) && type % 128 < ConsulVersions.FirstEnterpriseRecord;
+    private bool IsReadableCommunityRecord(ConsulBuild build, byte type) =>
+        IsFromSameOrOlderSeries(build) && type % 128 < ConsulVersions.FirstEnterpriseRecord;
 }

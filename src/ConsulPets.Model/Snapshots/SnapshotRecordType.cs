@@ -24,6 +24,11 @@ internal static class SnapshotRecordType
 
     public const byte AuthMethod = 27;
 
+    private const byte PreparedQuery = 7;
+    private const byte BindingRule = 25;
+    private const byte Peering = 35;
+    private const byte PeeringTrustBundle = 38;
+
     // As "consul snapshot inspect" prints them.
     private static readonly Dictionary<byte, string> Names = new()
     {
@@ -33,7 +38,7 @@ internal static class SnapshotRecordType
         [4] = "ACL",
         [5] = "Tombstone",
         [6] = "CoordinateBatchUpdate",
-        [7] = "PreparedQuery",
+        [PreparedQuery] = "PreparedQuery",
         [9] = "Autopilot",
         [10] = "Area",
         [11] = "ACLBootstrap",
@@ -46,16 +51,16 @@ internal static class SnapshotRecordType
         [Policy] = "ACLPolicy",
         [ConfigEntry] = "ConfigEntry",
         [Role] = "ACLRole",
-        [25] = "ACLBindingRule",
-        [27] = "ACLAuthMethod",
+        [BindingRule] = "ACLBindingRule",
+        [AuthMethod] = "ACLAuthMethod",
         [29] = "ChunkingState",
         [30] = "FederationState",
         [31] = "SystemMetadata",
         [32] = "ServiceVirtualIP",
         [33] = "FreeVirtualIP",
         [34] = "KindServiceName",
-        [35] = "Peering",
-        [38] = "PeeringTrustBundle",
+        [Peering] = "Peering",
+        [PeeringTrustBundle] = "PeeringTrustBundle",
         [40] = "PeeringSecret",
         [42] = "Resource",
         [43] = "UpdateManualVirtualIPRequestType",
@@ -68,19 +73,19 @@ internal static class SnapshotRecordType
     /// remove the records of other types.
     /// </summary>
     public static IReadOnlyList<byte> WrittenByUsers { get; } =
-    [Key, 7, Token, Policy, ConfigEntry, Role, 25, 27, 35, 38];
+    [Key, PreparedQuery, Token, Policy, ConfigEntry, Role, BindingRule, AuthMethod, Peering, PeeringTrustBundle];
 
     /// <summary>Also finds a type by the name that it has in an earlier version of ConsulPets.</summary>
     public static IEqualityComparer<string> NameComparer { get; } =
         EqualityComparer<string>.Create(
-            static (left, right) => Current(left) == Current(right),
-            static name => StringComparer.Ordinal.GetHashCode(Current(name)!)
+            static (left, right) => ToCurrentName(left) == ToCurrentName(right),
+            static name => StringComparer.Ordinal.GetHashCode(ToCurrentName(name)!)
         );
 
     public static string NameOf(byte type) =>
         Names.TryGetValue(type, out string? name) ? name : FormattableString.Invariant($"Unknown({type})");
 
-    private static string? Current(string? name) =>
+    private static string? ToCurrentName(string? name) =>
         name switch
         {
             "KindServiceNames" => "KindServiceName",

@@ -20,8 +20,12 @@ public sealed class ConsulSnapshotChange
 {
     private readonly SnapshotItem item;
 
-    internal ConsulSnapshotChange(SnapshotItem item, string change, ComparedSources sources) =>
-        (this.item, Change, Sources) = (item, change, sources);
+    internal ConsulSnapshotChange(SnapshotItem item, string change, ComparedSources sources)
+    {
+        this.item = item;
+        Change = change;
+        Sources = sources;
+    }
 
     /// <summary>Key, Service, ConfigEntry, Intention, Policy, Role, or Token.</summary>
     public string Kind => item.Kind;

@@ -11,12 +11,12 @@ internal sealed class SnapshotGrouper(bool byGrowth)
     /// <summary>Ends the name of the group with everything in a prefix that has no group of its own.</summary>
     public const string Rest = "(other)";
 
-    private const int GroupsOfKind = 50;
-    private const int GroupsOfPrefix = 10;
-    private const int DeepestPrefix = 32;
+    private const int MaxGroupsPerKind = 50;
+    private const int MaxGroupsPerPrefix = 10;
+    private const int MaxPrefixDepth = 32;
 
-    private readonly List<Group> finished = [];
-    private readonly Stack<Prefix> open = new();
+    private readonly List<Group> finishedGroups = [];
+    private readonly Stack<Prefix> openPrefixes = new();
     private string kind = string.Empty;
 
     /// <summary>
@@ -31,22 +31,23 @@ internal sealed class SnapshotGrouper(bool byGrowth)
         }
 
         grouper.CloseAll();
-        double total = Math.Max(1, grouper.finished.Sum(static group => group.Newer.Size));
-        return
-        [
-            .. from one in grouper.finished
-            orderby (byGrowth ? one.Growth : 0) descending, one.Newer.Size descending
-            select new ConsulSnapshotGroup
+        double totalSize = Math.Max(1, grouper.finishedGroups.Sum(static group => group.Newer.Size));
+        IEnumerable<Group> sortedGroups = grouper
+            .finishedGroups.OrderByDescending(group => byGrowth ? group.Growth : 0)
+            .ThenByDescending(static group => group.Newer.Size);
+        return [.. sortedGroups.Select(ToResult)];
+
+        ConsulSnapshotGroup ToResult(Group group) =>
+            new()
             {
-                Kind = one.Kind,
-                Name = one.Name,
-                Count = one.Newer.Count,
-                Size = one.Newer.Size,
-                Share = one.Newer.Size / total,
-                Growth = byGrowth ? one.Growth : null,
-                CountGrowth = byGrowth ? one.Newer.Count - one.Older.Count : null,
-            },
-        ];
+                Kind = group.Kind,
+                Name = group.Name,
+                Count = group.Newer.Count,
+                Size = group.Newer.Size,
+                Share = group.Newer.Size / totalSize,
+                Growth = byGrowth ? group.Growth : null,
+                CountGrowth = byGrowth ? group.Newer.Count - group.Older.Count : null,
+            };
     }
 
     private void Add(ItemPair pair)
@@ -56,34 +57,37 @@ internal sealed class SnapshotGrouper(bool byGrowth)
         {
             CloseAll();
             kind = pair.Item.Kind;
-            open.Push(new Prefix(string.Empty));
+            openPrefixes.Push(new Prefix(string.Empty));
         }
 
-        while (!name.StartsWith(open.Peek().Name, StringComparison.Ordinal))
+        while (!name.StartsWith(openPrefixes.Peek().Name, StringComparison.Ordinal))
         {
             Close();
         }
 
-        while (
-            kind == SnapshotItem.Key
-            && open.Count < DeepestPrefix
-            && name.IndexOf('/', open.Peek().Name.Length) is >= 0 and var slash
-        )
+        while (kind == SnapshotItem.Key && openPrefixes.Count < MaxPrefixDepth)
         {
-            open.Push(new Prefix(name[..(slash + 1)]));
+            int slash = name.IndexOf('/', openPrefixes.Peek().Name.Length);
+            if (slash < 0)
+            {
+                break;
+            }
+
+            openPrefixes.Push(new Prefix(name[..(slash + 1)]));
         }
 
         var record = new Group(kind, name, pair.Older, pair.Newer);
-        open.Peek().Add(record, [record], WeightOf(record), LimitOfOpen);
+        openPrefixes.Peek().Add(record, [record], GetWeight(record), CurrentGroupLimit);
     }
 
-    private int LimitOfOpen => open.Count == 1 ? GroupsOfKind : GroupsOfPrefix;
+    private int CurrentGroupLimit => openPrefixes.Count == 1 ? MaxGroupsPerKind : MaxGroupsPerPrefix;
 
-    private (long Growth, long Size) WeightOf(Group group) => (byGrowth ? Math.Abs(group.Growth) : 0, group.Newer.Size);
+    private (long Growth, long Size) GetWeight(Group group) =>
+        (byGrowth ? Math.Abs(group.Growth) : 0, group.Newer.Size);
 
     private void CloseAll()
     {
-        while (open.Count > 0)
+        while (openPrefixes.Count > 0)
         {
             Close();
         }
@@ -91,21 +95,18 @@ internal sealed class SnapshotGrouper(bool byGrowth)
 
     private void Close()
     {
-        Prefix prefix = open.Pop();
-        var whole = new Group(kind, prefix.Name, prefix.Older, prefix.Newer);
-        if (open.Count == 0)
+        Prefix prefix = openPrefixes.Pop();
+        var prefixGroup = new Group(kind, prefix.Name, prefix.Older, prefix.Newer);
+        if (openPrefixes.Count == 0)
         {
-            finished.AddRange(prefix.Parts(whole, GroupsOfKind));
+            finishedGroups.AddRange(prefix.Parts(prefixGroup, MaxGroupsPerKind));
             return;
         }
 
-        open.Peek()
-            .Add(
-                whole,
-                prefix.HasMainChild ? prefix.Parts(whole, GroupsOfPrefix) : [whole],
-                WeightOf(whole),
-                LimitOfOpen
-            );
+        IReadOnlyList<Group> parts = prefix.HasMainChild
+            ? prefix.Parts(prefixGroup, MaxGroupsPerPrefix)
+            : [prefixGroup];
+        openPrefixes.Peek().Add(prefixGroup, parts, GetWeight(prefixGroup), CurrentGroupLimit);
     }
 
     private sealed record Group(string Kind, string Name, ItemSum Older, ItemSum Newer)
@@ -116,8 +117,8 @@ internal sealed class SnapshotGrouper(bool byGrowth)
     private sealed class Prefix(string name)
     {
         private readonly PriorityQueue<IReadOnlyList<Group>, (long Growth, long Size)> children = new();
-        private (long Growth, long Size) largest;
-        private long allGrowth;
+        private (long Growth, long Size) largestWeight;
+        private long totalGrowth;
 
         public string Name => name;
 
@@ -125,22 +126,29 @@ internal sealed class SnapshotGrouper(bool byGrowth)
 
         public ItemSum Newer { get; private set; }
 
-        public bool HasMainChild => allGrowth > 0 ? 2 * largest.Growth > allGrowth : 2 * largest.Size > Newer.Size;
+        public bool HasMainChild =>
+            totalGrowth > 0 ? 2 * largestWeight.Growth > totalGrowth : 2 * largestWeight.Size > Newer.Size;
 
         /// <param name="parts">The groups of the child.</param>
-        public void Add(Group child, IReadOnlyList<Group> parts, (long Growth, long Size) weight, int limit)
+        public void Add(Group child, IReadOnlyList<Group> parts, (long Growth, long Size) weight, int maxGroups)
         {
-            (Older, Newer, allGrowth) = (Older + child.Older, Newer + child.Newer, allGrowth + weight.Growth);
-            largest = weight.CompareTo(largest) > 0 ? weight : largest;
+            Older += child.Older;
+            Newer += child.Newer;
+            totalGrowth += weight.Growth;
+            if (weight.CompareTo(largestWeight) > 0)
+            {
+                largestWeight = weight;
+            }
+
             children.Enqueue(parts, weight);
-            if (children.Count > limit)
+            if (children.Count > maxGroups)
             {
                 children.Dequeue();
             }
         }
 
         /// <summary>Returns the largest groups of the children, and one for the rest.</summary>
-        public IReadOnlyList<Group> Parts(Group whole, int limit)
+        public IReadOnlyList<Group> Parts(Group prefixGroup, int maxGroups)
         {
             if (children.Count == 1)
             {
@@ -151,18 +159,20 @@ internal sealed class SnapshotGrouper(bool byGrowth)
             [
                 .. children
                     .UnorderedItems.SelectMany(static child => child.Element)
-                    .OrderByDescending(group => (allGrowth > 0 ? Math.Abs(group.Growth) : 0, group.Newer.Size))
-                    .Take(limit),
+                    .OrderByDescending(group => (totalGrowth > 0 ? Math.Abs(group.Growth) : 0, group.Newer.Size))
+                    .Take(maxGroups),
             ];
-            var older = new ItemSum(
+            var olderRemainder = new ItemSum(
                 Older.Count - parts.Sum(static group => group.Older.Count),
                 Older.Size - parts.Sum(static group => group.Older.Size)
             );
-            var newer = new ItemSum(
+            var newerRemainder = new ItemSum(
                 Newer.Count - parts.Sum(static group => group.Newer.Count),
                 Newer.Size - parts.Sum(static group => group.Newer.Size)
             );
-            return older.Count + newer.Count == 0 ? parts : [.. parts, new(whole.Kind, $"{name}{Rest}", older, newer)];
+            return olderRemainder.Count + newerRemainder.Count == 0
+                ? parts
+                : [.. parts, new(prefixGroup.Kind, $"{name}{Rest}", olderRemainder, newerRemainder)];
         }
     }
 }

@@ -20,33 +20,42 @@ internal readonly record struct SnapshotItem(
     public KeyScope KeyScope =>
         Scope.Split('/', 2) is [var partition, var namespaceName] ? new(partition, namespaceName) : KeyScope.Default;
 
-    public static int Compare(SnapshotItem item, SnapshotItem other) =>
-        string.CompareOrdinal(item.Kind, other.Kind) is var kind and not 0 ? kind
-        : string.CompareOrdinal(item.Name, other.Name) is var name and not 0 ? name
-        : string.CompareOrdinal(item.Scope, other.Scope);
+    public static int Compare(SnapshotItem left, SnapshotItem right)
+    {
+        int kindOrder = string.CompareOrdinal(left.Kind, right.Kind);
+        if (kindOrder != 0)
+        {
+            return kindOrder;
+        }
+
+        int nameOrder = string.CompareOrdinal(left.Name, right.Name);
+        return nameOrder != 0 ? nameOrder : string.CompareOrdinal(left.Scope, right.Scope);
+    }
 
     /// <summary>Returns each name of two sorted lists once, with the sums of its records in both.</summary>
-    public static IEnumerable<ItemPair> Pair(IEnumerable<SnapshotItem> older, IEnumerable<SnapshotItem> newer)
+    public static IEnumerable<ItemPair> Pair(IEnumerable<SnapshotItem> olderItems, IEnumerable<SnapshotItem> newerItems)
     {
-        using IEnumerator<SnapshotItem> before = older.GetEnumerator();
-        using IEnumerator<SnapshotItem> after = newer.GetEnumerator();
-        (bool hasBefore, bool hasAfter) = (before.MoveNext(), after.MoveNext());
-        while (hasBefore || hasAfter)
+        using IEnumerator<SnapshotItem> olderCursor = olderItems.GetEnumerator();
+        using IEnumerator<SnapshotItem> newerCursor = newerItems.GetEnumerator();
+        bool hasOlder = olderCursor.MoveNext();
+        bool hasNewer = newerCursor.MoveNext();
+        while (hasOlder || hasNewer)
         {
-            SnapshotItem item =
-                hasAfter && (!hasBefore || Compare(after.Current, before.Current) <= 0)
-                    ? after.Current
-                    : before.Current;
-            yield return new(item, Sum(before, ref hasBefore, item), Sum(after, ref hasAfter, item));
+            bool isNewerNext = hasNewer && (!hasOlder || Compare(newerCursor.Current, olderCursor.Current) <= 0);
+            SnapshotItem item = isNewerNext ? newerCursor.Current : olderCursor.Current;
+            ItemSum olderSum = ConsumeMatching(olderCursor, ref hasOlder, item);
+            ItemSum newerSum = ConsumeMatching(newerCursor, ref hasNewer, item);
+            yield return new ItemPair(item, olderSum, newerSum);
         }
     }
 
-    private static ItemSum Sum(IEnumerator<SnapshotItem> items, ref bool hasMore, SnapshotItem item)
+    private static ItemSum ConsumeMatching(IEnumerator<SnapshotItem> items, ref bool hasMore, SnapshotItem item)
     {
         ItemSum sum = default;
-        for (; hasMore && Compare(items.Current, item) == 0; hasMore = items.MoveNext())
+        while (hasMore && Compare(items.Current, item) == 0)
         {
             sum += new ItemSum(1, items.Current.Size, items.Current.Fingerprint);
+            hasMore = items.MoveNext();
         }
 
         return sum;

@@ -17,14 +17,14 @@ internal static class ChangeSelection
             _ => includesEntries ? null : "Restored only with -IncludeConfigEntry",
         };
 
-    public static string Describe(IReadOnlyList<(string Reason, ConsulSnapshotChange Change)> skipped) =>
-        string.Join(
-            "\n  ",
-            skipped
-                .GroupBy(static item => item.Reason, static item => NameOf(item.Change))
-                .Select(static names => $"{names.Key}: {KeyTally.List([.. names])}")
-                .Prepend($"Skipped {Phrases.Count(skipped.Count, "item")}:")
-        );
+    public static string Describe(IReadOnlyList<(string Reason, ConsulSnapshotChange Change)> skippedChanges)
+    {
+        string heading = $"Skipped {Phrases.Count(skippedChanges.Count, "item")}:";
+        IEnumerable<string> lines = skippedChanges
+            .GroupBy(static item => item.Reason, static item => NameOf(item.Change))
+            .Select(static names => $"{names.Key}: {KeyTally.List([.. names])}");
+        return string.Join("\n  ", lines.Prepend(heading));
+    }
 
     public static string NameOf(ConsulSnapshotChange change) => $"{change.Kind} '{new KeyEntry(change.Name, [])}'";
 }

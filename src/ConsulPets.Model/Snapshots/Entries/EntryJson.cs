@@ -11,27 +11,44 @@ namespace ConsulPets.Snapshots;
 /// </summary>
 internal static class EntryJson
 {
-    private const int ShortestSecret = 4;
+    private const int MinSecretLength = 4;
 
     // Consul computes these.
-    private static readonly string[] Computed = ["CreateIndex", "ModifyIndex", "Hash", "Status"];
+    private static readonly string[] ComputedFields = ["CreateIndex", "ModifyIndex", "Hash", "Status"];
 
     // In these maps and pointers, an empty value differs from a missing one.
-    private static readonly HashSet<string> Exact =
+    private static readonly HashSet<string> KeepEmptyFields =
     [
-        .. "Config Arguments Meta LegacyMeta Add Set BaseEjectionTime MaxEjectionPercent".Split(' '),
-        .. "Consecutive5xx EnforcingConsecutive5xx ConsecutiveGatewayFailure EnforcingConsecutiveGatewayFailure".Split(
-            ' '
-        ),
+        "Config",
+        "Arguments",
+        "Meta",
+        "LegacyMeta",
+        "Add",
+        "Set",
+        "BaseEjectionTime",
+        "MaxEjectionPercent",
+        "Consecutive5xx",
+        "EnforcingConsecutive5xx",
+        "ConsecutiveGatewayFailure",
+        "EnforcingConsecutiveGatewayFailure",
     ];
 
     // The same applies to the direct members of these, unless they are null.
-    private static readonly HashSet<string> WithExactMembers = ["Subsets", "Failover", "Limits"];
+    private static readonly HashSet<string> KeepEmptyMemberFields = ["Subsets", "Failover", "Limits"];
 
     // Messages can show these. Any other text can be a secret.
-    private static readonly HashSet<string> Harmless =
+    private static readonly HashSet<string> NonSecretFields =
     [
-        .. "Kind Name Service ServiceSubset DefaultSubset Protocol protocol Action Type MutualTLSMode".Split(' '),
+        "Kind",
+        "Name",
+        "Service",
+        "ServiceSubset",
+        "DefaultSubset",
+        "Protocol",
+        "protocol",
+        "Action",
+        "Type",
+        "MutualTLSMode",
     ];
 
     public static string Text(this JsonNode? node, string field) =>
@@ -46,30 +63,37 @@ internal static class EntryJson
 
     /// <summary>Returns the part of an entry that a user writes.</summary>
     public static JsonObject Writable(JsonObject entry) =>
-        entry.Without(entry.Text("Kind") == "proxy-defaults" ? [.. Computed, "Protocol"] : Computed);
+        entry.Without(entry.Text("Kind") == "proxy-defaults" ? [.. ComputedFields, "Protocol"] : ComputedFields);
 
     /// <summary>
     /// Returns a copy with sorted fields, and without those that have no effect. Each version of Consul adds such
     /// fields.
     /// </summary>
-    public static JsonObject Compact(JsonObject item) => (JsonObject)Compact(item, string.Empty, isExact: false)!;
+    public static JsonObject Compact(JsonObject item) => (JsonObject)Compact(item, string.Empty, keepEmpty: false)!;
 
     public static bool HasSameContent(JsonObject saved, JsonObject current) =>
         AreSame(Compact(saved), Compact(current));
 
     /// <summary>Returns a message of Consul without the values of an entry that it quotes.</summary>
-    public static string Redact(string message, JsonObject entry) =>
-        Secrets(entry, string.Empty)
+    public static string Redact(string message, JsonObject entry)
+    {
+        IEnumerable<string> secrets = FindPossibleSecrets(entry, string.Empty)
             .SelectMany(static text => text.Split(['"', '\\', '\n', '\r', '\t']))
-            .Where(static text => text.Length >= ShortestSecret)
-            .OrderByDescending(static text => text.Length)
-            .Aggregate(message, static (rest, text) => rest.Replace(text, "***", StringComparison.Ordinal));
+            .Where(static text => text.Length >= MinSecretLength)
+            .OrderByDescending(static text => text.Length);
+        foreach (string secret in secrets)
+        {
+            message = message.Replace(secret, "***", StringComparison.Ordinal);
+        }
 
-    private static JsonNode? Compact(JsonNode? node, string name, bool isExact)
+        return message;
+    }
+
+    private static JsonNode? Compact(JsonNode? node, string name, bool keepEmpty)
     {
         if (node is JsonArray list)
         {
-            return new JsonArray([.. list.Select(item => Compact(item, string.Empty, isExact))]);
+            return new JsonArray([.. list.Select(item => Compact(item, string.Empty, keepEmpty))]);
         }
 
         if (node is not JsonObject map)
@@ -80,9 +104,10 @@ internal static class EntryJson
         var compact = new JsonObject();
         foreach ((string field, JsonNode? value) in map.OrderBy(static field => field.Key, StringComparer.Ordinal))
         {
-            JsonNode? member = Compact(value, field, isExact || Exact.Contains(field));
-            bool countsIfEmpty = WithExactMembers.Contains(name) || (member is JsonValue && Exact.Contains(field));
-            if (isExact || (member is not null && (countsIfEmpty || !IsEmpty(member))))
+            JsonNode? member = Compact(value, field, keepEmpty || KeepEmptyFields.Contains(field));
+            bool countsIfEmpty =
+                KeepEmptyMemberFields.Contains(name) || (member is JsonValue && KeepEmptyFields.Contains(field));
+            if (keepEmpty || (member is not null && (countsIfEmpty || !IsEmpty(member))))
             {
                 compact[field] = member;
             }
@@ -95,21 +120,31 @@ internal static class EntryJson
         node is JsonObject { Count: 0 } or JsonArray { Count: 0 }
         || (node is JsonValue && node.ToJsonString() is "0" or "false" or "\"\"");
 
-    private static bool AreSame(JsonNode? saved, JsonNode? current) =>
-        (saved, current) switch
+    private static bool AreSame(JsonNode? saved, JsonNode? current)
+    {
+        if (saved is JsonObject savedMap && current is JsonObject currentMap)
         {
-            (JsonObject one, JsonObject other) => one.Count == other.Count
-                && one.All(field => AreSame(AsReturned(field.Key, field.Value), other[field.Key])),
-            (JsonArray one, JsonArray other) => one.Count == other.Count
-                && one.Zip(other, AreSame).All(static isSame => isSame),
-            _ when (saved?.GetValueKind(), current?.GetValueKind()) is (JsonValueKind.Number, JsonValueKind.String) =>
-                saved!.ToJsonString()
-                    == FormattableString.Invariant($"{ConsulDuration.Parse((string)current!)?.Ticks * 100}"),
-            _ => saved?.ToJsonString() == current?.ToJsonString(),
-        };
+            return savedMap.Count == currentMap.Count
+                && savedMap.All(field => AreSame(ToApiFormat(field.Key, field.Value), currentMap[field.Key]));
+        }
+
+        if (saved is JsonArray savedList && current is JsonArray currentList)
+        {
+            return savedList.Count == currentList.Count
+                && savedList.Zip(currentList, AreSame).All(static isSame => isSame);
+        }
+
+        if (saved?.GetValueKind() is JsonValueKind.Number && current?.GetValueKind() is JsonValueKind.String)
+        {
+            long? nanoseconds = ConsulDuration.Parse((string)current!)?.Ticks * TimeSpan.NanosecondsPerTick;
+            return saved.ToJsonString() == FormattableString.Invariant($"{nanoseconds}");
+        }
+
+        return saved?.ToJsonString() == current?.ToJsonString();
+    }
 
     // The only binary field is written as text or numbers, and returned as Base64.
-    private static JsonNode? AsReturned(string name, JsonNode? value) =>
+    private static JsonNode? ToApiFormat(string name, JsonNode? value) =>
         (name, value) switch
         {
             ("InlineBytes", JsonArray bytes) => Convert.ToBase64String([
@@ -119,12 +154,12 @@ internal static class EntryJson
             _ => value,
         };
 
-    private static IEnumerable<string> Secrets(JsonNode? node, string name) =>
+    private static IEnumerable<string> FindPossibleSecrets(JsonNode? node, string name) =>
         node switch
         {
-            JsonObject map => map.SelectMany(static field => Secrets(field.Value, field.Key)),
-            JsonArray list => list.SelectMany(item => Secrets(item, name)),
-            JsonValue value when !Harmless.Contains(name) && value.TryGetValue(out string? text) => [text],
+            JsonObject map => map.SelectMany(static field => FindPossibleSecrets(field.Value, field.Key)),
+            JsonArray list => list.SelectMany(item => FindPossibleSecrets(item, name)),
+            JsonValue value when !NonSecretFields.Contains(name) && value.TryGetValue(out string? text) => [text],
             _ => [],
         };
 }

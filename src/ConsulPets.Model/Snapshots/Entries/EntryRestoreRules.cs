@@ -6,32 +6,46 @@ namespace ConsulPets.Snapshots;
 internal static class EntryRestoreRules
 {
     // An entry can need those before it. Other kinds come last.
-    private static readonly string[] Order =
+    private static readonly string[] WriteOrder =
     [
-        .. "mesh sameness-group jwt-provider inline-certificate file-system-certificate proxy-defaults service-defaults".Split(
-            ' '
-        ),
-        .. "service-resolver service-splitter service-router service-intentions api-gateway".Split(' '),
+        "mesh",
+        "sameness-group",
+        "jwt-provider",
+        "inline-certificate",
+        "file-system-certificate",
+        "proxy-defaults",
+        "service-defaults",
+        "service-resolver",
+        "service-splitter",
+        "service-router",
+        "service-intentions",
+        "api-gateway",
     ];
 
-    /// <param name="current">The set's entry of that kind and name. Null if there is none.</param>
+    /// <param name="currentEntry">The set's entry of that kind and name. Null if there is none.</param>
     /// <param name="isKindKnown">Whether the set's version of Consul has this kind.</param>
-    public static EntryPlan Plan(SavedEntry saved, JsonObject? current, bool isKindKnown)
+    public static EntryPlan Plan(SavedEntry savedEntry, JsonObject? currentEntry, bool isKindKnown)
     {
-        if (saved.Kind == IntentionJson.Kind)
+        if (savedEntry.Kind == IntentionJson.Kind)
         {
-            return IntentionRestoreRules.Plan(saved, current, isKindKnown);
+            return IntentionRestoreRules.Plan(savedEntry, currentEntry, isKindKnown);
         }
 
-        JsonObject body = EntryJson.Writable(saved.Entry);
-        var item = new EntryItem(
-            SnapshotItem.ConfigEntry,
-            saved.Selected.Single(),
-            StateOf(body, current is null ? null : EntryJson.Writable(current))
-        );
-        return isKindKnown
-            ? new([item], item.Differs ? [new(saved, body, [item]) { Index = IndexOf(current) }] : [])
-            : new([TooNew(item)], []);
+        JsonObject body = EntryJson.Writable(savedEntry.Entry);
+        JsonObject? currentBody = currentEntry is null ? null : EntryJson.Writable(currentEntry);
+        var item = new EntryItem(SnapshotItem.ConfigEntry, savedEntry.Selected.Single(), StateOf(body, currentBody));
+        if (!isKindKnown)
+        {
+            return new EntryPlan([TooNew(item)], Writes: []);
+        }
+
+        if (!item.Differs)
+        {
+            return new EntryPlan([item], Writes: []);
+        }
+
+        var write = new EntryWrite(savedEntry, body, [item]) { Index = IndexOf(currentEntry) };
+        return new EntryPlan([item], [write]);
     }
 
     /// <summary>
@@ -42,14 +56,14 @@ internal static class EntryRestoreRules
     public static EntryWrite[][] Stages(IEnumerable<EntryWrite> writes)
     {
         // Intentions that deny come first, so that TrafficRule withholds fewer writes in the first pass.
-        EntryWrite[] sorted =
+        EntryWrite[] sortedWrites =
         [
-            .. writes.OrderBy(static write => RankOf(write.Saved.Kind)).ThenBy(static write => !Denies(write.Body)),
+            .. writes.OrderBy(static write => GetKindRank(write.Saved.Kind)).ThenBy(GetActionRank),
         ];
         return
         [
-            [.. sorted.Where(static write => !IsNewRoute(write))],
-            [.. sorted.Where(IsNewRoute)],
+            [.. sortedWrites.Where(static write => !IsNewRoute(write))],
+            [.. sortedWrites.Where(IsNewRoute)],
         ];
 
         static bool IsNewRoute(EntryWrite write) => write.Index == 0 && DependsOnProtocol(write.Saved.Kind, write.Body);
@@ -57,7 +71,9 @@ internal static class EntryRestoreRules
         static bool DependsOnProtocol(string kind, JsonObject body) =>
             kind == IntentionJson.Kind
                 ? IntentionJson.Sources(body).Any(IntentionJson.NeedsHttp)
-                : RankOf(kind) > RankOf("service-defaults");
+                : GetKindRank(kind) > GetKindRank("service-defaults");
+
+        static int GetActionRank(EntryWrite write) => Denies(write.Body) ? 0 : 1;
 
         static bool Denies(JsonObject body) =>
             IntentionJson.Sources(body).Append(body).Any(static source => source.Text("Action") == "deny");
@@ -66,21 +82,21 @@ internal static class EntryRestoreRules
     /// <summary>
     /// Returns what became of an item whose write failed. An earlier attempt can have succeeded without a response.
     /// </summary>
-    /// <param name="now">The plan for the data after the write.</param>
+    /// <param name="currentPlan">The plan for the data after the write.</param>
     /// <param name="rejection">Consul's message. Null if check-and-set failed.</param>
-    public static EntryItem AfterFailure(EntryItem planned, EntryPlan now, string? rejection)
+    public static EntryItem AfterFailure(EntryItem plannedItem, EntryPlan currentPlan, string? rejection)
     {
-        KeyState state = now.Items.First(item => item.Name == planned.Name).State;
+        KeyState state = currentPlan.Items.First(item => item.Name == plannedItem.Name).State;
         if (state == KeyState.Same)
         {
-            return planned with { State = KeyState.Restored };
+            return plannedItem with { State = KeyState.Restored };
         }
 
-        if (rejection is null || state != planned.State)
+        if (rejection is null || state != plannedItem.State)
         {
             const string Reason =
                 "a client changed the config entry or the intentions of the service after the comparison";
-            return planned with
+            return plannedItem with
             {
                 State = KeyState.Conflict,
                 Problem = (Reason, "To compare again, run the same command."),
@@ -91,7 +107,11 @@ internal static class EntryRestoreRules
             "If the message names a missing entry or protocol, select that entry too. "
             + "If another config entry or intention needs the current protocol, delete that item, which affects "
             + "traffic at once. Then compare and restore again. The item returns if the snapshot has it.";
-        return planned with { State = KeyState.Rejected, Problem = ($"Consul rejects the write: {rejection}", Action) };
+        return plannedItem with
+        {
+            State = KeyState.Rejected,
+            Problem = ($"Consul rejects the write: {rejection}", Action),
+        };
     }
 
     /// <summary>
@@ -110,22 +130,31 @@ internal static class EntryRestoreRules
             );
 
     /// <summary>Returns an error for each reason why items were skipped.</summary>
-    public static IEnumerable<ConsulPetsException> Errors(IEnumerable<EntryItem> items, string set) =>
-        from item in items
-        where item.Problem is not null
-        group item by item.Problem!.Value into skipped
-        let names = KeyTally.List([.. skipped.Select(static item => $"'{item.Name}'")])
-        select new ConsulPetsException(
-            ErrorId.SnapshotEntryNotRestored,
-            $"Skipped {names}, because {skipped.Key.Reason}.",
-            skipped.Key.Action,
-            set
-        );
+    public static IEnumerable<ConsulPetsException> Errors(IEnumerable<EntryItem> items, string set)
+    {
+        IEnumerable<EntryItem> skippedItems = items.Where(static item => item.Problem is not null);
+        foreach (var group in skippedItems.GroupBy(static item => item.Problem!.Value))
+        {
+            (string reason, string action) = group.Key;
+            string names = KeyTally.List([.. group.Select(static item => $"'{item.Name}'")]);
+            yield return new ConsulPetsException(
+                ErrorId.SnapshotEntryNotRestored,
+                $"Skipped {names}, because {reason}.",
+                action,
+                set
+            );
+        }
+    }
 
-    public static KeyState StateOf(JsonObject saved, JsonObject? current) =>
-        current is null ? KeyState.New
-        : EntryJson.HasSameContent(saved, current) ? KeyState.Same
-        : KeyState.Changed;
+    public static KeyState StateOf(JsonObject savedEntry, JsonObject? currentEntry)
+    {
+        if (currentEntry is null)
+        {
+            return KeyState.New;
+        }
+
+        return EntryJson.HasSameContent(savedEntry, currentEntry) ? KeyState.Same : KeyState.Changed;
+    }
 
     public static long IndexOf(JsonObject? entry) => (long?)entry?["ModifyIndex"] ?? 0;
 
@@ -139,5 +168,9 @@ internal static class EntryRestoreRules
             ),
         };
 
-    private static int RankOf(string kind) => Array.IndexOf(Order, kind) is >= 0 and var rank ? rank : Order.Length;
+    private static int GetKindRank(string kind)
+    {
+        int index = Array.IndexOf(WriteOrder, kind);
+        return index >= 0 ? index : WriteOrder.Length;
+    }
 }

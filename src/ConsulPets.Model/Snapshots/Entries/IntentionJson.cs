@@ -28,7 +28,7 @@ internal static class IntentionJson
     public static JsonObject Writable(JsonObject source) =>
         source.Without("Precedence", "LegacyID", "LegacyCreateTime", "LegacyUpdateTime");
 
-    /// <summary>Returns what no two sources of an entry have in common.</summary>
+    /// <summary>Returns the fields that identify a source within its entry.</summary>
     public static (string Name, string Peer, string Group, KeyScope Scope) IdentityOf(JsonObject source) =>
         (source.Text("Name"), source.Text("Peer"), source.Text("SamenessGroup"), ScopeOf(source));
 
@@ -43,21 +43,23 @@ internal static class IntentionJson
         !NeedsHttp(source) && IdentityOf(source) == (source.Text("Name"), "", "", KeyScope.Default);
 
     /// <summary>Returns the records of Consul 1.8 as config entries.</summary>
-    public static IEnumerable<JsonObject> ToEntries(IEnumerable<JsonObject> records) =>
-        from record in records
-        group record by (
-            Name: record.Text("DestinationName"),
-            Namespace: NamespaceOf(record, "DestinationNS")
-        ) into destination
-        select EntryJson.Compact(
-            new JsonObject
+    public static IEnumerable<JsonObject> ToEntries(IEnumerable<JsonObject> records)
+    {
+        var destinations = records.GroupBy(static record =>
+            (Name: record.Text("DestinationName"), Namespace: FindNamespace(record, "DestinationNS"))
+        );
+        foreach (var destination in destinations)
+        {
+            var entry = new JsonObject
             {
                 ["Kind"] = Kind,
                 ["Name"] = destination.Key.Name,
                 ["Namespace"] = destination.Key.Namespace,
                 ["Sources"] = new JsonArray([.. destination.Select(ToSource)]),
-            }
-        );
+            };
+            yield return EntryJson.Compact(entry);
+        }
+    }
 
     public static JsonObject ToRecord(JsonObject source, string destination) =>
         new()
@@ -81,7 +83,7 @@ internal static class IntentionJson
         new()
         {
             ["Name"] = record.Text("SourceName"),
-            ["Namespace"] = NamespaceOf(record, "SourceNS"),
+            ["Namespace"] = FindNamespace(record, "SourceNS"),
             ["Type"] = record.Text("SourceType"),
             ["Action"] = record.Text("Action"),
             ["Description"] = record.Text("Description"),
@@ -90,6 +92,9 @@ internal static class IntentionJson
         };
 
     // Only Consul Enterprise accepts a namespace in a config entry.
-    private static string? NamespaceOf(JsonObject record, string field) =>
-        record.Text(field) is not ("" or "default") and var namespaceName ? namespaceName : null;
+    private static string? FindNamespace(JsonObject record, string field)
+    {
+        string namespaceName = record.Text(field);
+        return namespaceName is "" or "default" ? null : namespaceName;
+    }
 }

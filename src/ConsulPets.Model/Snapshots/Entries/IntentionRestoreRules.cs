@@ -10,91 +10,127 @@ namespace ConsulPets.Snapshots;
 internal static class IntentionRestoreRules
 {
     /// <param name="hasEntries">Whether the set stores intentions as config entries.</param>
-    public static EntryPlan Plan(SavedEntry saved, JsonObject? current, bool hasEntries)
+    public static EntryPlan Plan(SavedEntry savedEntry, JsonObject? currentEntry, bool hasEntries)
     {
-        JsonObject[] selected =
+        JsonObject[] selectedSources =
         [
-            .. Sources(saved.Entry).Where(source => saved.Selected.Contains(NameIn(saved, source))),
+            .. Sources(savedEntry.Entry)
+                .Where(source => savedEntry.Selected.Contains(GetIntentionName(savedEntry, source))),
         ];
-        var identities = selected.Select(IdentityOf).ToHashSet();
-        JsonObject[] others = [.. Sources(current).Where(source => !identities.Contains(IdentityOf(source)))];
-        if (others.Length > 0 && !EntryJson.HasSameContent(JwtOf(saved.Entry), JwtOf(current!)))
+        var identities = selectedSources.Select(IdentityOf).ToHashSet();
+        JsonObject[] otherSources =
+        [
+            .. Sources(currentEntry).Where(source => !identities.Contains(IdentityOf(source))),
+        ];
+        if (otherSources.Length > 0 && !EntryJson.HasSameContent(JwtOf(savedEntry.Entry), JwtOf(currentEntry!)))
         {
             (string, string) problem = (
-                $"the field 'JWT' of '{Kind}/{saved.Name}' differs from the snapshot, "
+                $"the field 'JWT' of '{Kind}/{savedEntry.Name}' differs from the snapshot, "
                     + "and also applies to intentions that you did not select",
                 "Select all intentions of the service, and delete those that were added. "
                     + "Or set that field as it is in the snapshot."
             );
-            return new(
-                [.. selected.Select(source => Item(saved, source, KeyState.Unsupported) with { Problem = problem })],
-                []
-            );
+            EntryItem[] items =
+            [
+                .. selectedSources.Select(source =>
+                    CreateItem(savedEntry, source, KeyState.Unsupported) with
+                    {
+                        Problem = problem,
+                    }
+                ),
+            ];
+            return new EntryPlan(items, Writes: []);
         }
 
         // A write of the config entry would remove the IDs of all its intentions, which clients such as Terraform
         // remember.
-        bool keepsIds = Sources(current).All(HasId) && (others.Length > 0 || selected.All(HasId));
-        return !hasEntries || (keepsIds && selected.All(source => CanUseId(saved, source)))
-            ? ById(saved, current, selected)
-            : AsEntry(saved, current, selected, others);
+        bool keepsIds = Sources(currentEntry).All(HasId) && (otherSources.Length > 0 || selectedSources.All(HasId));
+        bool writesById = !hasEntries || (keepsIds && selectedSources.All(source => CanUseId(savedEntry, source)));
+        return writesById
+            ? PlanWritesById(savedEntry, currentEntry, selectedSources)
+            : PlanEntryWrite(savedEntry, currentEntry, selectedSources, otherSources);
     }
 
-    private static EntryPlan ById(SavedEntry saved, JsonObject? current, JsonObject[] selected)
+    private static EntryPlan PlanWritesById(
+        SavedEntry savedEntry,
+        JsonObject? currentEntry,
+        JsonObject[] selectedSources
+    )
     {
-        (List<EntryItem> items, List<EntryWrite> writes) = ([], []);
-        var existing = Sources(current).ToLookup(IdentityOf);
-        foreach (JsonObject source in selected)
+        List<EntryItem> items = [];
+        List<EntryWrite> writes = [];
+        var currentSources = Sources(currentEntry).ToLookup(IdentityOf);
+        foreach (JsonObject source in selectedSources)
         {
-            JsonObject? found = existing[IdentityOf(source)].FirstOrDefault();
-            JsonObject record = ToRecord(source, saved.Name);
-            EntryItem item = Item(
-                saved,
-                source,
-                EntryRestoreRules.StateOf(record, found is null ? null : ToRecord(found, saved.Name))
-            );
-            items.Add(CanUseId(saved, source) ? item : EntryRestoreRules.TooNew(item));
-            if (items[^1].Differs)
+            JsonObject? currentSource = currentSources[IdentityOf(source)].FirstOrDefault();
+            JsonObject record = ToRecord(source, savedEntry.Name);
+            JsonObject? currentRecord = currentSource is null ? null : ToRecord(currentSource, savedEntry.Name);
+            EntryItem item = CreateItem(savedEntry, source, EntryRestoreRules.StateOf(record, currentRecord));
+            if (!CanUseId(savedEntry, source))
             {
-                writes.Add(new(saved, record, [item]) { Replaced = found });
+                items.Add(EntryRestoreRules.TooNew(item));
+                continue;
+            }
+
+            items.Add(item);
+            if (item.Differs)
+            {
+                writes.Add(new EntryWrite(savedEntry, record, [item]) { Replaced = currentSource });
             }
         }
 
         return new(items, writes);
     }
 
-    private static EntryPlan AsEntry(SavedEntry saved, JsonObject? current, JsonObject[] selected, JsonObject[] others)
+    private static EntryPlan PlanEntryWrite(
+        SavedEntry savedEntry,
+        JsonObject? currentEntry,
+        JsonObject[] selectedSources,
+        JsonObject[] otherSources
+    )
     {
         // The fields beside the sources belong to all intentions of the service.
-        JsonObject body = EntryJson.Writable(others.Length > 0 ? current! : saved.Entry).Without("Sources");
-        bool isRestSame =
-            current is null || EntryJson.HasSameContent(body, EntryJson.Writable(current).Without("Sources"));
+        JsonObject body = EntryJson
+            .Writable(otherSources.Length > 0 ? currentEntry! : savedEntry.Entry)
+            .Without("Sources");
+        bool areSharedFieldsSame =
+            currentEntry is null || EntryJson.HasSameContent(body, EntryJson.Writable(currentEntry).Without("Sources"));
 
         // Consul rejects the metadata of a single intention in a config entry. For the other intentions, that rejection
         // prevents a loss.
-        JsonObject[] restored = [.. selected.Select(static source => Writable(source).Without("LegacyMeta"))];
-        var places = Sources(saved.Entry)
+        JsonObject[] restoredSources =
+        [
+            .. selectedSources.Select(static source => Writable(source).Without("LegacyMeta")),
+        ];
+        var savedPositions = Sources(savedEntry.Entry)
             .Select(static (source, index) => (source, index))
             .ToLookup(static entry => IdentityOf(entry.source), static entry => entry.index);
         body["Sources"] = new JsonArray([
-            .. restored
-                .Concat(others.Select(Writable))
-                .OrderBy(source => places[IdentityOf(source)].FirstOrDefault(int.MaxValue)),
+            .. restoredSources
+                .Concat(otherSources.Select(Writable))
+                .OrderBy(source => savedPositions[IdentityOf(source)].FirstOrDefault(int.MaxValue)),
         ]);
 
-        var existing = Sources(current).ToLookup(IdentityOf, Writable);
-        EntryItem[] items =
-        [
-            .. from source in restored
-            let state = EntryRestoreRules.StateOf(source, existing[IdentityOf(source)].FirstOrDefault())
-            select Item(saved, source, state == KeyState.Same && !isRestSame ? KeyState.Changed : state),
-        ];
-        bool dropsIds = Sources(current).Concat(selected).Any(HasId);
-        var write = new EntryWrite(saved, body, [.. items.Where(static item => item.Differs)])
+        var currentSources = Sources(currentEntry).ToLookup(IdentityOf, Writable);
+        List<EntryItem> items = [];
+        foreach (JsonObject source in restoredSources)
         {
-            Index = EntryRestoreRules.IndexOf(current),
+            JsonObject? currentSource = currentSources[IdentityOf(source)].FirstOrDefault();
+            KeyState state = EntryRestoreRules.StateOf(source, currentSource);
+            if (state == KeyState.Same && !areSharedFieldsSame)
+            {
+                state = KeyState.Changed;
+            }
+
+            items.Add(CreateItem(savedEntry, source, state));
+        }
+
+        bool dropsIds = Sources(currentEntry).Concat(selectedSources).Any(HasId);
+        var write = new EntryWrite(savedEntry, body, [.. items.Where(static item => item.Differs)])
+        {
+            Index = EntryRestoreRules.IndexOf(currentEntry),
             Note = dropsIds
-                ? $"The intentions of '{saved.Name}' become a config entry, "
+                ? $"The intentions of '{savedEntry.Name}' become a config entry, "
                     + "in which they have no IDs and no metadata of their own."
                 : null,
         };
@@ -103,12 +139,12 @@ internal static class IntentionRestoreRules
 
     private static bool HasId(JsonObject source) => IdOf(source).Length > 0;
 
-    private static bool CanUseId(SavedEntry saved, JsonObject source) =>
-        FitsRecord(source) && ScopeOf(saved.Entry) == KeyScope.Default && JwtOf(saved.Entry).Count == 0;
+    private static bool CanUseId(SavedEntry savedEntry, JsonObject source) =>
+        FitsRecord(source) && ScopeOf(savedEntry.Entry) == KeyScope.Default && JwtOf(savedEntry.Entry).Count == 0;
 
-    private static string NameIn(SavedEntry saved, JsonObject source) =>
-        NameOf(source.Text("Peer"), source.Text("Name"), saved.Name);
+    private static string GetIntentionName(SavedEntry savedEntry, JsonObject source) =>
+        NameOf(source.Text("Peer"), source.Text("Name"), savedEntry.Name);
 
-    private static EntryItem Item(SavedEntry saved, JsonObject source, KeyState state) =>
-        new(SnapshotItem.Intention, NameIn(saved, source), state);
+    private static EntryItem CreateItem(SavedEntry savedEntry, JsonObject source, KeyState state) =>
+        new(SnapshotItem.Intention, GetIntentionName(savedEntry, source), state);
 }

@@ -70,15 +70,16 @@ internal sealed record MeshAccess
 
     public MeshAccess With(JsonObject entry)
     {
-        (string kind, MeshName destination) = (entry.Text("Kind"), DestinationOf(entry));
+        string kind = entry.Text("Kind");
+        MeshName destination = DestinationOf(entry);
         if (kind == IntentionJson.Kind)
         {
             var sources = IntentionJson
                 .Sources(entry)
-                .Select(source => KeyValuePair.Create(NameOf(source), EffectOf(source, entry)));
+                .Select(source => KeyValuePair.Create(GetSourceName(source), GetEffect(source, entry)));
             return this with
             {
-                Intentions = Intentions.SetItem(destination, IntentionsOf(destination).SetItems(sources)),
+                Intentions = Intentions.SetItem(destination, GetIntentions(destination).SetItems(sources)),
             };
         }
 
@@ -88,16 +89,14 @@ internal sealed record MeshAccess
         }
 
         string protocol = kind == ProxyDefaults ? entry["Config"].Text("protocol") : entry.Text("Protocol");
-        return this with
-        {
-            Defaults = Defaults.SetItem(destination, new(protocol.ToLowerInvariant(), entry.Text("MutualTLSMode"))),
-        };
+        var defaults = new ServiceDefaults(protocol.ToLowerInvariant(), entry.Text("MutualTLSMode"));
+        return this with { Defaults = Defaults.SetItem(destination, defaults) };
     }
 
     public bool HasIntentions(MeshName destination) => Intentions.ContainsKey(destination);
 
     public IEnumerable<MeshName> SourcesOf(MeshName destination) =>
-        destination.Patterns().SelectMany(pattern => IntentionsOf(pattern).Keys);
+        destination.Patterns().SelectMany(pattern => GetIntentions(pattern).Keys);
 
     /// <summary>
     /// Returns the effect of the intention with the highest precedence. Null if the default policy decides.
@@ -106,9 +105,9 @@ internal sealed record MeshAccess
     {
         IntentionEffect? effect = destination
             .Patterns()
-            .Select(IntentionsOf)
+            .Select(GetIntentions)
             .SelectMany(sources => source.Patterns().Select(pattern => sources.GetValueOrDefault(pattern)))
-            .FirstOrDefault(static found => found is not null);
+            .FirstOrDefault(static match => match is not null);
 
         // Without HTTP, Consul rejects permissions, but accepts a JWT requirement and ignores it.
         return effect is { Jwt: not null, Permissions: null } && !IsHttp(destination)
@@ -123,28 +122,28 @@ internal sealed record MeshAccess
     /// Returns whether a service accepts connections without mutual TLS, to which no intention applies.
     /// </summary>
     public bool IsPermissive(MeshName destination) =>
-        Setting(destination, static defaults => defaults.TlsMode) == "permissive";
+        FindSetting(destination, static defaults => defaults.TlsMode) == "permissive";
 
     private bool IsHttp(MeshName destination) =>
-        Setting(destination, static defaults => defaults.Protocol) is "http" or "http2" or "grpc";
+        FindSetting(destination, static defaults => defaults.Protocol) is "http" or "http2" or "grpc";
 
-    private string? Setting(MeshName destination, Func<ServiceDefaults, string> field) =>
+    private string? FindSetting(MeshName destination, Func<ServiceDefaults, string> field) =>
         destination
             .Patterns()
             .Where(Defaults.ContainsKey)
             .Select(name => field(Defaults[name]))
             .FirstOrDefault(static value => value.Length > 0);
 
-    private ImmutableDictionary<MeshName, IntentionEffect> IntentionsOf(MeshName destination) =>
+    private ImmutableDictionary<MeshName, IntentionEffect> GetIntentions(MeshName destination) =>
         Intentions.GetValueOrDefault(destination, ImmutableDictionary<MeshName, IntentionEffect>.Empty);
 
-    private static MeshName NameOf(JsonObject source)
+    private static MeshName GetSourceName(JsonObject source)
     {
         (string name, string peer, string group, KeyScope scope) = IntentionJson.IdentityOf(source);
         return new(scope.Namespace, name, (peer, group, scope.Partition));
     }
 
-    private static IntentionEffect EffectOf(JsonObject source, JsonObject entry) =>
+    private static IntentionEffect GetEffect(JsonObject source, JsonObject entry) =>
         new(
             source.Text("Action"),
             EntryJson.Compact(source)["Permissions"]?.ToJsonString(),

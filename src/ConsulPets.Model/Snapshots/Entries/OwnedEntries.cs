@@ -4,28 +4,40 @@ using ConsulPets.Mesh;
 namespace ConsulPets.Snapshots;
 
 /// <summary>
-/// Describes how a restored config entry lasts, if a custom resource owns it. The injector overwrites the entry at its
-/// next sync.
+/// Describes how to keep a restored config entry, if a custom resource owns it. The injector overwrites the entry at
+/// its next sync.
 /// </summary>
 internal static class OwnedEntries
 {
     // The values below these fields can be secrets.
-    private static readonly string[] Sensitive =
+    private static readonly string[] SensitiveFields =
     [
-        .. "header queryParam requestHeaders responseHeaders verifyClaims config arguments envoyListenerJSON envoyClusterJSON".Split(
-            ' '
-        ),
+        "header",
+        "queryParam",
+        "requestHeaders",
+        "responseHeaders",
+        "verifyClaims",
+        "config",
+        "arguments",
+        "envoyListenerJSON",
+        "envoyClusterJSON",
     ];
 
     /// <summary>
     /// Returns the entry after a write. Null unless the injector has written the saved entry or the current one.
     /// </summary>
-    public static MeshEntry? After(EntryWrite write, JsonObject? current) =>
-        write.Index is not null
-        && ResourceKind.OfEntry(write.Saved.Kind) is { } kind
-        && (new MeshEntry(kind, write.Body).Owner ?? new MeshEntry(kind, current ?? []).Owner) is not null
-            ? new(kind, write.Body)
-            : null;
+    public static MeshEntry? After(EntryWrite write, JsonObject? current)
+    {
+        if (write.Index is null || ResourceKind.OfEntry(write.Saved.Kind) is not { } kind)
+        {
+            return null;
+        }
+
+        var restoredEntry = new MeshEntry(kind, write.Body);
+        var currentEntry = new MeshEntry(kind, current ?? []);
+        bool hasOwner = restoredEntry.Owner is not null || currentEntry.Owner is not null;
+        return hasOwner ? restoredEntry : null;
+    }
 
     /// <summary>
     /// Returns the lines for the plan and the result. None if the resource already describes the entry.
@@ -37,10 +49,10 @@ internal static class OwnedEntries
         ObservedWorkload set
     )
     {
-        MeshResource? resource = resources?.FirstOrDefault(one =>
-            one.EntryId.Equals(entry.Id, StringComparison.OrdinalIgnoreCase)
+        MeshResource? resource = resources?.FirstOrDefault(candidate =>
+            candidate.EntryId.Equals(entry.Id, StringComparison.OrdinalIgnoreCase)
         );
-        if (entry.Kind.HasSameFields && resource?.Matches(entry) == true)
+        if (entry.Kind.HasSameFields && resource is not null && resource.Matches(entry))
         {
             return [];
         }
@@ -55,18 +67,16 @@ internal static class OwnedEntries
         };
         JsonObject spec = ResourceSpec.Of(entry);
         bool isEnterprise = entry.Json.Text("Namespace").Length > 0;
-        if (
-            !entry.Kind.HasSameFields
-            || isEnterprise
-            || ResourceSpec.Values(spec).Keys.Any(static path => path.Split('.').Intersect(Sensitive).Any())
-        )
+        if (!entry.Kind.HasSameFields || isEnterprise || HasSensitiveField(spec))
         {
-            string show = set.Scope.Locate($"Invoke-ConsulApi config/{entry.Id} {set.Name} | ConvertTo-Json -Depth 20");
+            string showCommand = set.Scope.Locate(
+                $"Invoke-ConsulApi config/{entry.Id} {set.Name} | ConvertTo-Json -Depth 20"
+            );
             return
             [
                 $"{problem} The resource needs the restored values, which can contain secrets. "
                     + "To see them after the restore, run:",
-                show,
+                showCommand,
             ];
         }
 
@@ -76,29 +86,36 @@ internal static class OwnedEntries
         }
 
         return resource is null
-            ? [$"{problem} To create the resource, add it to your manifests, or run:", Create(entry, spec).Text(set)]
+            ?
+            [
+                $"{problem} To create the resource, add it to your manifests, or run:",
+                SuggestCreate(entry, spec).Text(set),
+            ]
             :
             [
                 $"{problem} To keep the restored values, put them into the manifest of the resource, and run:",
-                set.Scope.Locate(Replace(resource, spec)),
+                set.Scope.Locate(SuggestPatch(resource, spec)),
             ];
     }
 
-    private static ShellCommand Replace(MeshResource resource, JsonObject spec)
+    private static bool HasSensitiveField(JsonObject spec) =>
+        ResourceSpec.Values(spec).Keys.Any(static path => path.Split('.').Intersect(SensitiveFields).Any());
+
+    private static ShellCommand SuggestPatch(MeshResource resource, JsonObject spec)
     {
         string patch = $$"""[{"op":"add","path":"/spec","value":{{spec.ToJsonString()}}}]""";
         return $"kubectl patch {resource.Kind.Plural}.{ResourceKind.Group} {resource.Name} --namespace "
             + $"{resource.Namespace} --type=json --patch {patch}";
     }
 
-    private static Suggestion.Configure Create(MeshEntry entry, JsonObject spec)
+    private static Suggestion.Configure SuggestCreate(MeshEntry entry, JsonObject spec)
     {
         // Only the resource for intentions can have another name than its entry.
-        string plain = string.Concat(
+        string sanitizedName = string.Concat(
                 entry.Name.ToLowerInvariant().Select(static letter => char.IsAsciiLetterOrDigit(letter) ? letter : '-')
             )
             .Trim('-');
-        string name = entry.Kind == ResourceKind.Intentions ? plain : entry.Name;
+        string name = entry.Kind == ResourceKind.Intentions ? sanitizedName : entry.Name;
         var manifest = new JsonObject
         {
             ["apiVersion"] = $"{ResourceKind.Group}/{ResourceKind.Version}",

@@ -12,25 +12,27 @@ internal sealed record TrafficRule(MeshAccess Saved, MeshAccess Before, bool All
     /// <summary>
     /// Returns an example of the traffic that a write would open, for a message. Null if the write is safe now.
     /// </summary>
-    /// <param name="now">The state after the writes that have succeeded.</param>
-    public string? OpenedBy(EntryWrite write, MeshAccess now)
+    /// <param name="currentAccess">The state after the writes that have succeeded.</param>
+    public string? OpenedBy(EntryWrite write, MeshAccess currentAccess)
     {
         if (!AppliesTo(write))
         {
             return null;
         }
 
-        MeshName written = MeshAccess.DestinationOf(write.Saved.Entry);
+        MeshName writtenDestination = MeshAccess.DestinationOf(write.Saved.Entry);
         IEnumerable<MeshName> destinations =
-            written.Name == MeshName.Any ? Saved.Destinations.Union(Before.Destinations) : [written];
-        MeshAccess after = now.After(write);
+            writtenDestination.Name == MeshName.Any
+                ? Saved.Destinations.Union(Before.Destinations)
+                : [writtenDestination];
+        MeshAccess accessAfterWrite = currentAccess.After(write);
 
         // One intention with an exact source affects no other source, and a destination can have thousands.
-        MeshName? only = MeshAccess.Empty.After(write).SourcesOf(written).Distinct().ToArray()
-            is [{ Name: not MeshName.Any } source]
-            ? source
-            : null;
-        return destinations.SelectMany(destination => Opened(after, destination, only)).Min(StringComparer.Ordinal);
+        MeshName[] sources = [.. MeshAccess.Empty.After(write).SourcesOf(writtenDestination).Distinct()];
+        MeshName? onlySource = sources.Length == 1 && sources[0].Name != MeshName.Any ? sources[0] : null;
+        return destinations
+            .SelectMany(destination => DescribeOpenedTraffic(accessAfterWrite, destination, onlySource))
+            .Min(StringComparer.Ordinal);
     }
 
     /// <summary>
@@ -38,22 +40,24 @@ internal sealed record TrafficRule(MeshAccess Saved, MeshAccess Before, bool All
     /// </summary>
     public Dictionary<EntryWrite, string> NeverSafe(IEnumerable<EntryWrite> writes)
     {
-        MeshAccess now = Before;
-        List<EntryWrite> waiting = [.. writes];
-        for (int count = int.MaxValue; waiting.Count < count; )
+        MeshAccess currentAccess = Before;
+        List<EntryWrite> pendingWrites = [.. writes];
+        bool madeProgress = true;
+        while (madeProgress)
         {
-            count = waiting.Count;
-            foreach (EntryWrite write in waiting.ToArray())
+            madeProgress = false;
+            foreach (EntryWrite write in pendingWrites.ToArray())
             {
-                if (OpenedBy(write, now) is null)
+                if (OpenedBy(write, currentAccess) is null)
                 {
-                    now = now.After(write);
-                    waiting.Remove(write);
+                    currentAccess = currentAccess.After(write);
+                    pendingWrites.Remove(write);
+                    madeProgress = true;
                 }
             }
         }
 
-        return waiting.ToDictionary(static write => write, write => OpenedBy(write, now)!);
+        return pendingWrites.ToDictionary(static write => write, write => OpenedBy(write, currentAccess)!);
     }
 
     public static EntryItem Withheld(EntryItem item, string traffic) =>
@@ -68,9 +72,17 @@ internal sealed record TrafficRule(MeshAccess Saved, MeshAccess Before, bool All
             ),
         };
 
-    private IEnumerable<string> Opened(MeshAccess after, MeshName destination, MeshName? onlySource)
+    private IEnumerable<string> DescribeOpenedTraffic(
+        MeshAccess accessAfterWrite,
+        MeshName destination,
+        MeshName? onlySource
+    )
     {
-        if (after.IsPermissive(destination) && !Saved.IsPermissive(destination) && !Before.IsPermissive(destination))
+        if (
+            accessAfterWrite.IsPermissive(destination)
+            && !Saved.IsPermissive(destination)
+            && !Before.IsPermissive(destination)
+        )
         {
             yield return $"traffic without mutual TLS to '{destination}'";
         }
@@ -80,13 +92,13 @@ internal sealed record TrafficRule(MeshAccess Saved, MeshAccess Before, bool All
             : [onlySource];
         foreach (MeshName source in sources)
         {
-            IntentionEffect effect = In(after);
-            if (!effect.IsWithin(In(Saved)) && !effect.IsWithin(In(Before)))
+            IntentionEffect effect = GetEffect(accessAfterWrite);
+            if (!effect.IsWithin(GetEffect(Saved)) && !effect.IsWithin(GetEffect(Before)))
             {
                 yield return $"traffic '{IntentionJson.NameOf(source.Origin.Peer, $"{source}", $"{destination}")}'";
             }
 
-            IntentionEffect In(MeshAccess access) =>
+            IntentionEffect GetEffect(MeshAccess access) =>
                 access.Decide(source, destination) ?? (AllowsByDefault ? IntentionEffect.Allow : IntentionEffect.Deny);
         }
     }
