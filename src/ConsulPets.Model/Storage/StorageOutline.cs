@@ -1,20 +1,22 @@
 namespace ConsulPets.Storage;
 
-/// <summary>Describes a change of the volumes for -WhatIf and for the question.</summary>
+/// <summary>Describes a change of the volumes for -WhatIf and for the confirmation prompt.</summary>
 internal static class StorageOutline
 {
     /// <param name="replacement">The plan for the volumes that must be replaced.</param>
-    /// <param name="later">The servers whose volumes are replaced after an interrupted command is complete.</param>
+    /// <param name="deferredServers">
+    /// The servers whose volumes are replaced after an interrupted command is complete.
+    /// </param>
     public static IReadOnlyList<ConsulPetStep> Of(
         string set,
-        StorageSettings wanted,
+        StorageSettings desired,
         StorageObservation observation,
         ConsulPetPlan? replacement,
-        IEnumerable<string> later
+        IEnumerable<string> deferredServers
     )
     {
         var steps = new List<ConsulPetStep>();
-        if (observation.Template?.Meets(wanted) == false)
+        if (observation.Template is { } template && !template.Meets(desired))
         {
             steps.Add(
                 new(
@@ -25,24 +27,23 @@ internal static class StorageOutline
             );
         }
 
-        foreach (DataVolume volume in observation.Volumes.Where(volume => StoragePlanner.CanExpand(volume, wanted)))
+        foreach (DataVolume volume in observation.Volumes.Where(volume => StoragePlanner.CanExpand(volume, desired)))
         {
             steps.Add(new("expand the volume", volume.Name, $"{volume.Server} keeps running"));
         }
 
         steps.AddRange(replacement?.Steps ?? []);
-        steps.AddRange(
-            later
-                .Except(steps.Select(static step => step.Server))
-                .Select(static server => new ConsulPetStep(
-                    "replace the volume",
-                    server!,
-                    "an interrupted command is completed first"
-                )
+        string?[] unplannedServers = [.. deferredServers.Except(steps.Select(static step => step.Server))];
+        foreach (string? server in unplannedServers)
+        {
+            steps.Add(
+                new ConsulPetStep("replace the volume", server!, "an interrupted command is completed first")
                 {
                     Server = server,
-                })
-        );
+                }
+            );
+        }
+
         return steps;
     }
 }

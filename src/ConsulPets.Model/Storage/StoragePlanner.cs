@@ -5,10 +5,10 @@ namespace ConsulPets.Storage;
 /// <param name="StorageClass">Null for the default or, as a request, for any.</param>
 internal sealed record StorageSettings(decimal Size, string? StorageClass)
 {
-    public bool Meets(StorageSettings wanted) => Size == wanted.Size && HasClassOf(wanted);
+    public bool Meets(StorageSettings desired) => Size == desired.Size && HasClassOf(desired);
 
-    public bool HasClassOf(StorageSettings wanted) =>
-        wanted.StorageClass is null || wanted.StorageClass == StorageClass;
+    public bool HasClassOf(StorageSettings desired) =>
+        desired.StorageClass is null || desired.StorageClass == StorageClass;
 }
 
 /// <param name="Name">The name of the claim.</param>
@@ -69,7 +69,7 @@ internal sealed record StorageObservation(
 internal static class StoragePlanner
 {
     /// <returns>Nothing if only the replacement of volumes is left.</returns>
-    public static Decision<StorageStep> Decide(StorageSettings wanted, StorageObservation observation)
+    public static Decision<StorageStep> Decide(StorageSettings desired, StorageObservation observation)
     {
         if (observation.Template is not { } template)
         {
@@ -81,7 +81,7 @@ internal static class StoragePlanner
             return new(Waiting: "Kubernetes is deleting the StatefulSet");
         }
 
-        if (!template.Meets(wanted))
+        if (!template.Meets(desired))
         {
             return observation.Copy == StatefulSetCopyState.Current
                 ? StorageStep.DeleteStatefulSet
@@ -93,29 +93,33 @@ internal static class StoragePlanner
             return StorageStep.DeleteCopy;
         }
 
-        if (observation.Volumes.FirstOrDefault(volume => CanExpand(volume, wanted)) is { } small)
+        if (observation.Volumes.FirstOrDefault(volume => CanExpand(volume, desired)) is { } volumeToExpand)
         {
-            return new(StorageStep.ExpandVolume, small.Name);
+            return new(StorageStep.ExpandVolume, volumeToExpand.Name);
         }
 
-        return
-            observation.Volumes.FirstOrDefault(volume => volume.Settings.Meets(wanted) && volume.Capacity < wanted.Size)
-                is { } growing
-            ? new(
-                Waiting: $"{growing.Name} is still smaller. "
-                    + "Some storage systems expand a volume only when its server restarts (Restart-ConsulPet)"
-            )
-            : new();
+        DataVolume? expandingVolume = observation.Volumes.FirstOrDefault(volume =>
+            volume.Settings.Meets(desired) && volume.Capacity < desired.Size
+        );
+        if (expandingVolume is null)
+        {
+            return new();
+        }
+
+        return new(
+            Waiting: $"{expandingVolume.Name} is still smaller. "
+                + "Some storage systems expand a volume only when its server restarts (Restart-ConsulPet)"
+        );
     }
 
     /// <summary>Returns the servers whose volumes must be replaced.</summary>
-    public static IReadOnlyList<string> ToReplace(StorageSettings wanted, IEnumerable<DataVolume> volumes) =>
+    public static IReadOnlyList<string> ToReplace(StorageSettings desired, IEnumerable<DataVolume> volumes) =>
         [
             .. volumes
-                .Where(volume => !volume.Settings.Meets(wanted) && !CanExpand(volume, wanted))
+                .Where(volume => !volume.Settings.Meets(desired) && !CanExpand(volume, desired))
                 .Select(static volume => volume.Server),
         ];
 
-    public static bool CanExpand(DataVolume volume, StorageSettings wanted) =>
-        volume.IsExpandable && volume.Settings.HasClassOf(wanted) && volume.Settings.Size < wanted.Size;
+    public static bool CanExpand(DataVolume volume, StorageSettings desired) =>
+        volume.IsExpandable && volume.Settings.HasClassOf(desired) && volume.Settings.Size < desired.Size;
 }
