@@ -6,12 +6,12 @@ namespace ConsulPets.Engine.Observing;
 /// </summary>
 internal sealed class CauseWatch(ClusterConnection cluster)
 {
-    private const int LongestPause = 15;
+    private const int MaxPauseSeconds = 15;
 
-    private long started = cluster.Clock.GetTimestamp();
-    private long? asked;
-    private int pause = 1;
-    private Cause? first;
+    private long startedAt = cluster.Clock.GetTimestamp();
+    private long? lastDiagnosisAt;
+    private int pauseSeconds = 1;
+    private Cause? firstCause;
 
     /// <summary>Whether missing Pods are a reason to look at once. In a rollout, they are normal.</summary>
     public bool ExpectsAllPods { get; init; }
@@ -20,27 +20,52 @@ internal sealed class CauseWatch(ClusterConnection cluster)
     public Cause? Latest { get; private set; }
 
     /// <summary>Starts again, because the command has changed something.</summary>
-    public void Reset() => (started, asked, pause, first) = (cluster.Clock.GetTimestamp(), null, 1, null);
+    public void Reset()
+    {
+        startedAt = cluster.Clock.GetTimestamp();
+        lastDiagnosisAt = null;
+        pauseSeconds = 1;
+        firstCause = null;
+    }
 
     /// <summary>Returns the cause that has occurred again during the wait. Null if there is none.</summary>
     public async Task<Cause?> LastingAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        if (
-            (asked is { } last && cluster.Clock.GetElapsedTime(last).TotalSeconds < pause)
-            || !(
-                WaitRules.LooksStuck(set)
-                || (ExpectsAllPods && WaitRules.LacksPods(set))
-                || cluster.Clock.GetElapsedTime(started) > WaitRules.LongestSilence
-            )
-        )
+        if (!ShouldDiagnose(set))
         {
             return null;
         }
 
-        Cause? cause = Latest = await cluster.FindCause(set, cancellationToken);
-        (asked, pause) = (cluster.Clock.GetTimestamp(), Math.Min(pause + 1, LongestPause));
-        first = cause is null || (first?.Kind == cause.Kind && first.Occurrence is not null) ? first : cause;
-        return cause?.Repeats(first) == true ? cause : null;
+        Cause? cause = await cluster.FindCause(set, cancellationToken);
+        Latest = cause;
+        lastDiagnosisAt = cluster.Clock.GetTimestamp();
+        pauseSeconds = Math.Min(pauseSeconds + 1, MaxPauseSeconds);
+        if (cause is null)
+        {
+            return null;
+        }
+
+        if (firstCause is null || firstCause.Kind != cause.Kind || firstCause.Occurrence is null)
+        {
+            firstCause = cause;
+        }
+
+        return cause.Repeats(firstCause) ? cause : null;
+    }
+
+    private bool ShouldDiagnose(PetSetObservation set)
+    {
+        if (
+            lastDiagnosisAt is not null
+            && cluster.Clock.GetElapsedTime(lastDiagnosisAt.Value).TotalSeconds < pauseSeconds
+        )
+        {
+            return false;
+        }
+
+        return WaitRules.LooksStuck(set)
+            || (ExpectsAllPods && WaitRules.LacksPods(set))
+            || cluster.Clock.GetElapsedTime(startedAt) > WaitRules.LongestSilence;
     }
 
     /// <summary>Returns the error that ends the wait. It has the ID of the timeout that would follow.</summary>

@@ -55,9 +55,9 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     public ConsulClient Agent(ObservedWorkload workload, ObservedPod pod)
     {
         OnUsed?.Invoke(workload);
-        return new(
-            Route?.To(workload, pod) ?? AgentConnection.ThroughApiServer(Api, workload.Namespace, pod, token: null)
-        );
+        AgentConnection connection = Route?.To(workload, pod)
+            ?? AgentConnection.ThroughApiServer(Api, workload.Namespace, pod, token: null);
+        return new ConsulClient(connection);
     }
 
     public PodCommand CommandIn(ObservedWorkload workload, ObservedPod pod) =>
@@ -94,7 +94,7 @@ internal sealed record ClusterConnection(KubernetesApi Api)
 
     /// <summary>Returns a value for a check or a diagnosis, or why it cannot be read.</summary>
     /// <param name="timeout">
-    /// With a limit, the value is optional: no error of the request ends the command, and it cannot delay the command
+    /// With a timeout, the value is optional: no error of the request ends the command, and it cannot delay the command
     /// for long.
     /// </param>
     public static async Task<Fact<T>> ReadAsync<T>(
@@ -108,7 +108,8 @@ internal sealed record ClusterConnection(KubernetesApi Api)
         deadline.CancelAfter(timeout ?? Timeout.InfiniteTimeSpan);
         try
         {
-            return new(await read(timeout is null ? cancellationToken : deadline.Token), null);
+            T? value = await read(timeout is null ? cancellationToken : deadline.Token);
+            return new Fact<T>(value, null);
         }
         catch (ConsulPetsException failure) when (timeout is not null || !failure.EndsCommand)
         {
@@ -156,15 +157,15 @@ internal sealed record ClusterConnection(KubernetesApi Api)
     /// default.
     /// </summary>
     /// <param name="subject">The start of the message, for example <c>consul-0</c>.</param>
-    /// <param name="errors">The errors that are allowed. None for all that do not end the command.</param>
-    public async Task<T?> TryAsync<T>(string subject, Func<Task<T>> call, params ErrorId[] errors)
+    /// <param name="allowedErrors">The errors that are allowed. None for all that do not end the command.</param>
+    public async Task<T?> TryAsync<T>(string subject, Func<Task<T>> call, params ErrorId[] allowedErrors)
     {
         try
         {
             return await call();
         }
         catch (ConsulPetsException exception)
-            when (errors.Length == 0 ? !exception.EndsCommand : errors.Contains(exception.ErrorId))
+            when (allowedErrors.Length == 0 ? !exception.EndsCommand : allowedErrors.Contains(exception.ErrorId))
         {
             OnDetail?.Invoke($"{subject}: {exception.Message}");
             return default;

@@ -12,9 +12,9 @@ internal sealed class ClusterEvents(ClusterConnection cluster, string namespaceN
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
     // A watch can stay silent, for example if a proxy lost its end.
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
-    private readonly CancellationTokenSource watching = new();
+    private readonly CancellationTokenSource watchCancellation = new();
     private readonly Channel<bool> events = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite }
     );
@@ -22,18 +22,21 @@ internal sealed class ClusterEvents(ClusterConnection cluster, string namespaceN
 
     public ClusterEvents Watch(KubernetesResource resource, string? labelSelector, string? fieldSelector)
     {
-        watches.Add(FollowAsync(resource, labelSelector, fieldSelector));
+        watches.Add(RunWatchAsync(resource, labelSelector, fieldSelector));
         return this;
     }
 
     /// <summary>Waits for the next event, but at most for the timeout and for 10 seconds.</summary>
     public async Task NextAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var pause = new CancellationTokenSource(timeout < LongestPause ? timeout : LongestPause, cluster.Clock);
-        using var until = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, pause.Token);
+        using var timeoutSource = new CancellationTokenSource(timeout < MaxWait ? timeout : MaxWait, cluster.Clock);
+        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(
+            cancellationToken,
+            timeoutSource.Token
+        );
         try
         {
-            await events.Reader.ReadAsync(until.Token);
+            await events.Reader.ReadAsync(linkedSource.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
@@ -43,14 +46,14 @@ internal sealed class ClusterEvents(ClusterConnection cluster, string namespaceN
 
     public async ValueTask DisposeAsync()
     {
-        await watching.CancelAsync();
+        await watchCancellation.CancelAsync();
         await Task.WhenAll(watches);
-        watching.Dispose();
+        watchCancellation.Dispose();
     }
 
-    private async Task FollowAsync(KubernetesResource resource, string? labelSelector, string? fieldSelector)
+    private async Task RunWatchAsync(KubernetesResource resource, string? labelSelector, string? fieldSelector)
     {
-        while (!watching.IsCancellationRequested)
+        while (!watchCancellation.IsCancellationRequested)
         {
             try
             {
@@ -60,7 +63,7 @@ internal sealed class ClusterEvents(ClusterConnection cluster, string namespaceN
                         namespaceName,
                         labelSelector,
                         fieldSelector,
-                        watching.Token
+                        watchCancellation.Token
                     )
                 )
                 {
@@ -78,7 +81,7 @@ internal sealed class ClusterEvents(ClusterConnection cluster, string namespaceN
                 cluster.OnDetail?.Invoke($"watch of {resource.QualifiedName}: {exception.Message}");
             }
 
-            await Task.Delay(RestartDelay, cluster.Clock, watching.Token)
+            await Task.Delay(RestartDelay, cluster.Clock, watchCancellation.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

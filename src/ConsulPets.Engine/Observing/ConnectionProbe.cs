@@ -8,15 +8,17 @@ internal static class ConnectionProbe
 {
     // Consul waits for the first byte of a connection that it has accepted, so that only the timeout ends the command.
     // Consul's UBI image lacks nc.
-    private const string Script = """
-        if command -v bash > /dev/null; then set -- bash -c 'exec cat < "/dev/tcp/$0/$1"' "$1" "$2"; else set -- nc "$1" "$2"; fi
-        sleep 1.2 | timeout 1 "$@" > /dev/null 2>&1
-        echo $?
-        """;
+    private const string Script =
+        """if command -v bash > /dev/null; then set -- bash -c 'exec cat < "/dev/tcp/$0/$1"' "$1" "$2"; """
+        + """
+            else set -- nc "$1" "$2"; fi
+            sleep 1.2 | timeout 1 "$@" > /dev/null 2>&1
+            echo $?
+            """;
 
     /// <summary>
-    /// Returns the server whose new connection a server has closed. Null if it stays open, or if that cannot be found
-    /// out.
+    /// Returns the name of the connecting server if <paramref name="server"/> closes its connection. Null if the
+    /// connection stays open, or if the probe cannot run.
     /// </summary>
     public static async Task<string?> RefusedAsync(
         ClusterConnection cluster,
@@ -27,10 +29,10 @@ internal static class ConnectionProbe
     {
         // The leader has the most connections.
         var matcher = new ServerMatcher(set);
-        ObservedPod? other = set
-            .Pods.Where(pod => pod.Running && pod.Name != server.Name)
-            .MaxBy(pod => matcher.Role(matcher.IdOf(pod)) == RaftRole.Leader);
-        if (other is null || matcher.Member(server) is not { } member)
+        ObservedPod[] otherPods = [.. set.Pods.Where(pod => pod.Running && pod.Name != server.Name)];
+        ObservedPod? leader = otherPods.FirstOrDefault(pod => matcher.Role(matcher.IdOf(pod)) == RaftRole.Leader);
+        ObservedPod? sourcePod = leader ?? otherPods.FirstOrDefault();
+        if (sourcePod is null || matcher.Member(server) is not { } member)
         {
             return null;
         }
@@ -47,11 +49,11 @@ internal static class ConnectionProbe
                     member.Address,
                     member.Tags.GetValueOrDefault("port", "8300"),
                 ];
-                string output = await cluster.CommandIn(set.Workload, other).ReadAsync(command, deadline);
+                string output = await cluster.CommandIn(set.Workload, sourcePod).ReadAsync(command, deadline);
                 return output.Trim();
             },
             cancellationToken
         );
-        return exitCode is "0" or "1" ? other.Name : null;
+        return exitCode is "0" or "1" ? sourcePod.Name : null;
     }
 }

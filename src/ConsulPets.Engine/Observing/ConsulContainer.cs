@@ -26,23 +26,25 @@ internal static partial class ConsulContainer
     /// <summary>
     /// Returns whether only proxies precede the Consul container, so that the Pod's labels describe Consul.
     /// </summary>
-    public static bool IsMain(JsonElement podSpec) =>
-        podSpec
-            .Items("containers")
-            .Take(IndexOf(podSpec))
-            .All(static other =>
-                ImageReference.Parse(other.Text("image")).Name is var name
-                && (name.Contains("proxy") || name.Contains("envoy"))
-            );
+    public static bool IsMain(JsonElement podSpec) => podSpec.Items("containers").Take(IndexOf(podSpec)).All(IsProxy);
+
+    private static bool IsProxy(JsonElement container)
+    {
+        string imageName = ImageReference.Parse(container.Text("image")).Name;
+        return imageName.Contains("proxy") || imageName.Contains("envoy");
+    }
 
     /// <summary>Returns the references to ConfigMaps that the Consul container mounts, or reads as variables.</summary>
     public static IEnumerable<JsonElement> ConfigMaps(JsonElement podSpec)
     {
         JsonElement container = Find(podSpec);
-        HashSet<string> mounted = [.. container.Items("volumeMounts").Select(static mount => mount.Text("name"))];
+        HashSet<string> mountedVolumes =
+        [
+            .. container.Items("volumeMounts").Select(static mount => mount.Text("name")),
+        ];
         return podSpec
             .Items("volumes")
-            .Where(volume => mounted.Contains(volume.Text("name")))
+            .Where(volume => mountedVolumes.Contains(volume.Text("name")))
             .SelectMany(static volume => volume.Items("projected", "sources").Prepend(volume))
             .Select(static source => source.Find("configMap"))
             .Concat(container.Items("env").Select(static variable => variable.Find("valueFrom", "configMapKeyRef")))
@@ -55,7 +57,7 @@ internal static partial class ConsulContainer
     /// adds the first one.
     /// </summary>
     public static IEnumerable<string> ConfigurationPaths(JsonElement container) =>
-        ConfigurationPath()
+        ConfigurationPathRegex()
             .Matches(container.CommandLine())
             .Select(static path => path.Value.TrimEnd('/'))
             .Prepend("/consul/config")
@@ -72,19 +74,20 @@ internal static partial class ConsulContainer
             .Any(static word => word.Contains(Vote, StringComparison.Ordinal));
 
     [GeneratedRegex("""(?<=-config-(?:dir|file)[= ]["']?)/[\w./-]+""", RegexOptions.CultureInvariant)]
-    private static partial Regex ConfigurationPath();
+    private static partial Regex ConfigurationPathRegex();
 
     /// <summary>
     /// Returns the lowest memory limit that applies. During a resize, the status still has the previous one.
     /// </summary>
     public static MemoryLimit? MemoryLimitOf(JsonElement pod, JsonElement container, JsonElement? status)
     {
-        JsonElement?[] places = [container, status, pod.Find("spec")];
-        return
-            places.Min(static place => Quantity.Bytes(place?.TextOrNull("resources", "limits", "memory"))) is { } bytes
-            ? MemoryLimit.Of(bytes, name =>
-                container.Items("env").LastOrDefault(variable => variable.Text("name") == name).Text("value")
-            )
-            : null;
+        JsonElement?[] sources = [container, status, pod.Find("spec")];
+        long? lowestLimit = sources.Min(static source =>
+            Quantity.Bytes(source?.TextOrNull("resources", "limits", "memory"))
+        );
+        return lowestLimit is null ? null : MemoryLimit.Of(lowestLimit.Value, ReadVariable);
+
+        string ReadVariable(string name) =>
+            container.Items("env").LastOrDefault(variable => variable.Text("name") == name).Text("value");
     }
 }

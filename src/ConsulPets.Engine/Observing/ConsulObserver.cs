@@ -13,7 +13,7 @@ internal static class ConsulObserver
         CancellationToken cancellationToken
     )
     {
-        ObservedConsul? leaderless = null;
+        ObservedConsul? leaderlessView = null;
         ConsulPetsException? failure = null;
         foreach (ConsulClient agent in agents)
         {
@@ -25,7 +25,7 @@ internal static class ConsulObserver
                     return (view, null);
                 }
 
-                leaderless ??= view;
+                leaderlessView ??= view;
             }
             catch (ConsulPetsException exception)
                 when (!exception.EndsCommand && exception.Kind != ErrorKind.PermissionDenied)
@@ -35,7 +35,7 @@ internal static class ConsulObserver
             }
         }
 
-        return (leaderless, leaderless is null ? failure : null);
+        return (leaderlessView, leaderlessView is null ? failure : null);
     }
 
     /// <summary>
@@ -48,68 +48,72 @@ internal static class ConsulObserver
         CancellationToken cancellationToken
     )
     {
-        Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)> members = agent.MembersAsync(
+        Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)> membersTask = agent.MembersAsync(
             wan: false,
             cancellationToken
         );
-        Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)>? wan = questions.Wan
+        Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)>? wanTask = questions.Wan
             ? agent.MembersAsync(wan: true, cancellationToken)
             : null;
-        Task<string?> leader = agent.LeaderAddressAsync(cancellationToken);
-        await Task.WhenAll(members, wan ?? Task.CompletedTask, leader);
+        Task<string?> leaderTask = agent.LeaderAddressAsync(cancellationToken);
+        await Task.WhenAll(membersTask, wanTask ?? Task.CompletedTask, leaderTask);
 
         // Without a leader, Consul holds these requests for 7 s (agent/consul, RPCHoldTimeout). So they are sent only
         // if there is one.
-        bool hasLeader = await leader is not null;
-        Task<Part<ObservedPeer>> raft = TryAsync(
+        bool hasLeader = await leaderTask is not null;
+        Task<ListResult<ObservedPeer>> peersTask = TryAsync(
             hasLeader
                 ? agent.RaftConfigurationAsync(stale: false, cancellationToken)
-                : LeaderlessPeersAsync(agent, cancellationToken)
+                : ReadPeersWithoutLeaderAsync(agent, cancellationToken)
         );
-        Task<Part<ObservedServerHealth>> health = hasLeader
+        Task<ListResult<ObservedServerHealth>> healthTask = hasLeader
             ? TryAsync(agent.HealthAsync(cancellationToken))
-            : Task.FromResult(new Part<ObservedServerHealth>(null, "No cluster leader", false));
-        await Task.WhenAll(raft, health);
-        Part<ObservedPeer> peers = await raft;
-        Part<ObservedServerHealth> servers = await health;
+            : Task.FromResult(new ListResult<ObservedServerHealth>(null, "No cluster leader", false));
+        await Task.WhenAll(peersTask, healthTask);
+        ListResult<ObservedPeer> peers = await peersTask;
+        ListResult<ObservedServerHealth> serverHealth = await healthTask;
         bool isStale = !hasLeader;
         if (peers is { Answer: null, IsDenied: false } && hasLeader)
         {
             // The cluster lost its leader between the two requests. If the agent itself is lost, the caller asks
             // another one.
-            peers = await TryAsync(LeaderlessPeersAsync(agent, cancellationToken), toleratesUnreachable: false);
+            peers = await TryAsync(ReadPeersWithoutLeaderAsync(agent, cancellationToken), toleratesUnreachable: false);
             isStale = true;
             hasLeader = false;
         }
 
-        (IReadOnlyList<ObservedMember> lan, bool isFiltered) = await members;
-        (IReadOnlyList<ObservedMember> Members, bool IsFiltered)? wanAnswer = wan is null ? null : await wan;
-        string? leaderAddress = hasLeader ? await leader : null;
+        (IReadOnlyList<ObservedMember> lanMembers, bool isFiltered) = await membersTask;
+        (IReadOnlyList<ObservedMember> Members, bool IsFiltered)? wanAnswer = wanTask is null ? null : await wanTask;
+        string? leaderAddress = hasLeader ? await leaderTask : null;
         IReadOnlyList<ObservedPeer>? configuration = isStale
             ? peers.Answer?.Select(static peer => peer with { IsLeader = false }).ToArray()
             : peers.Answer;
         bool canHaveStandbys =
-            hasLeader
-            && configuration?.Any(peer =>
-                !peer.IsVoter
-                && lan.Any(member => member.NodeId == peer.Id && member is { IsEnterprise: true, IsReadReplica: false })
-            ) == true;
+            hasLeader && configuration is not null && configuration.Any(peer => CanBeStandby(peer, lanMembers));
+        bool isFilteredByAcls =
+            isFiltered
+            || wanAnswer is { IsFiltered: true }
+            || await AreServersHiddenAsync(agent, lanMembers, peers, cancellationToken);
+        IReadOnlyList<IReadOnlyList<string>> zones = [];
+        if (canHaveStandbys)
+        {
+            ListResult<IReadOnlyList<string>> zonesResult = await TryAsync(agent.ZonesAsync(cancellationToken));
+            zones = zonesResult.Answer ?? [];
+        }
+
         return new ObservedConsul
         {
             AnsweredBy = agent.Name,
-            Members = lan,
-            FilteredByAcls =
-                isFiltered
-                || wanAnswer is { IsFiltered: true }
-                || await HidesServersAsync(agent, lan, peers, cancellationToken),
+            Members = lanMembers,
+            FilteredByAcls = isFilteredByAcls,
             WanMembers = wanAnswer?.Members,
             LeaderAddress = leaderAddress,
-            Peers = configuration is null ? null : RaftConfiguration.Complete(configuration, lan, leaderAddress),
+            Peers = configuration is null ? null : RaftConfiguration.Complete(configuration, lanMembers, leaderAddress),
             PeersAreStale = isStale && peers.Answer is not null,
-            Health = servers.Answer,
-            Zones = canHaveStandbys ? (await TryAsync(agent.ZonesAsync(cancellationToken))).Answer ?? [] : [],
-            Problem = peers.Problem ?? servers.Problem,
-            IsDenied = peers.IsDenied || servers.IsDenied,
+            Health = serverHealth.Answer,
+            Zones = zones,
+            Problem = peers.Problem ?? serverHealth.Problem,
+            IsDenied = peers.IsDenied || serverHealth.IsDenied,
             IsTokenUnknown = peers.IsTokenUnknown,
         };
     }
@@ -117,13 +121,13 @@ internal static class ConsulObserver
     /// <summary>Adds the members that other agents know to a view.</summary>
     public static async Task<ObservedConsul> AddOthersAsync(
         ObservedConsul view,
-        IEnumerable<ConsulClient> others,
+        IEnumerable<ConsulClient> otherAgents,
         ConsulQuestions questions,
         Action<string>? onSkip,
         CancellationToken cancellationToken
     )
     {
-        ConsulClient[] agents = [.. others];
+        ConsulClient[] agents = [.. otherAgents];
         (IReadOnlyList<ObservedMember> Members, bool IsFiltered)[] lan = await Task.WhenAll(
             agents.Select(agent => AskMembersAsync(agent, wan: false))
         );
@@ -158,58 +162,78 @@ internal static class ConsulObserver
 
     // Consul reports filtered results only since 1.11, and never without a token. But ACLs do not filter the Raft
     // peers.
-    private static async Task<bool> HidesServersAsync(
+    private static async Task<bool> AreServersHiddenAsync(
         ConsulClient agent,
         IReadOnlyList<ObservedMember> members,
-        Part<ObservedPeer> peers,
+        ListResult<ObservedPeer> peers,
         CancellationToken cancellationToken
     )
     {
         if (peers.IsDenied)
         {
-            return (await TryAsync(agent.RaftAddressesAsync(cancellationToken))).Answer?.Count
-                > members.Count(static member => member.IsServer);
+            ListResult<string> addresses = await TryAsync(agent.RaftAddressesAsync(cancellationToken));
+            int visibleServerCount = members.Count(static member => member.IsServer);
+            return addresses.Answer is not null && addresses.Answer.Count > visibleServerCount;
         }
 
-        if (Unlisted(peers.Answer, members).Length == 0)
+        if (FindPeersWithoutMember(peers.Answer ?? [], members).Length == 0)
         {
             return false;
         }
 
         // A peer can also be missing because it is gone, or because the agent has just started. In its own copy of the
-        // configuration, a server names only the peers that it knows from gossip. The members are read again, because
-        // one can have joined between the requests.
-        ObservedPeer[] known = Unlisted(
-            (await TryAsync(agent.RaftConfigurationAsync(stale: true, cancellationToken))).Answer,
-            members
+        // configuration, a server names only the peers that it knows from gossip.
+        ListResult<ObservedPeer> localPeers = await TryAsync(
+            agent.RaftConfigurationAsync(stale: true, cancellationToken)
         );
-        return known.Length > 0
-            && Unlisted(known, (await agent.MembersAsync(wan: false, cancellationToken)).Members).Length > 0;
+        ObservedPeer[] unlistedPeers = FindPeersWithoutMember(localPeers.Answer ?? [], members);
+        if (unlistedPeers.Length == 0)
+        {
+            return false;
+        }
 
-        static ObservedPeer[] Unlisted(IReadOnlyList<ObservedPeer>? peers, IReadOnlyList<ObservedMember> members) =>
-            [
-                .. (peers ?? []).Where(peer =>
-                    peer.IsNamed && !members.Any(member => member.Name == peer.Name || member.NodeId == peer.Id)
-                ),
-            ];
+        // A member can have joined between the requests.
+        (IReadOnlyList<ObservedMember> latestMembers, _) = await agent.MembersAsync(wan: false, cancellationToken);
+        return FindPeersWithoutMember(unlistedPeers, latestMembers).Length > 0;
     }
+
+    private static ObservedPeer[] FindPeersWithoutMember(
+        IReadOnlyList<ObservedPeer> peers,
+        IReadOnlyList<ObservedMember> members
+    )
+    {
+        return [.. peers.Where(peer => peer.IsNamed && !HasMember(peer))];
+
+        bool HasMember(ObservedPeer peer) =>
+            members.Any(member => member.Name == peer.Name || member.NodeId == peer.Id);
+    }
+
+    private static bool CanBeStandby(ObservedPeer peer, IReadOnlyList<ObservedMember> members) =>
+        !peer.IsVoter
+        && members.Any(member => member.NodeId == peer.Id && member is { IsEnterprise: true, IsReadReplica: false });
 
     // A server that was never bootstrapped rejects even a stale read of the configuration (seen on 1.8.7). But it
     // reports that it has no addresses.
-    private static async Task<IReadOnlyList<ObservedPeer>> LeaderlessPeersAsync(
+    private static async Task<IReadOnlyList<ObservedPeer>> ReadPeersWithoutLeaderAsync(
         ConsulClient agent,
         CancellationToken cancellationToken
-    ) =>
-        (await agent.RaftAddressesAsync(cancellationToken)).Count == 0
-            ? []
-            : await agent.RaftConfigurationAsync(stale: true, cancellationToken);
+    )
+    {
+        IReadOnlyList<string> addresses = await agent.RaftAddressesAsync(cancellationToken);
+        if (addresses.Count == 0)
+        {
+            return [];
+        }
+
+        return await agent.RaftConfigurationAsync(stale: true, cancellationToken);
+    }
 
     // Without a leader or a permission, the members are still useful. So the problem is returned and not thrown.
-    private static async Task<Part<T>> TryAsync<T>(Task<IReadOnlyList<T>> call, bool toleratesUnreachable = true)
+    private static async Task<ListResult<T>> TryAsync<T>(Task<IReadOnlyList<T>> call, bool toleratesUnreachable = true)
     {
         try
         {
-            return new Part<T>(await call, null, false);
+            return new ListResult<T>(await call, null, false);
         }
         catch (ConsulPetsException exception)
             when (exception.ErrorId
@@ -221,7 +245,7 @@ internal static class ConsulObserver
                 || (toleratesUnreachable && exception.ErrorId == ErrorId.PodUnreachable)
             )
         {
-            return new Part<T>(
+            return new ListResult<T>(
                 null,
                 exception.Message,
                 exception.ErrorId == ErrorId.ConsulPermissionDenied,
@@ -230,7 +254,7 @@ internal static class ConsulObserver
         }
     }
 
-    private sealed record Part<T>(
+    private sealed record ListResult<T>(
         IReadOnlyList<T>? Answer,
         string? Problem,
         bool IsDenied,

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace ConsulPets.Engine.Observing;
 
-/// <summary>What a workload runs, as far as its objects show it. The order is from the least to the most.</summary>
+/// <summary>What a workload runs, as far as its objects show it. A higher value is closer to a Consul server.</summary>
 internal enum ConsulRole
 {
     None,
@@ -21,10 +21,10 @@ internal enum ConsulRole
 /// <summary>Decides whether a workload runs Consul servers.</summary>
 internal static class ConsulRoles
 {
-    private const string OwnAnnotation = "consulpets.io/";
+    private const string ModuleAnnotationPrefix = "consulpets.io/";
 
     /// <param name="workload">A workload from the cluster or a manifest, or the data of a ControllerRevision.</param>
-    /// <param name="configMaps">Those that are known. Others than those of the Consul container are ignored.</param>
+    /// <param name="configMaps">The known ConfigMaps. Only those that the Consul container uses count.</param>
     public static ConsulRole Of(JsonElement workload, PetSetKind kind, IReadOnlyList<JsonElement> configMaps)
     {
         JsonElement podSpec = workload.PodSpec();
@@ -34,41 +34,33 @@ internal static class ConsulRoles
             return ConsulRole.None;
         }
 
-        Dictionary<string, string> ownLabels = workload.Labels();
+        Dictionary<string, string> workloadLabels = workload.Labels();
         if (
-            ownLabels.GetValueOrDefault(PetSetLabels.ManagedBy) == PetSetLabels.Manager
-            || workload.Annotations().Keys.Any(static key => key.StartsWith(OwnAnnotation, StringComparison.Ordinal))
+            workloadLabels.GetValueOrDefault(PetSetLabels.ManagedBy) == PetSetLabels.Manager
+            || workload
+                .Annotations()
+                .Keys.Any(static key => key.StartsWith(ModuleAnnotationPrefix, StringComparison.Ordinal))
         )
         {
             return ConsulRole.Server;
         }
 
         Dictionary<string, string> podLabels = workload.Template().Labels();
-        bool isNamed = ConsulSigns.IsNamed(podLabels) || ConsulSigns.IsNamed(ownLabels);
-        int points = ConsulSigns.Points(container) + (isNamed ? ConsulSigns.Proof : 0);
-        if (points < ConsulSigns.Proof)
+        bool hasConsulLabel = ConsulSigns.IsNamed(podLabels) || ConsulSigns.IsNamed(workloadLabels);
+        int score = ConsulSigns.Points(container) + (hasConsulLabel ? ConsulSigns.Proof : 0);
+        if (score < ConsulSigns.Proof)
         {
-            return points == 0 ? ConsulRole.None : ConsulRole.Unclear;
+            return score == 0 ? ConsulRole.None : ConsulRole.Unclear;
         }
 
-        HashSet<string> used =
-        [
-            .. ConsulContainer.ConfigMaps(podSpec).Select(static reference => reference.Text("name")),
-        ];
-        if (
-            ConsulSigns.IsServer(container)
-            || configMaps
-                .Where(map => used.Contains(map.Name()))
-                .SelectMany(static map => map.Map("data"))
-                .Any(static entry => ConsulSigns.IsServerSetting(entry.Key, entry.Value))
-        )
+        if (ConsulSigns.IsServer(container) || HasServerSetting(podSpec, configMaps))
         {
             return ConsulRole.Server;
         }
 
         // Labels and ports can belong to another program, for example Vault with Consul as a sidecar.
-        bool isMain = isNamed || (ConsulSigns.IsNamed(container) && ConsulContainer.IsMain(podSpec));
-        if (isMain && (HasComponent(ownLabels, "server") || HasComponent(podLabels, "server")))
+        bool isMainProgram = hasConsulLabel || (ConsulSigns.IsNamed(container) && ConsulContainer.IsMain(podSpec));
+        if (isMainProgram && (HasComponent(workloadLabels, "server") || HasComponent(podLabels, "server")))
         {
             return ConsulRole.Server;
         }
@@ -78,9 +70,24 @@ internal static class ConsulRoles
             return ConsulRole.Client;
         }
 
-        return isMain && kind == PetSetKind.StatefulSet && ConsulContainer.Declares(container, ConsulSigns.ServerPort)
+        return
+            isMainProgram
+            && kind == PetSetKind.StatefulSet
+            && ConsulContainer.Declares(container, ConsulSigns.ServerPort)
             ? ConsulRole.Server
             : ConsulRole.Agent;
+    }
+
+    private static bool HasServerSetting(JsonElement podSpec, IReadOnlyList<JsonElement> configMaps)
+    {
+        HashSet<string> referencedNames =
+        [
+            .. ConsulContainer.ConfigMaps(podSpec).Select(static reference => reference.Text("name")),
+        ];
+        return configMaps
+            .Where(map => referencedNames.Contains(map.Name()))
+            .SelectMany(static map => map.Map("data"))
+            .Any(static entry => ConsulSigns.IsServerSetting(entry.Key, entry.Value));
     }
 
     private static bool HasComponent(Dictionary<string, string> labels, string component) =>

@@ -31,18 +31,18 @@ internal static partial class ConsulSigns
     ];
 
     // One point is only a hint. Nomad, for example, also starts with "agent -server".
-    private static readonly (int Points, Func<JsonElement, bool> Applies)[] Signs =
+    private static readonly (int Points, Func<JsonElement, bool> Applies)[] Indicators =
     [
         (Proof, static container => ImageReference.Parse(container.Text("image")).IsConsul),
-        (Proof, static container => Program().IsMatch(container.CommandLine())),
+        (Proof, static container => ProgramRegex().IsMatch(container.CommandLine())),
         (Proof, static container =>
             container.Items("env").Any(static variable => Variables.Contains(variable.Text("name")))
         ),
-        (1, static container => Name().IsMatch(ImageReference.Parse(container.Text("image")).Name)),
-        (1, static container => Name().IsMatch(container.Text("name"))),
+        (1, static container => NameRegex().IsMatch(ImageReference.Parse(container.Text("image")).Name)),
+        (1, static container => NameRegex().IsMatch(container.Text("name"))),
         (1, static container => HasServerOption(container.CommandLine())),
         (1, static container =>
-            Agent().IsMatch(container.CommandLine()) && ConsulOption().IsMatch(container.CommandLine())
+            AgentRegex().IsMatch(container.CommandLine()) && ConsulOptionRegex().IsMatch(container.CommandLine())
         ),
         (1, static container =>
             container.Items("ports").Any(static port => Ports.Contains(port.Count("containerPort")))
@@ -56,24 +56,26 @@ internal static partial class ConsulSigns
 
     /// <summary>Returns how clearly a container shows that it runs Consul.</summary>
     public static int Points(JsonElement container) =>
-        Signs.Where(sign => sign.Applies(container)).Sum(static sign => sign.Points);
+        Indicators.Where(indicator => indicator.Applies(container)).Sum(static indicator => indicator.Points);
 
     /// <summary>Returns the Consul program of a container, with its path if the command line has one.</summary>
     public static string ProgramOf(JsonElement container) =>
-        ProgramPath().Match(container.CommandLine()) is { Success: true } path ? path.Value : "consul";
+        ProgramPathRegex().Match(container.CommandLine()) is { Success: true } path ? path.Value : "consul";
 
     /// <summary>Returns whether the image or the container is named after Consul.</summary>
     public static bool IsNamed(JsonElement container) =>
-        Name().IsMatch(ImageReference.Parse(container.Text("image")).Name) || Name().IsMatch(container.Text("name"));
+        NameRegex().IsMatch(ImageReference.Parse(container.Text("image")).Name)
+        || NameRegex().IsMatch(container.Text("name"));
 
     /// <summary>
     /// Returns whether labels name Consul as the application. Helm charts of HashiCorp and Bitnami and most manifests
     /// do.
     /// </summary>
-    public static bool IsNamed(IReadOnlyDictionary<string, string> labels) =>
-        ((string[])["app.kubernetes.io/name", "app", "k8s-app", "name", "chart"]).Any(key =>
-            labels.GetValueOrDefault(key) is "consul" or "consul-server" or "consul-helm"
-        );
+    public static bool IsNamed(IReadOnlyDictionary<string, string> labels)
+    {
+        string[] nameLabels = ["app.kubernetes.io/name", "app", "k8s-app", "name", "chart"];
+        return nameLabels.Any(key => labels.GetValueOrDefault(key) is "consul" or "consul-server" or "consul-helm");
+    }
 
     /// <summary>Returns whether the command line or the variables of a container make Consul a server.</summary>
     public static bool IsServer(JsonElement container) =>
@@ -87,7 +89,7 @@ internal static partial class ConsulSigns
         {
             "CONSUL_AGENT_MODE" => text == "server",
             "CONSUL_BOOTSTRAP_EXPECT" => true,
-            _ => Setting().IsMatch(text) || HasServerOption(text),
+            _ => ServerSettingRegex().IsMatch(text) || HasServerOption(text),
         };
 
     /// <summary>
@@ -95,7 +97,7 @@ internal static partial class ConsulSigns
     /// </summary>
     public static bool IsDevelopment(JsonElement container) =>
         container.CommandLine() is { Length: > 0 } line
-            ? DevelopmentOption().IsMatch(line)
+            ? DevOptionRegex().IsMatch(line)
             : ImageReference.Parse(container.Text("image")).IsConsul && !IsBitnami(container);
 
     public static bool IsClient(JsonElement container) =>
@@ -109,42 +111,45 @@ internal static partial class ConsulSigns
         && image.Repository.Contains("bitnami", StringComparison.Ordinal);
 
     private static bool HasServerOption(string commandLine) =>
-        Agent().IsMatch(commandLine) && ServerOption().IsMatch(commandLine);
+        AgentRegex().IsMatch(commandLine) && ServerOptionRegex().IsMatch(commandLine);
 
     // Matches consul, my-consul, and consul-server, but not consul-template, consul-dataplane, or
     // consul-k8s-control-plane.
     [GeneratedRegex("""(?:^|[-_.])consul(?:[-_.](?:server|agent|enterprise|ent))*$""", RegexOptions.CultureInvariant)]
-    private static partial Regex Name();
+    private static partial Regex NameRegex();
 
     // Also in a script, with the path of the program, and with options on other lines.
     [GeneratedRegex("""(?<![\w.-])consul[\s\\"']+agent(?=[\s\\"']*(?:-|\$|$))""", RegexOptions.CultureInvariant)]
-    private static partial Regex Program();
+    private static partial Regex ProgramRegex();
 
     [GeneratedRegex("""(?<![^\s"'])/(?:[\w.-]+/)*consul(?=[\s\\"']+agent)""", RegexOptions.CultureInvariant)]
-    private static partial Regex ProgramPath();
+    private static partial Regex ProgramPathRegex();
 
     [GeneratedRegex("""(?<![\w.-])agent(?![\w.-])""", RegexOptions.CultureInvariant)]
-    private static partial Regex Agent();
+    private static partial Regex AgentRegex();
 
     [GeneratedRegex(
-        """(?<![^\s"'])--?(?:(?:server|bootstrap|dev)(?:=["']?(?:1|[tT]\w*))?(?=[\s\\"';&|]|$)|bootstrap-expect(?=[\s="']))""",
+        """(?<![^\s"'])--?(?:(?:server|bootstrap|dev)(?:=["']?(?:1|[tT]\w*))?(?=[\s\\"';&|]|$)"""
+            + """|bootstrap-expect(?=[\s="']))""",
         RegexOptions.CultureInvariant
     )]
-    private static partial Regex ServerOption();
+    private static partial Regex ServerOptionRegex();
 
     [GeneratedRegex("""(?<![^\s"'])--?dev(?:=true)?(?![\w=-])""", RegexOptions.CultureInvariant)]
-    private static partial Regex DevelopmentOption();
+    private static partial Regex DevOptionRegex();
 
     [GeneratedRegex(
-        """(?<![^\s"'])--?(?:config-dir|config-file|advertise|client=|datacenter|recursor|serf-|retry-join-wan|raft-protocol|hcl)""",
+        """(?<![^\s"'])--?(?:config-dir|config-file|advertise|client=|datacenter"""
+            + """|recursor|serf-|retry-join-wan|raft-protocol|hcl)""",
         RegexOptions.CultureInvariant
     )]
-    private static partial Regex ConsulOption();
+    private static partial Regex ConsulOptionRegex();
 
     // In JSON, in HCL, and escaped in a script. Lines that are comments in HCL do not count.
     [GeneratedRegex(
-        """^(?![ \t]*(?:#|//)).*(?<![\w-])(?:server\\?"?\s*[=:]\s*\\?"?true|bootstrap(?:_expect)?\\?"?\s*[=:]\s*\\?"?(?:true|[1-9]))""",
+        """^(?![ \t]*(?:#|//)).*(?<![\w-])(?:server\\?"?\s*[=:]\s*\\?"?true"""
+            + """|bootstrap(?:_expect)?\\?"?\s*[=:]\s*\\?"?(?:true|[1-9]))""",
         RegexOptions.CultureInvariant | RegexOptions.Multiline
     )]
-    private static partial Regex Setting();
+    private static partial Regex ServerSettingRegex();
 }

@@ -27,20 +27,7 @@ internal sealed class EndpointReader(KubernetesApi api)
         );
         Dictionary<string, ObservedPod> podByName = pods.Select(WorkloadReader.Pod)
             .ToDictionary(static pod => pod.Name, StringComparer.Ordinal);
-        IReadOnlyList<string> discovery = await api.ServedVersionsAsync("discovery.k8s.io", cancellationToken);
-        IEnumerable<Address> addresses = discovery.Contains("v1")
-            ? (
-                await api.ListAsync(
-                    KubernetesResource.EndpointSlices,
-                    workload.Namespace,
-                    $"{ServiceNameLabel}={service}",
-                    null,
-                    cancellationToken
-                )
-            ).SelectMany(FromSlice)
-            : FromEndpoints(
-                await api.FindAsync(KubernetesResource.Endpoints, workload.Namespace, service, cancellationToken)
-            );
+        IEnumerable<Address> addresses = await ReadAddressesAsync(workload.Namespace, service, cancellationToken);
         return
         [
             .. addresses
@@ -75,9 +62,9 @@ internal sealed class EndpointReader(KubernetesApi api)
     /// </summary>
     public async Task<string?> HeadlessServiceAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
-        if (workload.ServiceName is { } named)
+        if (workload.ServiceName is { } serviceName)
         {
-            return named;
+            return serviceName;
         }
 
         IReadOnlyList<JsonElement> services = await api.ListAsync(
@@ -97,30 +84,58 @@ internal sealed class EndpointReader(KubernetesApi api)
             .FirstOrDefault();
     }
 
+    private async Task<IEnumerable<Address>> ReadAddressesAsync(
+        string namespaceName,
+        string service,
+        CancellationToken cancellationToken
+    )
+    {
+        IReadOnlyList<string> sliceVersions = await api.ServedVersionsAsync("discovery.k8s.io", cancellationToken);
+        if (sliceVersions.Contains("v1"))
+        {
+            IReadOnlyList<JsonElement> slices = await api.ListAsync(
+                KubernetesResource.EndpointSlices,
+                namespaceName,
+                $"{ServiceNameLabel}={service}",
+                null,
+                cancellationToken
+            );
+            return slices.SelectMany(FromSlice);
+        }
+
+        JsonElement? endpoints = await api.FindAsync(
+            KubernetesResource.Endpoints,
+            namespaceName,
+            service,
+            cancellationToken
+        );
+        return FromEndpoints(endpoints);
+    }
+
     private static IEnumerable<Address> FromSlice(JsonElement slice)
     {
-        string[] ports = Ports(slice.Items("ports"));
-        return slice
-            .Items("endpoints")
-            .SelectMany(endpoint =>
-                endpoint
-                    .Texts("addresses")
-                    .Select(ip => new Address(
-                        ip,
-                        endpoint.Text("targetRef", "kind") == "Pod" ? endpoint.TextOrNull("targetRef", "name") : null,
-                        endpoint.TextOrNull("hostname"),
-                        endpoint.TextOrNull("nodeName"),
-                        endpoint.Is("conditions", "ready"),
-                        ports
-                    ))
-            );
+        string[] ports = FormatPorts(slice.Items("ports"));
+        foreach (JsonElement endpoint in slice.Items("endpoints"))
+        {
+            foreach (string ip in endpoint.Texts("addresses"))
+            {
+                yield return new Address(
+                    ip,
+                    endpoint.Text("targetRef", "kind") == "Pod" ? endpoint.TextOrNull("targetRef", "name") : null,
+                    endpoint.TextOrNull("hostname"),
+                    endpoint.TextOrNull("nodeName"),
+                    endpoint.Is("conditions", "ready"),
+                    ports
+                );
+            }
+        }
     }
 
     private static IEnumerable<Address> FromEndpoints(JsonElement? endpoints)
     {
         foreach (JsonElement subset in endpoints?.Items("subsets") ?? [])
         {
-            string[] ports = Ports(subset.Items("ports"));
+            string[] ports = FormatPorts(subset.Items("ports"));
             foreach ((string list, bool isReady) in new[] { ("addresses", true), ("notReadyAddresses", false) })
             {
                 foreach (JsonElement address in subset.Items(list))
@@ -138,16 +153,13 @@ internal sealed class EndpointReader(KubernetesApi api)
         }
     }
 
-    private static string[] Ports(IEnumerable<JsonElement> ports) =>
-        [
-            .. ports
-                .Select(static port =>
-                    port.TextOrNull("name") is { } name
-                        ? FormattableString.Invariant($"{name}:{port.Count("port")}")
-                        : FormattableString.Invariant($"{port.Count("port")}")
-                )
-                .Order(StringComparer.Ordinal),
-        ];
+    private static string[] FormatPorts(IEnumerable<JsonElement> ports) =>
+        [.. ports.Select(FormatPort).Order(StringComparer.Ordinal)];
+
+    private static string FormatPort(JsonElement port) =>
+        port.TextOrNull("name") is { } name
+            ? FormattableString.Invariant($"{name}:{port.Count("port")}")
+            : FormattableString.Invariant($"{port.Count("port")}");
 
     private sealed record Address(string IP, string? Pod, string? HostName, string? Node, bool IsReady, string[] Ports);
 }

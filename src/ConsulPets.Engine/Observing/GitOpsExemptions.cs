@@ -13,16 +13,16 @@ internal sealed partial class GitOpsExemptions(IReadOnlyList<string> paths)
     public bool CoverAll => paths.Any(static path => path is "" or "/spec" or ".spec" or KubernetesApi.FieldManager);
 
     /// <summary>The exempt parts, in the words of <see cref="GitOpsRules"/>.</summary>
-    public IReadOnlyList<string> Writes => [.. paths.Select(WriteOf).OfType<string>().Distinct()];
+    public IReadOnlyList<string> Writes => [.. paths.Select(FindExemptPart).OfType<string>().Distinct()];
 
     /// <summary>
     /// Argo CD matches the group and the kind with wildcards. An empty group is that of Kubernetes itself, which has no
     /// workloads.
     /// </summary>
     public static GitOpsExemptions OfArgo(IEnumerable<JsonElement> rules, string kind, JsonElement item) =>
-        Of(
+        FromRules(
             rules.Where(rule =>
-                FileSystemName.MatchesSimpleExpression(rule.Text("group"), GroupOf(kind), ignoreCase: false)
+                FileSystemName.MatchesSimpleExpression(rule.Text("group"), GetApiGroup(kind), ignoreCase: false)
                 && FileSystemName.MatchesSimpleExpression(rule.Text("kind"), kind, ignoreCase: false)
                 && (rule.Text("name") is "" || rule.Text("name") == item.Name())
                 && (rule.Text("namespace") is "" || rule.Text("namespace") == item.Namespace())
@@ -31,18 +31,18 @@ internal sealed partial class GitOpsExemptions(IReadOnlyList<string> paths)
 
     /// <summary>The target of Flux is a selector of Kustomize, with regular expressions.</summary>
     public static GitOpsExemptions OfFlux(IEnumerable<JsonElement> rules, string kind, JsonElement item) =>
-        Of(
+        FromRules(
             rules.Where(rule =>
-                Matches(rule.Text("target", "group"), GroupOf(kind))
+                Matches(rule.Text("target", "group"), GetApiGroup(kind))
                 && Matches(rule.Text("target", "kind"), kind)
                 && Matches(rule.Text("target", "name"), item.Name())
                 && Matches(rule.Text("target", "namespace"), item.Namespace())
-                && Selects(rule.Text("target", "labelSelector"), item.Labels())
-                && Selects(rule.Text("target", "annotationSelector"), item.Annotations())
+                && MatchesSelector(rule.Text("target", "labelSelector"), item.Labels())
+                && MatchesSelector(rule.Text("target", "annotationSelector"), item.Annotations())
             )
         );
 
-    private static GitOpsExemptions Of(IEnumerable<JsonElement> rules) =>
+    private static GitOpsExemptions FromRules(IEnumerable<JsonElement> rules) =>
         new([
             .. from rule in rules
             from field in (string[])["jsonPointers", "jqPathExpressions", "managedFieldsManagers", "paths"]
@@ -50,15 +50,15 @@ internal sealed partial class GitOpsExemptions(IReadOnlyList<string> paths)
             select path,
         ]);
 
-    private static string GroupOf(string kind) => kind == "CronJob" ? "batch" : "apps";
+    private static string GetApiGroup(string kind) => kind == "CronJob" ? "batch" : "apps";
 
     // One annotation of the Pods, such as restartedAt, is not the template.
-    private static string? WriteOf(string path) =>
+    private static string? FindExemptPart(string path) =>
         path.Replace('/', '.') switch
         {
             ".spec.replicas" => GitOpsRules.Size,
             var field when field.StartsWith(".spec.updateStrategy", StringComparison.Ordinal) => GitOpsRules.Strategy,
-            var field when TemplateOrImage().IsMatch(field) => GitOpsRules.Template,
+            var field when TemplateOrImageRegex().IsMatch(field) => GitOpsRules.Template,
             _ => null,
         };
 
@@ -79,21 +79,23 @@ internal sealed partial class GitOpsExemptions(IReadOnlyList<string> paths)
         }
     }
 
-    private static bool Selects(string selector, Dictionary<string, string> values) =>
-        selector
-            .Split(',', StringSplitOptions.RemoveEmptyEntries)
-            .All(term =>
-                term.Split('=', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) switch
-                {
-                    [var key] => values.ContainsKey(key),
-                    [var key, var value] => values.GetValueOrDefault(key) == value,
-                    _ => false,
-                }
-            );
+    private static bool MatchesSelector(string selector, Dictionary<string, string> values)
+    {
+        string[] terms = selector.Split(',', StringSplitOptions.RemoveEmptyEntries);
+        return terms.All(term => MatchesTerm(term, values));
+    }
+
+    private static bool MatchesTerm(string term, Dictionary<string, string> values) =>
+        term.Split('=', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) switch
+        {
+            [var key] => values.ContainsKey(key),
+            [var key, var value] => values.GetValueOrDefault(key) == value,
+            _ => false,
+        };
 
     [GeneratedRegex(
         @"^\.spec\.template(\.spec(\.containers(\.\d+|\[\d*\]\??|.*\.image)?)?)?$",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
-    private static partial Regex TemplateOrImage();
+    private static partial Regex TemplateOrImageRegex();
 }

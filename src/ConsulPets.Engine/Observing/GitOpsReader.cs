@@ -21,34 +21,47 @@ internal sealed class GitOpsReader(KubernetesApi api)
 
         // Argo CD tracks objects by an annotation or by a label. Both start with "namespace_" for an Application
         // outside its own namespace.
-        string? tracking = item.Annotations().GetValueOrDefault("argocd.argoproj.io/tracking-id")
+        string? trackingId = item.Annotations().GetValueOrDefault("argocd.argoproj.io/tracking-id")
             ?? labels.GetValueOrDefault("argocd.argoproj.io/instance");
-        string[]? application = tracking?.Split(':')[0].Split('_', 2);
-        return labels.ContainsKey($"{HelmGroup}/name") ? Flux(GitOpsController.HelmRelease, HelmGroup)
-            : labels.ContainsKey($"{KustomizeGroup}/name") || managers.Contains("kustomize-controller")
-                ? Flux(GitOpsController.Kustomization, KustomizeGroup)
-            : application is not null || managers.Any(IsArgo)
-                ? new(
-                    GitOpsController.Application,
-                    application is [var namespaceName, _] ? namespaceName : null,
-                    application?[^1]
-                )
-            : HasMark(item) ? new(GitOpsController.Unnamed, null, null)
-            : null;
+        string[]? application = trackingId?.Split(':')[0].Split('_', 2);
+        if (labels.ContainsKey($"{HelmGroup}/name"))
+        {
+            return FromFluxLabels(GitOpsController.HelmRelease, HelmGroup);
+        }
 
-        GitOpsController Flux(string kind, string group) =>
+        if (labels.ContainsKey($"{KustomizeGroup}/name") || managers.Contains("kustomize-controller"))
+        {
+            return FromFluxLabels(GitOpsController.Kustomization, KustomizeGroup);
+        }
+
+        if (application is not null || managers.Any(IsArgo))
+        {
+            string? namespaceName = application is { Length: 2 } ? application[0] : null;
+            return new GitOpsController(GitOpsController.Application, namespaceName, application?[^1]);
+        }
+
+        return HasGitOpsAnnotation(item) ? new GitOpsController(GitOpsController.Unnamed, null, null) : null;
+
+        GitOpsController FromFluxLabels(string kind, string group) =>
             new(kind, labels.GetValueOrDefault($"{group}/namespace"), labels.GetValueOrDefault($"{group}/name"));
     }
 
     /// <summary>Returns the controller of a set.</summary>
-    public async Task<Fact<GitOpsController>> FindAsync(
-        ObservedWorkload workload,
-        CancellationToken cancellationToken
-    ) =>
-        await api.FindAsync(KubernetesResource.Of(workload.Kind), workload.Namespace, workload.Name, cancellationToken)
-            is { } item
-            ? await FindAsync($"{workload.Kind}", item, cancellationToken)
-            : new(null, null);
+    public async Task<Fact<GitOpsController>> FindAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    {
+        JsonElement? item = await api.FindAsync(
+            KubernetesResource.Of(workload.Kind),
+            workload.Namespace,
+            workload.Name,
+            cancellationToken
+        );
+        if (item is null)
+        {
+            return new Fact<GitOpsController>(null, null);
+        }
+
+        return await FindAsync($"{workload.Kind}", item.Value, cancellationToken);
+    }
 
     /// <returns>The controller, if there is one. With a failure, it is only what the object itself shows.</returns>
     public async Task<Fact<GitOpsController>> FindAsync(
@@ -57,19 +70,23 @@ internal sealed class GitOpsReader(KubernetesApi api)
         CancellationToken cancellationToken
     )
     {
-        GitOpsController? marked = Marked(item) is { } found ? found with { IsHidden = HasMark(item) } : null;
+        GitOpsController? controllerHint = Marked(item) is { } hint
+            ? hint with
+            {
+                IsHidden = HasGitOpsAnnotation(item),
+            }
+            : null;
         try
         {
-            return new(
-                marked is { Kind: GitOpsController.Kustomization or GitOpsController.HelmRelease }
-                    ? await FluxAsync(marked, kind, item, cancellationToken)
-                    : await ArgoAsync(marked, kind, item, cancellationToken) ?? marked,
-                null
-            );
+            GitOpsController? controller = controllerHint
+                is { Kind: GitOpsController.Kustomization or GitOpsController.HelmRelease }
+                ? await ReadFluxControllerAsync(controllerHint, kind, item, cancellationToken)
+                : await FindArgoControllerAsync(controllerHint, kind, item, cancellationToken);
+            return new Fact<GitOpsController>(controller ?? controllerHint, null);
         }
         catch (ConsulPetsException failure) when (!failure.EndsCommand)
         {
-            return new(marked, PetSetObserver.FailureOf(failure));
+            return new(controllerHint, PetSetObserver.FailureOf(failure));
         }
     }
 
@@ -87,32 +104,48 @@ internal sealed class GitOpsReader(KubernetesApi api)
                 api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace(), name, cancellationToken)
             )
         );
-        return maps.OfType<JsonElement>().SelectMany(Changes).MaxBy(static change => change.Time);
+        return maps.OfType<JsonElement>().SelectMany(GetControllerChanges).MaxBy(static change => change.Time);
     }
 
     // A file keeps an owner until another one changes it. So if this module or a person still owns it, the controller
     // has only confirmed their content.
-    private static IEnumerable<ConfigMapChange> Changes(JsonElement map) =>
-        from file in map.Map("data").Keys
-        where Path.GetExtension(file) is ".json" or ".hcl"
-        let owners = map.Items("metadata", "managedFields")
-            .Where(entry => entry.Find("fieldsV1", "f:data", $"f:{file}") is not null)
-            .ToArray()
-        where
-            owners.All(static entry =>
-                entry.Text("manager") is "kustomize-controller" or "helm-controller" || IsArgo(entry.Text("manager"))
-            )
-        let time = owners.Min(static entry => entry.Time("time"))
-        where time is not null
-        select new ConfigMapChange(map.Name(), time.Value);
+    private static IEnumerable<ConfigMapChange> GetControllerChanges(JsonElement map)
+    {
+        foreach (string file in map.Map("data").Keys)
+        {
+            if (Path.GetExtension(file) is not (".json" or ".hcl"))
+            {
+                continue;
+            }
 
-    private static bool HasMark(JsonElement item) => item.Annotations().ContainsKey(GitOpsController.Mark);
+            JsonElement[] owners =
+            [
+                .. map.Items("metadata", "managedFields")
+                    .Where(entry => entry.Find("fieldsV1", "f:data", $"f:{file}") is not null),
+            ];
+            if (!owners.All(static entry => IsGitOpsManager(entry.Text("manager"))))
+            {
+                continue;
+            }
+
+            DateTimeOffset? time = owners.Min(static entry => entry.Time("time"));
+            if (time is not null)
+            {
+                yield return new ConfigMapChange(map.Name(), time.Value);
+            }
+        }
+    }
+
+    private static bool IsGitOpsManager(string manager) =>
+        manager is "kustomize-controller" or "helm-controller" || IsArgo(manager);
+
+    private static bool HasGitOpsAnnotation(JsonElement item) => item.Annotations().ContainsKey(GitOpsController.Mark);
 
     public static bool IsArgo(string manager) => manager.StartsWith("argocd", StringComparison.Ordinal);
 
     // Argo CD does not mark an object that already equals Git, so only its Application shows it.
-    private async Task<GitOpsController?> ArgoAsync(
-        GitOpsController? marked,
+    private async Task<GitOpsController?> FindArgoControllerAsync(
+        GitOpsController? controllerHint,
         string kind,
         JsonElement item,
         CancellationToken cancellationToken
@@ -126,7 +159,7 @@ internal sealed class GitOpsReader(KubernetesApi api)
             return null;
         }
 
-        string? selector = marked?.Name is { } name ? $"metadata.name={name}" : null;
+        string? selector = controllerHint?.Name is { } name ? $"metadata.name={name}" : null;
         IReadOnlyList<JsonElement> applications;
         try
         {
@@ -136,101 +169,155 @@ internal sealed class GitOpsReader(KubernetesApi api)
         {
             applications = await api.ListAsync(
                 resource,
-                marked?.Namespace ?? ArgoNamespace,
+                controllerHint?.Namespace ?? ArgoNamespace,
                 null,
                 selector,
                 cancellationToken
             );
         }
 
-        return (
-            from application in applications
-            where selector is not null || IsLocal(application.Find("spec", "destination") ?? default)
-            from entry in application.Items("status", "resources")
-            where
-                (entry.Text("kind"), entry.Text("namespace"), entry.Text("name"))
-                    == (kind, item.Namespace(), item.Name())
-                && !entry.Is("requiresPruning")
-            select Own(
-                GitOpsController.Application,
-                application,
-                ArgoMode(application),
-                GitOpsExemptions.OfArgo(application.Items("spec", "ignoreDifferences"), kind, item)
-            ) with
+        var controllers = new List<GitOpsController>();
+        foreach (JsonElement application in applications)
+        {
+            if (selector is null && !IsThisCluster(application.Find("spec", "destination") ?? default))
             {
-                IsSynced = entry.Text("status") == "Synced",
+                continue;
             }
-        ).MinBy(static controller => controller.Mode);
+
+            foreach (JsonElement entry in application.Items("status", "resources").Where(TracksItem))
+            {
+                var exemptions = GitOpsExemptions.OfArgo(application.Items("spec", "ignoreDifferences"), kind, item);
+                GitOpsController controller = CreateController(
+                    GitOpsController.Application,
+                    application,
+                    GetArgoMode(application),
+                    exemptions
+                );
+                controllers.Add(controller with { IsSynced = entry.Text("status") == "Synced" });
+            }
+        }
+
+        return controllers.MinBy(static controller => controller.Mode);
+
+        bool TracksItem(JsonElement entry) =>
+            entry.Text("kind") == kind
+            && entry.Text("namespace") == item.Namespace()
+            && entry.Text("name") == item.Name()
+            && !entry.Is("requiresPruning");
     }
 
     // One Argo CD can apply the same names to several clusters.
-    private bool IsLocal(JsonElement destination) =>
+    private bool IsThisCluster(JsonElement destination) =>
         destination.Text("name") == "in-cluster"
         || (
             Uri.TryCreate(destination.Text("server"), UriKind.Absolute, out Uri? server)
             && (server.Host == "kubernetes.default.svc" || server == api.Connection.Server)
         );
 
-    private static SyncMode ArgoMode(JsonElement application)
+    private static SyncMode GetArgoMode(JsonElement application)
     {
         JsonElement? automated = application.Find("spec", "syncPolicy", "automated");
         bool isPaused =
             automated?.Find("enabled")?.ValueKind == JsonValueKind.False
             || application.Annotations().GetValueOrDefault("argocd.argoproj.io/skip-reconcile") == "true";
-        return isPaused ? SyncMode.Paused
-            : automated?.Is("selfHeal") == true ? SyncMode.ByItself
-            : SyncMode.AtNextSync;
+        if (isPaused)
+        {
+            return SyncMode.Paused;
+        }
+
+        bool healsItself = automated is not null && automated.Value.Is("selfHeal");
+        return healsItself ? SyncMode.ByItself : SyncMode.AtNextSync;
     }
 
-    private async Task<GitOpsController> FluxAsync(
-        GitOpsController marked,
+    private async Task<GitOpsController> ReadFluxControllerAsync(
+        GitOpsController controllerHint,
         string kind,
         JsonElement item,
         CancellationToken cancellationToken
     )
     {
-        bool isRelease = marked.Kind == GitOpsController.HelmRelease;
+        bool isRelease = controllerHint.Kind == GitOpsController.HelmRelease;
         (string group, string plural) = isRelease ? (HelmGroup, "helmreleases") : (KustomizeGroup, "kustomizations");
-        if (
-            marked is not { Namespace: { } namespaceName, Name: { } name }
-            || await api.ServedVersionsAsync(group, cancellationToken) is not [var version, ..]
-            || await api.FindAsync(new(group, version, plural, marked.Kind), namespaceName, name, cancellationToken)
-                is not { } own
-        )
+        if (controllerHint.Namespace is null || controllerHint.Name is null)
         {
-            return marked;
+            return controllerHint;
         }
 
-        JsonElement spec = own.Find("spec") ?? default;
-        bool Has(string key, string value) =>
-            item.Labels()
-                .Concat(item.Annotations())
-                .Any(mark =>
-                    mark.Key == $"{group}/{key}" && mark.Value.Equals(value, StringComparison.OrdinalIgnoreCase)
-                );
-        SyncMode mode =
-            spec.Is("suspend") || Has("reconcile", "disabled") || Has("ssa", "Ignore") || Has("ssa", "IfNotPresent")
-                ? SyncMode.Paused
-            : isRelease && (spec.Text("driftDetection", "mode") != "enabled" || Has("driftDetection", "disabled"))
-                ? SyncMode.AtNextSync
-            : SyncMode.ByItself;
-        return Own(
-            marked.Kind,
-            own,
+        IReadOnlyList<string> versions = await api.ServedVersionsAsync(group, cancellationToken);
+        if (versions.Count == 0)
+        {
+            return controllerHint;
+        }
+
+        var resource = new KubernetesResource(group, versions[0], plural, controllerHint.Kind);
+        JsonElement? definition = await api.FindAsync(
+            resource,
+            controllerHint.Namespace,
+            controllerHint.Name,
+            cancellationToken
+        );
+        if (definition is null)
+        {
+            return controllerHint;
+        }
+
+        JsonElement spec = definition.Value.Find("spec") ?? default;
+        IEnumerable<JsonElement> ignoreRules = spec.Items("ignore").Concat(spec.Items("driftDetection", "ignore"));
+        SyncMode mode = GetFluxMode(spec, item, group);
+        return CreateController(
+            controllerHint.Kind,
+            definition.Value,
             mode,
-            GitOpsExemptions.OfFlux(spec.Items("ignore").Concat(spec.Items("driftDetection", "ignore")), kind, item)
+            GitOpsExemptions.OfFlux(ignoreRules, kind, item)
         );
     }
 
+    private static SyncMode GetFluxMode(JsonElement spec, JsonElement item, string group)
+    {
+        if (
+            spec.Is("suspend")
+            || HasOption("reconcile", "disabled")
+            || HasOption("ssa", "Ignore")
+            || HasOption("ssa", "IfNotPresent")
+        )
+        {
+            return SyncMode.Paused;
+        }
+
+        if (group != HelmGroup)
+        {
+            return SyncMode.ByItself;
+        }
+
+        bool detectsDrift =
+            spec.Text("driftDetection", "mode") == "enabled" && !HasOption("driftDetection", "disabled");
+        return detectsDrift ? SyncMode.ByItself : SyncMode.AtNextSync;
+
+        bool HasOption(string key, string value) =>
+            item.Labels()
+                .Concat(item.Annotations())
+                .Any(option =>
+                    option.Key == $"{group}/{key}" && option.Value.Equals(value, StringComparison.OrdinalIgnoreCase)
+                );
+    }
+
     // With label tracking, a parent Application leaves only the label for the instance.
-    private static GitOpsController Own(string kind, JsonElement own, SyncMode mode, GitOpsExemptions exemptions) =>
-        new(kind, own.Namespace(), own.Name())
+    private static GitOpsController CreateController(
+        string kind,
+        JsonElement definition,
+        SyncMode mode,
+        GitOpsExemptions exemptions
+    ) =>
+        new(kind, definition.Namespace(), definition.Name())
         {
             Mode = mode == SyncMode.ByItself && exemptions.CoverAll ? SyncMode.Unknown : mode,
             Exempt = exemptions.Writes,
             HasParent =
-                own.Owners().Any()
-                || own.Labels().GetValueOrDefault(PetSetLabels.Instance, own.Name()) != own.Name()
-                || (Marked(own) is { Name: not null } parent && (parent.Kind, parent.Name) != (kind, own.Name())),
+                definition.Owners().Any()
+                || definition.Labels().GetValueOrDefault(PetSetLabels.Instance, definition.Name()) != definition.Name()
+                || (
+                    Marked(definition) is { Name: not null } parent
+                    && (parent.Kind, parent.Name) != (kind, definition.Name())
+                ),
         };
 }

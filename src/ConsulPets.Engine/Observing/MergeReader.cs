@@ -10,7 +10,8 @@ internal sealed class MergeReader(ClusterConnection cluster)
     /// <exception cref="ConsulPetsException">TwoClusters.</exception>
     public async Task RefuseAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        if (MergedClusters.Of(set.Workload, await ReadAsync(set, cancellationToken)) is { } cause)
+        IReadOnlyList<CatalogCopy> copies = await ReadAsync(set, cancellationToken);
+        if (MergedClusters.Of(set.Workload, copies) is { } cause)
         {
             throw new ConsulPetsException(
                 ErrorId.TwoClusters,
@@ -35,13 +36,9 @@ internal sealed class MergeReader(ClusterConnection cluster)
         IReadOnlyList<ObservedNeighbor> neighbors = await finder.FindAsync(workload, cancellationToken);
         if (finder.HasSearched)
         {
-            await RefuseAsync(
-                await cluster.Observer.ObserveAsync(workload, new(ToleratesRefusal: true), cancellationToken) with
-                {
-                    Neighbors = neighbors,
-                },
-                cancellationToken
-            );
+            var questions = new ConsulQuestions(ToleratesRefusal: true);
+            PetSetObservation set = await cluster.Observer.ObserveAsync(workload, questions, cancellationToken);
+            await RefuseAsync(set with { Neighbors = neighbors }, cancellationToken);
         }
 
         return neighbors;
@@ -59,24 +56,39 @@ internal sealed class MergeReader(ClusterConnection cluster)
             return [];
         }
 
-        IReadOnlyList<ObservedNeighbor> neighbors =
-            set.Neighbors.Count > 0
-                ? set.Neighbors
-                : (await new NeighborFinder(cluster).AddAsync(set, cancellationToken)).Neighbors;
-        ClusterConnection quiet = cluster with { OnUsed = null };
-        IEnumerable<Task<CatalogCopy?>> copies =
-            from one in neighbors.Prepend(new(set.Workload, set.Pods))
-            from pod in one.Pods
-            where pod.Running && ServerMatcher.MemberFor(pod, consul.Members)?.NodeId is { } id && consul.IsHealthy(id)
-            select CopyAsync(one.Workload.FullName, () => quiet.Agent(one.Workload, pod));
-        return
-        [
-            .. (await Task.WhenAll(copies.Append(CopyAsync(null, () => cluster.Agent(set))))).OfType<CatalogCopy>(),
-        ];
+        IReadOnlyList<ObservedNeighbor> neighbors = set.Neighbors;
+        if (neighbors.Count == 0)
+        {
+            PetSetObservation setWithNeighbors = await new NeighborFinder(cluster).AddAsync(set, cancellationToken);
+            neighbors = setWithNeighbors.Neighbors;
+        }
 
-        Task<CatalogCopy?> CopyAsync(string? name, Func<ConsulClient> agent) =>
+        ClusterConnection untrackedCluster = cluster with { OnUsed = null };
+        Task<CatalogCopy?> leaderRead = ReadCopyAsync(setName: null, () => cluster.Agent(set));
+        var reads = new List<Task<CatalogCopy?>>();
+        foreach (ObservedNeighbor owner in neighbors.Prepend(new ObservedNeighbor(set.Workload, set.Pods)))
+        {
+            foreach (ObservedPod pod in owner.Pods.Where(IsHealthy))
+            {
+                reads.Add(ReadCopyAsync(owner.Workload.FullName, () => untrackedCluster.Agent(owner.Workload, pod)));
+            }
+        }
+
+        CatalogCopy?[] copies = await Task.WhenAll(reads.Append(leaderRead));
+        return [.. copies.OfType<CatalogCopy>()];
+
+        bool IsHealthy(ObservedPod pod) =>
+            pod.Running && ServerMatcher.MemberFor(pod, consul.Members)?.NodeId is { } id && consul.IsHealthy(id);
+
+        Task<CatalogCopy?> ReadCopyAsync(string? setName, Func<ConsulClient> connect) =>
             cluster.TryAsync("cannot compare the data", async () =>
-                new CatalogCopy(name, await agent().RegistrationsAsync(stale: name is not null, cancellationToken))
-            );
+            {
+                ConsulClient agent = connect();
+                IReadOnlyList<Registration> registrations = await agent.RegistrationsAsync(
+                    stale: setName is not null,
+                    cancellationToken
+                );
+                return new CatalogCopy(setName, registrations);
+            });
     }
 }

@@ -6,20 +6,28 @@ namespace ConsulPets.Engine.Observing;
 /// </summary>
 internal sealed class NeighborFinder(ClusterConnection cluster)
 {
-    private readonly HashSet<string> searched = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, ObservedWorkload> known = new(StringComparer.Ordinal);
+    private readonly HashSet<string> searchedMembers = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, ObservedWorkload> neighborsByUid = new(StringComparer.Ordinal);
 
     /// <summary>Whether gossip has servers that are not from the set.</summary>
-    public bool HasSearched => searched.Count > 0;
+    public bool HasSearched => searchedMembers.Count > 0;
 
     /// <summary>Returns an observation with the neighbors of the set.</summary>
-    public async Task<PetSetObservation> AddAsync(PetSetObservation set, CancellationToken cancellationToken) =>
-        set.Consul is { } consul
-            ? set with
-            {
-                Neighbors = await FindAsync(set.Workload, set.Pods, consul.Members, cancellationToken),
-            }
-            : set;
+    public async Task<PetSetObservation> AddAsync(PetSetObservation set, CancellationToken cancellationToken)
+    {
+        if (set.Consul is null)
+        {
+            return set;
+        }
+
+        IReadOnlyList<ObservedNeighbor> neighbors = await FindAsync(
+            set.Workload,
+            set.Pods,
+            set.Consul.Members,
+            cancellationToken
+        );
+        return set with { Neighbors = neighbors };
+    }
 
     /// <summary>Returns the neighbors of a set that was not observed. Empty if no server responds.</summary>
     public async Task<IReadOnlyList<ObservedNeighbor>> FindAsync(
@@ -49,7 +57,7 @@ internal sealed class NeighborFinder(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        ObservedMember[] others =
+        ObservedMember[] foreignServers =
         [
             .. members.Where(member =>
                 member.IsServer
@@ -57,72 +65,75 @@ internal sealed class NeighborFinder(ClusterConnection cluster)
                 && !pods.Any(pod => ServerMatcher.MemberFor(pod, members) == member)
             ),
         ];
-        if (others.Any(member => !searched.Contains(member.Name)))
+        if (foreignServers.Any(member => !searchedMembers.Contains(member.Name)))
         {
-            await SearchAsync(workload, others, workload.Namespace, cancellationToken);
-            await SearchAsync(workload, others, null, cancellationToken);
-            searched.UnionWith(others.Select(static member => member.Name));
+            await SearchAsync(workload, foreignServers, workload.Namespace, cancellationToken);
+            await SearchAsync(workload, foreignServers, null, cancellationToken);
+            searchedMembers.UnionWith(foreignServers.Select(static member => member.Name));
         }
 
-        ObservedNeighbor?[] neighbors = await Task.WhenAll(
-            known.Values.Select(neighbor =>
-                cluster.TryAsync(
-                    neighbor.FullName,
-                    async () =>
-                        new ObservedNeighbor(
-                            await cluster.Observer.ReadAgainAsync(neighbor, cancellationToken),
-                            await cluster.Observer.PodsAsync(neighbor, cancellationToken)
-                        ),
-                    ErrorId.PetSetNotFound
-                )
-            )
+        IEnumerable<Task<ObservedNeighbor?>> reads = neighborsByUid.Values.Select(neighbor =>
+            cluster.TryAsync(neighbor.FullName, () => ReadNeighborAsync(neighbor), ErrorId.PetSetNotFound)
         );
+        ObservedNeighbor?[] neighbors = await Task.WhenAll(reads);
         return [.. neighbors.OfType<ObservedNeighbor>()];
+
+        async Task<ObservedNeighbor> ReadNeighborAsync(ObservedWorkload neighbor)
+        {
+            ObservedWorkload latestWorkload = await cluster.Observer.ReadAgainAsync(neighbor, cancellationToken);
+            IReadOnlyList<ObservedPod> neighborPods = await cluster.Observer.PodsAsync(neighbor, cancellationToken);
+            return new ObservedNeighbor(latestWorkload, neighborPods);
+        }
     }
 
     // A server of another namespace can be in another Consul cluster and have the same name, so there only the address
     // counts.
     private async Task SearchAsync(
         ObservedWorkload workload,
-        ObservedMember[] others,
+        ObservedMember[] foreignServers,
         string? namespaceName,
         CancellationToken cancellationToken
     )
     {
-        if (others.All(member => known.Values.Any(neighbor => PetName.Ordinal(member.Name, neighbor.Name) is not null)))
+        if (
+            foreignServers.All(member =>
+                neighborsByUid.Values.Any(neighbor => PetName.Ordinal(member.Name, neighbor.Name) is not null)
+            )
+        )
         {
             return;
         }
 
-        IReadOnlyList<ObservedWorkload>? found = await cluster.TryAsync(
+        IReadOnlyList<ObservedWorkload>? candidates = await cluster.TryAsync(
             "cannot look for other sets of the same Consul cluster",
             () => cluster.Observer.FindWorkloadsAsync(namespaceName, null, cancellationToken),
             ErrorId.KubernetesForbidden
         );
-        foreach (
-            ObservedWorkload candidate in (found ?? []).Where(candidate =>
-                candidate.Uid != workload.Uid && !known.ContainsKey(candidate.Uid)
-            )
-        )
+        foreach (ObservedWorkload candidate in candidates ?? [])
         {
+            if (candidate.Uid == workload.Uid || neighborsByUid.ContainsKey(candidate.Uid))
+            {
+                continue;
+            }
+
             IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(candidate, cancellationToken);
 
             // The Pod of a server that restarts is missing for a moment. Another Pod can have the address of a server
             // that has stopped.
-            bool IsNamed(ObservedMember member) =>
+            bool MatchesByName(ObservedMember member) =>
                 PetName.Ordinal(member.Name, candidate.Name) is { } ordinal
                     ? candidate.Wants(ordinal)
                     : pods.Any(pod => pod.Name == member.Name);
-            bool HasAddress(ObservedMember member) =>
+            bool MatchesByAddress(ObservedMember member) =>
                 pods.Any(pod => pod.HasAddress(member.Address))
-                && (member.Status == ConsulMemberStatus.Alive || candidate.HostNetwork || IsNamed(member));
+                && (member.Status == ConsulMemberStatus.Alive || candidate.HostNetwork || MatchesByName(member));
             if (
-                others.Any(member =>
-                    HasAddress(member) || (candidate.Namespace == workload.Namespace && IsNamed(member))
+                foreignServers.Any(member =>
+                    MatchesByAddress(member) || (candidate.Namespace == workload.Namespace && MatchesByName(member))
                 )
             )
             {
-                known[candidate.Uid] = candidate;
+                neighborsByUid[candidate.Uid] = candidate;
             }
         }
     }

@@ -10,17 +10,17 @@ internal static class OperationAnnotation
 {
     public const string Name = OperationState.AnnotationName;
 
-    private static readonly JsonSerializerOptions Form = new(JsonSerializerDefaults.Web)
+    private static readonly JsonSerializerOptions SerializerOptions = new(JsonSerializerDefaults.Web)
     {
         Converters = { new JsonStringEnumConverter<ChangeWay>(EarlierState.WayNames), new JsonStringEnumConverter() },
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     };
 
-    public static string Write<T>(T state) => JsonSerializer.Serialize(state, Form);
+    public static string Write<T>(T state) => JsonSerializer.Serialize(state, SerializerOptions);
 
     public static string Write(OperationState state)
     {
-        JsonObject fields = JsonSerializer.SerializeToNode(state, Form)!.AsObject();
+        JsonObject fields = JsonSerializer.SerializeToNode(state, SerializerOptions)!.AsObject();
         EarlierState.Write(fields);
         return fields.ToJsonString();
     }
@@ -62,11 +62,11 @@ internal static class OperationAnnotation
 
         try
         {
-            return Parse<T>(text) ?? throw Invalid(name, kind, target, null);
+            return Parse<T>(text) ?? throw CreateInvalidStateError(name, kind, target, null);
         }
         catch (JsonException exception)
         {
-            throw Invalid(name, kind, target, exception);
+            throw CreateInvalidStateError(name, kind, target, exception);
         }
     }
 
@@ -76,7 +76,7 @@ internal static class OperationAnnotation
         using var bytes = new MemoryStream();
         using (var writer = new Utf8JsonWriter(bytes))
         {
-            Canonical(template, writer);
+            WriteCanonical(template, writer);
         }
 
         return Convert.ToHexString(SHA256.HashData(bytes.ToArray()), 0, 8).ToLowerInvariant();
@@ -90,10 +90,10 @@ internal static class OperationAnnotation
             EarlierState.Read(fields);
         }
 
-        return json.Deserialize<T>(Form);
+        return json.Deserialize<T>(SerializerOptions);
     }
 
-    private static void Canonical(JsonElement element, Utf8JsonWriter writer)
+    private static void WriteCanonical(JsonElement element, Utf8JsonWriter writer)
     {
         switch (element.ValueKind)
         {
@@ -106,7 +106,7 @@ internal static class OperationAnnotation
                 )
                 {
                     writer.WritePropertyName(field.Name);
-                    Canonical(field.Value, writer);
+                    WriteCanonical(field.Value, writer);
                 }
 
                 writer.WriteEndObject();
@@ -115,7 +115,7 @@ internal static class OperationAnnotation
                 writer.WriteStartArray();
                 foreach (JsonElement item in element.EnumerateArray())
                 {
-                    Canonical(item, writer);
+                    WriteCanonical(item, writer);
                 }
 
                 writer.WriteEndArray();
@@ -126,7 +126,12 @@ internal static class OperationAnnotation
         }
     }
 
-    private static ConsulPetsException Invalid(string name, PetSetKind kind, string target, Exception? cause) =>
+    private static ConsulPetsException CreateInvalidStateError(
+        string name,
+        PetSetKind kind,
+        string target,
+        Exception? cause
+    ) =>
         new(
             ErrorId.OperationStateInvalid,
             $"This version of the module cannot read the annotation {name} of '{target}'.",

@@ -50,6 +50,6 @@ internal static class PetSetLabels
     /// <summary>Returns labels as JSON. Required labels replace the user's.</summary>
     public static JsonObject Json(
         IEnumerable<KeyValuePair<string, string>> labels,
-        Dictionary<string, string> required
-    ) => Json(labels.Where(label => !required.ContainsKey(label.Key)).Concat(required));
+        Dictionary<string, string> requiredLabels
+    ) => Json(labels.Where(label => !requiredLabels.ContainsKey(label.Key)).Concat(requiredLabels));
 }

@@ -1,41 +1,45 @@
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>
-/// Repeats a check that fails for a reason that can pass by itself (<see cref="WaitRules.CanRecoverSoon"/>), so that a
+/// Repeats a check that fails for a transient reason (<see cref="WaitRules.CanRecoverSoon"/>), so that a
 /// busy cluster does not fail a command. A check that succeeds runs once.
 /// </summary>
 internal sealed partial class PetSetObserver
 {
-    /// <summary>How long a bad result that can pass is not trusted.</summary>
+    /// <summary>How long a check is repeated after a transient failure.</summary>
     public static readonly TimeSpan LongestRecovery = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan BetweenChecks = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Observes a set and judges it.</summary>
-    /// <param name="canPass">Returns whether the judgment is bad for a reason that can pass.</param>
+    /// <summary>Observes a set and evaluates it.</summary>
+    /// <param name="isTransient">Returns whether the evaluation shows a transient failure.</param>
     public Task<(PetSetObservation Observation, T Judgment)> CheckWithRetryAsync<T>(
         ObservedWorkload workload,
         ConsulQuestions questions,
-        Func<PetSetObservation, T> judge,
-        Func<T, PetSetObservation, bool> canPass,
+        Func<PetSetObservation, T> evaluate,
+        Func<T, PetSetObservation, bool> isTransient,
         CancellationToken cancellationToken
     ) =>
         RepeatAsync(
             async () =>
             {
                 PetSetObservation observation = await ObserveAsync(workload, questions, cancellationToken);
-                return (observation, judgment: judge(observation));
+                return (observation, result: evaluate(observation));
             },
-            found => canPass(found.judgment, found.observation),
+            attempt => isTransient(attempt.result, attempt.observation),
             cancellationToken
         );
 
-    /// <summary>Runs a check, and repeats it for up to 10 seconds while it fails for a reason that can pass.</summary>
-    /// <param name="canPass">Returns whether the result is bad for a reason that can pass.</param>
-    public async Task<T> RepeatAsync<T>(Func<Task<T>> check, Func<T, bool> canPass, CancellationToken cancellationToken)
+    /// <summary>Runs a check, and repeats it for up to 10 seconds while its failure is transient.</summary>
+    /// <param name="isTransient">Returns whether the result is a transient failure.</param>
+    public async Task<T> RepeatAsync<T>(
+        Func<Task<T>> check,
+        Func<T, bool> isTransient,
+        CancellationToken cancellationToken
+    )
     {
         T result = await check();
-        if (!canPass(result))
+        if (!isTransient(result))
         {
             return result;
         }
@@ -44,10 +48,10 @@ internal sealed partial class PetSetObserver
         cluster.OnRepeat?.Invoke(
             "Consul reports an unhealthy server or no leader. Checking again for up to 10 seconds"
         );
-        long started = cluster.Clock.GetTimestamp();
-        while (canPass(result) && cluster.Clock.GetElapsedTime(started) < LongestRecovery)
+        long startedAt = cluster.Clock.GetTimestamp();
+        while (isTransient(result) && cluster.Clock.GetElapsedTime(startedAt) < LongestRecovery)
         {
-            await Task.Delay(BetweenChecks, cluster.Clock, cancellationToken);
+            await Task.Delay(RetryInterval, cluster.Clock, cancellationToken);
             result = await check();
         }
 

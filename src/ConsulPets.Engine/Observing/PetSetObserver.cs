@@ -13,27 +13,35 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         string? namespaceName,
         string? name,
         CancellationToken cancellationToken
-    ) =>
+    )
+    {
+        var finder = new WorkloadFinder(cluster.Api, cluster.OnDetail);
+        IReadOnlyList<(ObservedWorkload Workload, ConsulRole Role)> matches = await finder.FindAsync(
+            namespaceName,
+            name,
+            cancellationToken
+        );
+        return
         [
-            .. (
-                await new WorkloadFinder(cluster.Api, cluster.OnDetail).FindAsync(
-                    namespaceName,
-                    name,
-                    cancellationToken
-                )
-            )
-                .Where(static found => found.Role == ConsulRole.Server)
-                .Select(static found => found.Workload),
+            .. matches.Where(static match => match.Role == ConsulRole.Server).Select(static match => match.Workload),
         ];
+    }
 
     /// <summary>Returns the StatefulSet or DaemonSet with a name. The StatefulSet takes precedence.</summary>
     public async Task<ObservedWorkload> GetWorkloadAsync(
         string namespaceName,
         string name,
         CancellationToken cancellationToken
-    ) =>
-        (await FindWorkloadsAsync(namespaceName, name, cancellationToken)).FirstOrDefault()
-        ?? throw await MissingAsync(namespaceName, name, cancellationToken);
+    )
+    {
+        IReadOnlyList<ObservedWorkload> workloads = await FindWorkloadsAsync(namespaceName, name, cancellationToken);
+        if (workloads.Count == 0)
+        {
+            throw await MissingAsync(namespaceName, name, cancellationToken);
+        }
+
+        return workloads[0];
+    }
 
     /// <summary>Returns the error for a set that was not found. A workload with this name can exist.</summary>
     public async Task<ConsulPetsException> MissingAsync(
@@ -42,36 +50,41 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<(ObservedWorkload Workload, ConsulRole Role)> found = await new WorkloadFinder(
-            cluster.Api,
-            cluster.OnDetail
-        ).FindAsync(namespaceName, name, cancellationToken);
-        IReadOnlyList<ObservedWorkload> others =
-            found.Count == 0 ? await FindWorkloadsAsync(namespaceName, null, cancellationToken) : [];
-        if (others.FirstOrDefault(set => set.Release == name) is { } released)
+        var finder = new WorkloadFinder(cluster.Api, cluster.OnDetail);
+        IReadOnlyList<(ObservedWorkload Workload, ConsulRole Role)> matches = await finder.FindAsync(
+            namespaceName,
+            name,
+            cancellationToken
+        );
+        if (matches.Count > 0)
+        {
+            return WorkloadFinder.NotServers(matches[0].Workload, matches[0].Role);
+        }
+
+        IReadOnlyList<ObservedWorkload> otherSets = await FindWorkloadsAsync(namespaceName, null, cancellationToken);
+        if (otherSets.FirstOrDefault(set => set.Release == name) is { } releaseSet)
         {
             return new(
                 ErrorId.PetSetNotFound,
-                $"'{name}' is a Helm release. The name of its pet set is '{released.Name}'.",
+                $"'{name}' is a Helm release. The name of its pet set is '{releaseSet.Name}'.",
                 Advice
-                    .Run("Specify this name. To show the set", $"Get-ConsulPetSet {released.Name}")
-                    .In(released.Scope),
-                $"{released.Namespace}/{name}"
+                    .Run("Specify this name. To show the set", $"Get-ConsulPetSet {releaseSet.Name}")
+                    .In(releaseSet.Scope),
+                $"{releaseSet.Namespace}/{name}"
             );
         }
 
-        ConsulPetsException notFound =
-            found is [(var workload, var role), ..] ? WorkloadFinder.NotServers(workload, role)
-            : others.FirstOrDefault(set => PetName.CanBelongTo(name, set)) is { } owner
-                ? new(
-                    ErrorId.PetSetNotFound,
-                    $"'{name}' is a server of the pet set '{owner.Name}'. The command needs a whole pet set.",
-                    "For one server, use Get-ConsulPet, Restart-ConsulPet, Reset-ConsulPet, "
-                        + "Move-ConsulLeader -To, or Test-ConsulQuorum -Without.",
-                    $"{owner.Namespace}/{name}"
-                )
-            : NotFound(namespaceName, name, others.Select(static set => set.Name));
-        if (namespaceName is null || found.Count > 0)
+        ObservedWorkload? owner = otherSets.FirstOrDefault(set => PetName.CanBelongTo(name, set));
+        ConsulPetsException notFound = owner is not null
+            ? new ConsulPetsException(
+                ErrorId.PetSetNotFound,
+                $"'{name}' is a server of the pet set '{owner.Name}'. The command needs a whole pet set.",
+                "For one server, use Get-ConsulPet, Restart-ConsulPet, Reset-ConsulPet, "
+                    + "Move-ConsulLeader -To, or Test-ConsulQuorum -Without.",
+                $"{owner.Namespace}/{name}"
+            )
+            : NotFound(namespaceName, name, otherSets.Select(static set => set.Name));
+        if (namespaceName is null)
         {
             return notFound;
         }
@@ -96,13 +109,13 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
 
     public async Task<ObservedWorkload> ReadAgainAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
-        JsonElement found = await cluster.Api.FindAsync(
+        JsonElement json = await cluster.Api.FindAsync(
             KubernetesResource.Of(workload.Kind),
             workload.Namespace,
             workload.Name,
             cancellationToken
         ) ?? throw NotFound(workload.Namespace, workload.Name);
-        return WorkloadReader.Workload(found, workload.Kind) with { Scope = workload.Scope };
+        return WorkloadReader.Workload(json, workload.Kind) with { Scope = workload.Scope };
     }
 
     /// <summary>Observes a workload that was just read.</summary>
@@ -113,30 +126,26 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     )
     {
         cluster.OnUsed?.Invoke(workload);
-        Task<(IReadOnlyList<ObservedClaim> Claims, ConsulPetsException? Refusal)> claims = TolerantAsync(
-            ClaimsAsync(workload, cancellationToken),
+        Task<(IReadOnlyList<ObservedClaim> Claims, ConsulPetsException? Refusal)> claimsTask = CatchDenialAsync(
+            ReadClaimsAsync(workload, cancellationToken),
             [],
             questions
         );
         IReadOnlyList<ObservedPod> pods = await PodsAsync(workload, cancellationToken);
-        Task<((ObservedConsul? View, ConsulPetsException? Failure) Answer, ConsulPetsException? Refusal)> consul =
-            TolerantAsync(
-                ConsulObserver.AskAnyAsync(
-                    AskingOrder(pods).Select(pod => cluster.Agent(workload, pod)),
-                    questions,
-                    cluster.OnDetail,
-                    cancellationToken
-                ),
+        IEnumerable<ConsulClient> agents = AskingOrder(pods).Select(pod => cluster.Agent(workload, pod));
+        Task<((ObservedConsul? View, ConsulPetsException? Failure) Answer, ConsulPetsException? Refusal)> consulTask =
+            CatchDenialAsync(
+                ConsulObserver.AskAnyAsync(agents, questions, cluster.OnDetail, cancellationToken),
                 default,
                 questions
             );
-        await Task.WhenAll(claims, consul);
-        (IReadOnlyList<ObservedClaim> known, ConsulPetsException? claimsRefusal) = await claims;
-        ((ObservedConsul? view, ConsulPetsException? failure), ConsulPetsException? consulRefusal) = await consul;
+        await Task.WhenAll(claimsTask, consulTask);
+        (IReadOnlyList<ObservedClaim> templateClaims, ConsulPetsException? claimsRefusal) = await claimsTask;
+        ((ObservedConsul? view, ConsulPetsException? failure), ConsulPetsException? consulRefusal) = await consulTask;
 
         // A server that is not alive for the others can be alone, and then only it knows that. So its own view does not
         // count here.
-        bool canBeAlone =
+        bool canBeIsolated =
             questions.Leader
             && view is not null
             && pods.Any(pod =>
@@ -145,24 +154,33 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             );
         if (view is not null && questions.EveryAgent)
         {
-            IEnumerable<ConsulClient> others = AskingOrder(pods)
+            IEnumerable<ConsulClient> otherAgents = AskingOrder(pods)
                 .Where(pod => pod.Name != view.AnsweredBy)
                 .Select(pod => cluster.Agent(workload, pod));
-            view = await ConsulObserver.AddOthersAsync(view, others, questions, cluster.OnDetail, cancellationToken);
+            view = await ConsulObserver.AddOthersAsync(
+                view,
+                otherAgents,
+                questions,
+                cluster.OnDetail,
+                cancellationToken
+            );
         }
 
         if (view is not null && questions.Leader)
         {
-            view = view with { LeavingToLeader = await LeavingToLeaderAsync(workload, pods, view, cancellationToken) };
+            view = view with
+            {
+                LeavingToLeader = await AskLeaderForLeavingMembersAsync(workload, pods, view, cancellationToken),
+            };
         }
 
-        IReadOnlyList<ObservedServer> servers =
-            questions.EveryServer || canBeAlone || view is not { HasLeader: true }
-                ? await ServersAsync(workload, pods, cancellationToken)
-                : [];
+        bool shouldAskEachServer = questions.EveryServer || canBeIsolated || view is not { HasLeader: true };
+        IReadOnlyList<ObservedServer> servers = shouldAskEachServer
+            ? await ServersAsync(workload, pods, cancellationToken)
+            : [];
         string? tokenProblem = cluster.Route?.TokenProblemOf(workload);
         view = UnknownToken.Explain(view, servers, pods, tokenProblem, cluster.Clock.GetUtcNow());
-        string noConsul = pods.Count == 0 ? "there are no Pods" : "no Consul server runs yet";
+        string noConsulReason = pods.Count == 0 ? "there are no Pods" : "no Consul server runs yet";
         return new PetSetObservation
         {
             Taken = cluster.Clock.GetUtcNow(),
@@ -171,7 +189,9 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             Workload = workload,
             Pods = view is null ? pods : await IdentifyAsync(workload, pods, view, cancellationToken),
             Claims =
-                workload.ClaimTemplates.Count > 0 ? known : await NamedClaimsAsync(workload, pods, cancellationToken),
+                workload.ClaimTemplates.Count > 0
+                    ? templateClaims
+                    : await ReadNamedClaimsAsync(workload, pods, cancellationToken),
             ClaimsRefusal = FailureOf(claimsRefusal),
             Consul = view,
             Servers = servers,
@@ -180,7 +200,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             ConsulFailure = FailureOf(failure),
             TokenProblem = tokenProblem,
             IsTokenWithheld = cluster.Route?.WithholdsToken(workload) == true,
-            ConsulProblem = view is null ? (failure ?? consulRefusal)?.Message ?? noConsul : null,
+            ConsulProblem = view is null ? (failure ?? consulRefusal)?.Message ?? noConsulReason : null,
         };
     }
 
@@ -188,17 +208,27 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         ObservedWorkload workload,
         ConsulQuestions questions,
         CancellationToken cancellationToken
-    ) => await ObserveAsync(await ReadAgainAsync(workload, cancellationToken), questions, cancellationToken);
+    )
+    {
+        ObservedWorkload latestWorkload = await ReadAgainAsync(workload, cancellationToken);
+        return await ObserveAsync(latestWorkload, questions, cancellationToken);
+    }
 
     /// <summary>
     /// Returns the Pods that run, with the ready ones first, then the oldest, because an agent knows only what happened
     /// since its start.
     /// </summary>
     public static IEnumerable<ObservedPod> AskingOrder(IReadOnlyList<ObservedPod> pods) =>
-        pods.Where(static pod => pod.Running)
-            .OrderByDescending(static pod => pod.Ready)
-            .ThenBy(static pod => pod.Deleting)
-            .ThenBy(static pod => pod.Started);
+        pods.Where(static pod => pod.Running).OrderBy(GetQueryRank).ThenBy(static pod => pod.Started);
+
+    private static int GetQueryRank(ObservedPod pod) =>
+        pod switch
+        {
+            { Ready: true, Deleting: false } => 0,
+            { Ready: true } => 1,
+            { Deleting: false } => 2,
+            _ => 3,
+        };
 
     public async Task<IReadOnlyList<ObservedServer>> ServersAsync(
         ObservedWorkload workload,
@@ -206,16 +236,15 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        ObservedServer?[] servers = await Task.WhenAll(
-            pods.Where(static pod => pod is { Running: true, Deleting: false })
-                .Select(pod =>
-                    cluster.TryAsync(pod.Name, () => cluster.Agent(workload, pod).ServerAsync(cancellationToken))
-                )
-        );
+        IEnumerable<Task<ObservedServer?>> reads = pods.Where(static pod => pod is { Running: true, Deleting: false })
+            .Select(pod =>
+                cluster.TryAsync(pod.Name, () => cluster.Agent(workload, pod).ServerAsync(cancellationToken))
+            );
+        ObservedServer?[] servers = await Task.WhenAll(reads);
         return [.. servers.OfType<ObservedServer>()];
     }
 
-    private async Task<IReadOnlyList<string>> LeavingToLeaderAsync(
+    private async Task<IReadOnlyList<string>> AskLeaderForLeavingMembersAsync(
         ObservedWorkload workload,
         IReadOnlyList<ObservedPod> pods,
         ObservedConsul view,
@@ -256,115 +285,28 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             null,
             cancellationToken
         );
-        return await Task.WhenAll(
-            pods.Where(pod =>
-                    WorkloadReader.OwnerUid(pod) is { } owner ? owner == workload.Uid : IsAdopted(pod, workload)
-                )
-                .OrderBy(KubernetesJson.Name, PetNameOrder.Instance)
-                .Select(async pod =>
-                {
-                    ApiPorts ports = await ApiPorts.ReadAsync(
-                        cluster,
-                        workload.Namespace,
-                        pod.Find("spec") ?? default,
-                        cancellationToken
-                    );
-                    return WorkloadReader.Pod(pod) with { ConsulPort = ports.Port, TlsPort = ports.Tls };
-                })
-        );
+        IEnumerable<JsonElement> podsOfSet = pods.Where(BelongsToSet)
+            .OrderBy(KubernetesJson.Name, PetNameOrder.Instance);
+        return await Task.WhenAll(podsOfSet.Select(ReadPodAsync));
+
+        bool BelongsToSet(JsonElement pod) =>
+            WorkloadReader.OwnerUid(pod) is { } ownerUid ? ownerUid == workload.Uid : CanBeAdopted(pod, workload);
+
+        async Task<ObservedPod> ReadPodAsync(JsonElement pod)
+        {
+            ApiPorts ports = await ApiPorts.ReadAsync(
+                cluster,
+                workload.Namespace,
+                pod.Find("spec") ?? default,
+                cancellationToken
+            );
+            return WorkloadReader.Pod(pod) with { ConsulPort = ports.Port, TlsPort = ports.Tls };
+        }
     }
 
     // A moment after a StatefulSet was replaced, its Pods have no owner yet.
-    private static bool IsAdopted(JsonElement pod, ObservedWorkload workload) =>
+    private static bool CanBeAdopted(JsonElement pod, ObservedWorkload workload) =>
         workload.Kind == PetSetKind.StatefulSet && PetName.Ordinal(pod.Name(), workload.Name) is not null;
-
-    // The controller gives the labels of the set's selector to the claims that it creates. Those that a person created
-    // may have none, so the names that are missing are looked up, and the next one. A list of all claims would be slow
-    // in a large namespace.
-    private async Task<IReadOnlyList<ObservedClaim>> ClaimsAsync(
-        ObservedWorkload workload,
-        CancellationToken cancellationToken
-    )
-    {
-        if (workload.ClaimTemplates.Count == 0)
-        {
-            return [];
-        }
-
-        List<JsonElement> claims =
-        [
-            .. await cluster.Api.ListAsync(
-                KubernetesResource.Claims,
-                workload.Namespace,
-                workload.Selector,
-                null,
-                cancellationToken
-            ),
-        ];
-        HashSet<string> known = [.. claims.Select(static claim => claim.Name())];
-        foreach (string template in workload.ClaimTemplates)
-        {
-            for (int ordinal = workload.FirstOrdinal; ; ordinal++)
-            {
-                string name = FormattableString.Invariant($"{template}-{workload.Name}-{ordinal}");
-                if (known.Contains(name))
-                {
-                    continue;
-                }
-
-                if (
-                    await cluster.Api.FindInListAsync(
-                        KubernetesResource.Claims,
-                        workload.Namespace,
-                        name,
-                        cancellationToken
-                    ) is
-                    { } claim
-                )
-                {
-                    claims.Add(claim);
-                }
-                else if (!workload.Wants(ordinal))
-                {
-                    break;
-                }
-            }
-        }
-
-        return
-        [
-            .. claims
-                .Select(claim => WorkloadReader.Claim(claim, workload))
-                .Where(static claim => claim.Ordinal is not null)
-                .OrderBy(static claim => claim.Name, PetNameOrder.Instance),
-        ];
-    }
-
-    // A set of one server can name its claim in the Pod template. Such a set works without the permission to read
-    // claims.
-    private async Task<IReadOnlyList<ObservedClaim>> NamedClaimsAsync(
-        ObservedWorkload workload,
-        IReadOnlyList<ObservedPod> pods,
-        CancellationToken cancellationToken
-    )
-    {
-        var claims = new List<ObservedClaim>();
-        foreach (string name in pods.Select(static pod => pod.DataClaim).OfType<string>().Distinct())
-        {
-            JsonElement? claim = await cluster.TryAsync(
-                $"cannot read the claim {name}",
-                () =>
-                    cluster.Api.FindInListAsync(KubernetesResource.Claims, workload.Namespace, name, cancellationToken),
-                ErrorId.KubernetesForbidden
-            );
-            if (claim is { } found)
-            {
-                claims.Add(WorkloadReader.Claim(found, workload));
-            }
-        }
-
-        return claims;
-    }
 
     // A Pod is matched to its member by name or address. In two cases, only the Pod's own agent knows its member.
     // First, neither matches, because the agent has another node name and advertises another address. Second, the
@@ -380,15 +322,21 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
             member is { IsServer: true, Status: ConsulMemberStatus.Alive }
             && !pods.Any(pod => ServerMatcher.MemberFor(pod, view.Members) == member)
         );
-        bool isUnclear(ObservedPod pod) =>
-            pod.Running
-            && (
-                ServerMatcher.MemberFor(pod, view.Members) is { } member
-                    ? ServerMatcher.NeedsConfirmation(pod, member)
-                    : hasUnmatchedMember
-            );
+        bool NeedsIdentification(ObservedPod pod)
+        {
+            if (!pod.Running)
+            {
+                return false;
+            }
+
+            ObservedMember? member = ServerMatcher.MemberFor(pod, view.Members);
+            return member is null ? hasUnmatchedMember : ServerMatcher.NeedsConfirmation(pod, member);
+        }
+
         return await Task.WhenAll(
-            pods.Select(async pod => isUnclear(pod) ? await IdentifyAsync(workload, pod, cancellationToken) : pod)
+            pods.Select(async pod =>
+                NeedsIdentification(pod) ? await IdentifyAsync(workload, pod, cancellationToken) : pod
+            )
         );
     }
 
@@ -412,9 +360,9 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         }
     }
 
-    private static async Task<(T Answer, ConsulPetsException? Refusal)> TolerantAsync<T>(
+    private static async Task<(T Answer, ConsulPetsException? Refusal)> CatchDenialAsync<T>(
         Task<T> call,
-        T without,
+        T fallback,
         ConsulQuestions questions
     )
     {
@@ -425,7 +373,7 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
         catch (ConsulPetsException refusal)
             when (questions.ToleratesRefusal && refusal is { Kind: ErrorKind.PermissionDenied, EndsCommand: false })
         {
-            return (without, refusal);
+            return (fallback, refusal);
         }
     }
 
@@ -436,14 +384,16 @@ internal sealed partial class PetSetObserver(ClusterConnection cluster)
     public static ConsulPetsException NotFound(
         string? namespaceName,
         string name,
-        IEnumerable<string>? others = null
-    ) =>
-        new(
+        IEnumerable<string>? existingNames = null
+    )
+    {
+        string location = namespaceName is null ? "The cluster" : $"Namespace '{namespaceName}'";
+        return new ConsulPetsException(
             ErrorId.PetSetNotFound,
-            $"{(namespaceName is null ? "The cluster" : $"Namespace '{namespaceName}'")} has no StatefulSet or "
-                + $"DaemonSet '{name}' that runs Consul servers."
-                + Spelling.DidYouMean(name, others ?? []),
+            $"{location} has no StatefulSet or DaemonSet '{name}' that runs Consul servers."
+                + Spelling.DidYouMean(name, existingNames ?? []),
             Advice.Run("To list all pet sets", $"Get-ConsulPetSet -AllNamespaces"),
             namespaceName is null ? name : $"{namespaceName}/{name}"
         );
+    }
 }

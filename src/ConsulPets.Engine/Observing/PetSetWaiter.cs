@@ -8,8 +8,8 @@ namespace ConsulPets.Engine.Observing;
 /// </summary>
 internal sealed class PetSetWaiter(ClusterConnection cluster)
 {
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestConsulPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan ControllerTimeout = TimeSpan.FromSeconds(30);
 
@@ -20,8 +20,8 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
     ) =>
         WaitAsync(
             workload,
-            static current => new WaitVerdict(
-                current.Workload.ControllerIsCurrent,
+            static set => new WaitVerdict(
+                set.Workload.ControllerIsCurrent,
                 "the controller has not seen the newest specification",
                 false
             ),
@@ -31,10 +31,12 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
         );
 
     /// <param name="problem">The problem for the error message, for example <c>was not stable</c>.</param>
-    /// <param name="condition">The condition that is judged. With it, the wait ends early if it cannot succeed.</param>
+    /// <param name="condition">
+    /// The condition that is evaluated. With it, the wait ends early if it cannot succeed.
+    /// </param>
     public async Task<PetSetObservation> WaitAsync(
         ObservedWorkload workload,
-        Func<PetSetObservation, WaitVerdict> judge,
+        Func<PetSetObservation, WaitVerdict> evaluate,
         string problem,
         TimeSpan timeout,
         CancellationToken cancellationToken,
@@ -42,99 +44,106 @@ internal sealed class PetSetWaiter(ClusterConnection cluster)
     )
     {
         PetSetObservation? observation = null;
-        bool isOnlyConsul = false;
-        var causes = new CauseWatch(cluster) { ExpectsAllPods = true };
+        bool needsPolling = false;
+        var causeWatch = new CauseWatch(cluster) { ExpectsAllPods = true };
         Cause? rejection = null;
-        (string Problem, Advice Cure)? leaving = null;
-        TimeSpan pause = ShortestPause;
+        (string Problem, Advice Remedy)? leavingServer = null;
+        TimeSpan pause = MinPause;
         await using ClusterEvents events = new ClusterEvents(cluster, workload.Namespace)
             .Watch(KubernetesResource.Pods, workload.Selector, null)
             .Watch(KubernetesResource.Of(workload.Kind), null, $"metadata.name={workload.Name}");
         var waiter = new ClusterWaiter(cluster.Clock, timeout)
         {
             Events = events,
-            OnWaiting = missing =>
+            OnWaiting = reason =>
             {
-                pause = ShortestPause;
-                cluster.OnWaiting?.Invoke(missing);
+                pause = MinPause;
+                cluster.OnWaiting?.Invoke(reason);
             },
             Pause = () =>
             {
-                TimeSpan now = isOnlyConsul ? pause : TimeSpan.MaxValue;
-                pause = TimeSpan.FromTicks(Math.Min(pause.Ticks * 3 / 2, LongestConsulPause.Ticks));
-                return now;
+                TimeSpan currentPause = needsPolling ? pause : TimeSpan.MaxValue;
+                pause = TimeSpan.FromTicks(Math.Min(pause.Ticks * 3 / 2, MaxPause.Ticks));
+                return currentPause;
             },
         };
-        await waiter.WaitAsync(
-            async () =>
-            {
-                try
-                {
-                    var questions = new ConsulQuestions(
-                        Leader: condition is not null
-                            && observation is not null
-                            && WaitRules.OnlyGossipCanLag(observation)
-                    );
-                    observation = await cluster.Observer.ObserveAgainAsync(workload, questions, cancellationToken);
-                    WaitVerdict verdict = judge(observation);
-                    isOnlyConsul =
-                        verdict.OnlyConsul || WaitRules.LooksStuck(observation) || WaitRules.LacksPods(observation);
-                    if (!verdict.IsMet && condition is not null && WaitRules.FinalAnswer(observation) is { } answer)
-                    {
-                        string message =
-                            $"'{workload.FullName}' {problem}, and waiting does not help. {answer.Message}";
-                        throw new ConsulPetsException(ErrorId.WaitTimedOut, message, answer.Advice, workload.FullName)
-                        {
-                            HasCause = true,
-                        };
-                    }
-
-                    if (
-                        !verdict.IsMet
-                        && condition is { } goal
-                        && await causes.LastingAsync(observation, cancellationToken) is { } cause
-                        && WaitRules.Prevents(cause, goal, observation)
-                    )
-                    {
-                        throw CauseWatch.Error(cause, workload, $"{problem}, and waiting does not help");
-                    }
-
-                    // The wait continues, because somebody can raise the quota.
-                    rejection =
-                        WaitRules.LacksPods(observation) && causes.Latest is { Kind: CauseKind.PodRejected } latest
-                            ? latest
-                            : null;
-                    leaving = condition is null ? null : WaitRules.Leaving(observation);
-                    return verdict.IsMet ? null : rejection?.Detail.TrimEnd('.') ?? leaving?.Problem ?? verdict.Missing;
-                }
-                catch (ConsulPetsException exception) when (exception.IsTemporary)
-                {
-                    (isOnlyConsul, leaving) = (true, null);
-                    return exception.Message.TrimEnd('.');
-                }
-            },
-            missing =>
-                rejection is not null
-                    ? CauseWatch.Error(
-                        rejection,
-                        workload,
-                        FormattableString.Invariant($"{problem} within {timeout.TotalSeconds:0} seconds")
-                    )
-                    : new ConsulPetsException(
-                        ErrorId.WaitTimedOut,
-                        string.Create(
-                            CultureInfo.InvariantCulture,
-                            $"'{workload.FullName}' {problem} within {timeout.TotalSeconds:0} seconds: "
-                                + $"{missing.TrimEnd('.')}."
-                        ),
-                        leaving?.Cure ?? Advice.Run("To find the cause", $"Test-ConsulPetSet {workload.Name}"),
-                        workload.FullName
-                    )
-                    {
-                        HasCause = leaving is not null,
-                    },
-            cancellationToken
-        );
+        await waiter.WaitAsync(TryCheckAsync, CreateTimeoutError, cancellationToken);
         return observation!;
+
+        async Task<string?> TryCheckAsync()
+        {
+            try
+            {
+                return await CheckAsync();
+            }
+            catch (ConsulPetsException exception) when (exception.IsTemporary)
+            {
+                needsPolling = true;
+                leavingServer = null;
+                return exception.Message.TrimEnd('.');
+            }
+        }
+
+        // Returns why the wait continues. Null if the condition is met.
+        async Task<string?> CheckAsync()
+        {
+            var questions = new ConsulQuestions(
+                Leader: condition is not null && observation is not null && WaitRules.OnlyGossipCanLag(observation)
+            );
+            observation = await cluster.Observer.ObserveAgainAsync(workload, questions, cancellationToken);
+            WaitVerdict verdict = evaluate(observation);
+            needsPolling = verdict.OnlyConsul || WaitRules.LooksStuck(observation) || WaitRules.LacksPods(observation);
+            if (!verdict.IsMet && condition is { } goal)
+            {
+                await ThrowIfWaitCannotSucceedAsync(observation, goal);
+            }
+
+            // The wait continues, because an administrator can raise the quota.
+            bool isPodRejected =
+                WaitRules.LacksPods(observation) && causeWatch.Latest is { Kind: CauseKind.PodRejected };
+            rejection = isPodRejected ? causeWatch.Latest : null;
+            leavingServer = condition is null ? null : WaitRules.Leaving(observation);
+            if (verdict.IsMet)
+            {
+                return null;
+            }
+
+            return rejection?.Detail.TrimEnd('.') ?? leavingServer?.Problem ?? verdict.Missing;
+        }
+
+        async Task ThrowIfWaitCannotSucceedAsync(PetSetObservation set, WaitCondition goal)
+        {
+            if (WaitRules.FinalAnswer(set) is { } failure)
+            {
+                string message = $"'{workload.FullName}' {problem}, and waiting does not help. {failure.Message}";
+                throw new ConsulPetsException(ErrorId.WaitTimedOut, message, failure.Advice, workload.FullName)
+                {
+                    HasCause = true,
+                };
+            }
+
+            Cause? cause = await causeWatch.LastingAsync(set, cancellationToken);
+            if (cause is not null && WaitRules.Prevents(cause, goal, set))
+            {
+                throw CauseWatch.Error(cause, workload, $"{problem}, and waiting does not help");
+            }
+        }
+
+        ConsulPetsException CreateTimeoutError(string reason)
+        {
+            string timeoutProblem = FormattableString.Invariant($"{problem} within {timeout.TotalSeconds:0} seconds");
+            if (rejection is not null)
+            {
+                return CauseWatch.Error(rejection, workload, timeoutProblem);
+            }
+
+            string message = $"'{workload.FullName}' {timeoutProblem}: {reason.TrimEnd('.')}.";
+            Advice advice = leavingServer?.Remedy
+                ?? Advice.Run("To find the cause", $"Test-ConsulPetSet {workload.Name}");
+            return new ConsulPetsException(ErrorId.WaitTimedOut, message, advice, workload.FullName)
+            {
+                HasCause = leavingServer is not null,
+            };
+        }
     }
 }

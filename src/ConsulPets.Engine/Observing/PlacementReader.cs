@@ -28,7 +28,7 @@ internal static class PlacementReader
                         "requiredDuringSchedulingIgnoredDuringExecution",
                         "nodeSelectorTerms"
                     )
-                    .Select(NodeTerm),
+                    .Select(ParseNodeTerm),
             ],
             Tolerations =
             [
@@ -40,7 +40,7 @@ internal static class PlacementReader
                         toleration.Text("effect")
                     )),
             ],
-            Rules = [.. Rules(spec, labels).Distinct()],
+            Rules = [.. ParseSpreadingRules(spec, labels).Distinct()],
         };
     }
 
@@ -51,21 +51,11 @@ internal static class PlacementReader
 
         // A node affinity term can select nodes by this field.
         labels["metadata.name"] = name;
-        return new ObservedNode(
-            name,
-            labels,
-            node.Items("status", "conditions")
-                .Any(static condition => condition.Text("type") == "Ready" && condition.Text("status") == "True"),
-            node.Is("spec", "unschedulable"),
-            [
-                .. node.Items("spec", "taints")
-                    .Select(static taint => new ObservedTaint(
-                        taint.Text("key"),
-                        taint.Text("value"),
-                        taint.Text("effect")
-                    )),
-            ]
-        );
+        bool isReady = node.Items("status", "conditions")
+            .Any(static condition => condition.Text("type") == "Ready" && condition.Text("status") == "True");
+        IEnumerable<ObservedTaint> taints = node.Items("spec", "taints")
+            .Select(static taint => new ObservedTaint(taint.Text("key"), taint.Text("value"), taint.Text("effect")));
+        return new ObservedNode(name, labels, isReady, node.Is("spec", "unschedulable"), [.. taints]);
     }
 
     /// <param name="policyVersion">
@@ -73,34 +63,29 @@ internal static class PlacementReader
     /// </param>
     public static ObservedBudget Budget(JsonElement budget, string policyVersion)
     {
-        LabelSelector? selector = budget.Find("spec", "selector") is { } found ? Selector(found) : null;
+        LabelSelector? selector = budget.Find("spec", "selector") is { } json ? Selector(json) : null;
         return new ObservedBudget(
             budget.Name(),
             selector is { IsEmpty: true } && policyVersion == "v1beta1" ? null : selector,
-            Amount(budget.Find("spec", "minAvailable")),
-            Amount(budget.Find("spec", "maxUnavailable"))
+            ReadIntOrString(budget.Find("spec", "minAvailable")),
+            ReadIntOrString(budget.Find("spec", "maxUnavailable"))
         );
     }
 
     // Returns only rules about the set's own Pods. Rules about other Pods do not determine how many nodes the set
     // needs.
-    private static IEnumerable<SpreadingRule> Rules(JsonElement spec, Dictionary<string, string> labels)
+    private static IEnumerable<SpreadingRule> ParseSpreadingRules(JsonElement spec, Dictionary<string, string> labels)
     {
-        foreach (
-            JsonElement term in spec.Items(
-                    "affinity",
-                    "podAntiAffinity",
-                    "requiredDuringSchedulingIgnoredDuringExecution"
-                )
-                .Where(term => IsAbout(term, labels))
-        )
+        JsonElement antiAffinity = spec.Find("affinity", "podAntiAffinity") ?? default;
+        IEnumerable<JsonElement> requiredTerms = antiAffinity.Items("requiredDuringSchedulingIgnoredDuringExecution");
+        foreach (JsonElement term in requiredTerms.Where(term => SelectsLabels(term, labels)))
         {
             yield return new SpreadingRule(SpreadingForm.Required, term.Text("topologyKey"));
         }
 
         foreach (
             JsonElement constraint in spec.Items("topologySpreadConstraints")
-                .Where(constraint => IsAbout(constraint, labels))
+                .Where(constraint => SelectsLabels(constraint, labels))
         )
         {
             yield return new SpreadingRule(
@@ -109,36 +94,30 @@ internal static class PlacementReader
             );
         }
 
-        foreach (
-            JsonElement weighted in spec.Items(
-                "affinity",
-                "podAntiAffinity",
-                "preferredDuringSchedulingIgnoredDuringExecution"
-            )
-        )
+        foreach (JsonElement weightedTerm in antiAffinity.Items("preferredDuringSchedulingIgnoredDuringExecution"))
         {
-            if (weighted.Find("podAffinityTerm") is { } term && IsAbout(term, labels))
+            if (weightedTerm.Find("podAffinityTerm") is { } term && SelectsLabels(term, labels))
             {
                 yield return new SpreadingRule(SpreadingForm.Preferred, term.Text("topologyKey"));
             }
         }
     }
 
-    private static bool IsAbout(JsonElement rule, Dictionary<string, string> labels) =>
+    private static bool SelectsLabels(JsonElement rule, Dictionary<string, string> labels) =>
         rule.Find("labelSelector") is { } selector && Selector(selector).Fits(labels);
 
     public static LabelSelector Selector(JsonElement selector) =>
-        new(selector.Map("matchLabels"), [.. selector.Items("matchExpressions").Select(Requirement)]);
+        new(selector.Map("matchLabels"), [.. selector.Items("matchExpressions").Select(ParseRequirement)]);
 
-    private static LabelSelector NodeTerm(JsonElement term) =>
+    private static LabelSelector ParseNodeTerm(JsonElement term) =>
         new(
             new Dictionary<string, string>(),
-            [.. term.Items("matchExpressions").Concat(term.Items("matchFields")).Select(Requirement)]
+            [.. term.Items("matchExpressions").Concat(term.Items("matchFields")).Select(ParseRequirement)]
         );
 
-    private static LabelRequirement Requirement(JsonElement requirement) =>
+    private static LabelRequirement ParseRequirement(JsonElement requirement) =>
         new(requirement.Text("key"), requirement.Text("operator"), [.. requirement.Texts("values")]);
 
-    private static string? Amount(JsonElement? amount) =>
+    private static string? ReadIntOrString(JsonElement? amount) =>
         amount is { ValueKind: JsonValueKind.String } text ? text.GetString() : amount?.GetRawText();
 }

@@ -18,70 +18,90 @@ internal static class PodProblemReader
         }
 
         // A sidecar is an init container that keeps running.
-        JsonElement[] init = [.. pod.Items("status", "initContainerStatuses")];
-        int pending = Array.FindIndex(init, static status =>
-            status.Number("state", "terminated", "exitCode") != 0 && !status.Is("ready")
+        JsonElement[] initStatuses = [.. pod.Items("status", "initContainerStatuses")];
+        int pendingIndex = Array.FindIndex(initStatuses, static status =>
+            status.Number("state", "terminated", "exitCode") is not 0 && !status.Is("ready")
         );
-        if (pending < 0)
+        if (pendingIndex < 0)
         {
             return pod.Items("status", "containerStatuses")
-                .Select(Of)
-                .FirstOrDefault(static found => found is not null);
+                .Select(FindContainerProblem)
+                .FirstOrDefault(static problem => problem is not null);
         }
 
-        return Of(init[pending]) is { Status: not "PodInitializing" } problem
-            ? new($"Init:{problem.Status}", problem.Message)
-            : new(
-                Invariant($"Init:{pending}/{init.Length}"),
-                $"The init container '{init[pending].Text("name")}' has not finished."
-            );
+        if (FindContainerProblem(initStatuses[pendingIndex]) is { Status: not "PodInitializing" } initProblem)
+        {
+            return new PodProblem($"Init:{initProblem.Status}", initProblem.Message);
+        }
+
+        return new PodProblem(
+            Invariant($"Init:{pendingIndex}/{initStatuses.Length}"),
+            $"The init container '{initStatuses[pendingIndex].Text("name")}' has not finished."
+        );
     }
 
-    public static IEnumerable<ObservedContainer> Containers(JsonElement pod) =>
-        from kind in (string[])["initContainer", "container"]
-        from container in pod.Items("spec", $"{kind}s")
-        let status = pod.Items("status", $"{kind}Statuses")
-            .FirstOrDefault(status => status.Text("name") == container.Text("name"))
-        let end = End(status.Find("state", "terminated") ?? status.Find("lastState", "terminated") ?? default)
-        select new ObservedContainer(
+    public static IEnumerable<ObservedContainer> Containers(JsonElement pod)
+    {
+        string[] kinds = ["initContainer", "container"];
+        foreach (string kind in kinds)
+        {
+            foreach (JsonElement container in pod.Items("spec", $"{kind}s"))
+            {
+                JsonElement status = pod.Items("status", $"{kind}Statuses")
+                    .FirstOrDefault(candidate => candidate.Text("name") == container.Text("name"));
+                yield return ParseContainer(container, status);
+            }
+        }
+    }
+
+    private static ObservedContainer ParseContainer(JsonElement container, JsonElement status)
+    {
+        JsonElement? termination = status.Find("state", "terminated") ?? status.Find("lastState", "terminated");
+        ContainerEnd? end = ParseTermination(termination ?? default);
+
+        // Parsing a quantity loads the client library, which would slow down the first command.
+        long? memoryLimit = end is { IsOutOfMemory: true }
+            ? Quantity.Bytes(container.TextOrNull("resources", "limits", "memory"))
+            : null;
+        return new ObservedContainer(
             container.Text("name"),
             status.Is("ready"),
             status.Time("state", "running", "startedAt"),
             status.Count("restartCount"),
-            // Parsing a quantity loads the client library, which would slow down the first command.
-            end is { IsOutOfMemory: true }
-                ? Quantity.Bytes(container.TextOrNull("resources", "limits", "memory"))
-                : null,
+            memoryLimit,
             end
         );
+    }
 
-    private static ContainerEnd? End(JsonElement end) =>
-        end.Time("finishedAt") is { } finished
-            ? new(
-                end.Count("exitCode"),
-                end.Text("reason"),
-                finished,
-                finished - end.Time("startedAt") ?? TimeSpan.Zero,
-                end.Text("reason") is "StartError" or "ContainerCannotRun" ? end.TextOrNull("message") : null
-            )
-            : null;
-
-    private static PodProblem? Of(JsonElement status)
+    private static ContainerEnd? ParseTermination(JsonElement termination)
     {
-        JsonElement? ended = status.Find("state", "terminated");
-        if ((ended ?? status.Find("state", "waiting")) is not { } state)
+        if (termination.Time("finishedAt") is not { } finishedAt)
         {
             return null;
         }
 
-        string history = (ended ?? status.Find("lastState", "terminated")) is { } exit
+        DateTimeOffset startedAt = termination.Time("startedAt") ?? finishedAt;
+        string reason = termination.Text("reason");
+        string? message = reason is "StartError" or "ContainerCannotRun" ? termination.TextOrNull("message") : null;
+        return new ContainerEnd(termination.Count("exitCode"), reason, finishedAt, finishedAt - startedAt, message);
+    }
+
+    private static PodProblem? FindContainerProblem(JsonElement status)
+    {
+        JsonElement? termination = status.Find("state", "terminated");
+        if ((termination ?? status.Find("state", "waiting")) is not { } state)
+        {
+            return null;
+        }
+
+        string history = (termination ?? status.Find("lastState", "terminated")) is { } exit
             ? Invariant($"exited with code {exit.Count("exitCode")} ({exit.TextOrNull("reason") ?? "Error"})")
             : "has not started";
 
         // The message of an ended container can be the end of its log, which can contain secrets.
-        string detail = ended is null && state.TextOrNull("message") is { } message ? $": {message}" : ".";
+        string detail = termination is null && state.TextOrNull("message") is { } message ? $": {message}" : ".";
         return new(
-            state.TextOrNull("reason") ?? (ended is null ? "Waiting" : "Error"),
+            state.TextOrNull("reason") ?? (termination is null ? "Waiting" : "Error"),
             $"The container '{status.Text("name")}' {history}{detail}"
         );
     }

@@ -24,17 +24,17 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
     /// <summary>
     /// Returns the ConfigMap for a changed configuration, or only the name of the current one if nothing changes.
     /// </summary>
-    public static JsonObject Change(JsonElement current, ObservedWorkload workload, string settings) =>
-        Replace(current, workload, ServerConfiguration.Change(current.Text("data", File), settings));
+    public static JsonObject Change(JsonElement currentMap, ObservedWorkload workload, string settings) =>
+        Replace(currentMap, workload, ServerConfiguration.Change(currentMap.Text("data", File), settings));
 
     /// <inheritdoc cref="Change"/>
-    public static JsonObject Replace(JsonElement current, ObservedWorkload workload, string newText)
+    public static JsonObject Replace(JsonElement currentMap, ObservedWorkload workload, string newText)
     {
-        JsonObject data = JsonNode.Parse(current.GetProperty("data").GetRawText())!.AsObject();
+        JsonObject data = JsonNode.Parse(currentMap.GetProperty("data").GetRawText())!.AsObject();
         string oldText = (string)data[File]!;
         if (JsonNode.DeepEquals(JsonNode.Parse(oldText), JsonNode.Parse(newText)))
         {
-            return new JsonObject { ["metadata"] = new JsonObject { ["name"] = current.Name() } };
+            return new JsonObject { ["metadata"] = new JsonObject { ["name"] = currentMap.Name() } };
         }
 
         data[File] = newText;
@@ -44,10 +44,10 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
             ["kind"] = "ConfigMap",
             ["metadata"] = new JsonObject
             {
-                ["name"] = $"{NameOf(workload.Name)}-{Hash(data)}",
+                ["name"] = $"{NameOf(workload.Name)}-{ComputeHash(data)}",
                 ["namespace"] = workload.Namespace,
                 ["labels"] = PetSetLabels.Json(
-                    current.Labels().OrderBy(static label => label.Key, StringComparer.Ordinal)
+                    currentMap.Labels().OrderBy(static label => label.Key, StringComparer.Ordinal)
                 ),
             },
             ["data"] = data,
@@ -75,14 +75,14 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<JsonElement> all = await api.ListAsync(
+        IReadOnlyList<JsonElement> revisions = await api.ListAsync(
             KubernetesResource.ControllerRevisions,
             workload.Namespace,
             workload.Selector,
             null,
             cancellationToken
         );
-        return [.. all.Where(revision => WorkloadReader.OwnerUid(revision) == workload.Uid)];
+        return [.. revisions.Where(revision => WorkloadReader.OwnerUid(revision) == workload.Uid)];
     }
 
     /// <summary>Returns <c>bootstrap_expect</c> from these ConfigMaps and from the servers' command line.</summary>
@@ -94,10 +94,10 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
     {
         IReadOnlyList<JsonElement> maps = await FindAsync(workload, cancellationToken);
         int? argument = BootstrapSettings.ReadArgument(ConsulContainer.Find(json.PodSpec()));
-        return new ObservedBootstrap(
-            [.. Values(maps.Where(CanChange))],
-            argument ?? Values(maps.Where(static map => !CanChange(map))).Cast<int?>().Min()
-        );
+        IEnumerable<int> changeableValues = Values(maps.Where(CanChange));
+        IEnumerable<int> immutableValues = Values(maps.Where(static map => !CanChange(map)));
+        int? fixedValue = argument ?? immutableValues.Cast<int?>().Min();
+        return new ObservedBootstrap([.. changeableValues], fixedValue);
     }
 
     /// <summary>
@@ -111,11 +111,8 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
     )
     {
         var maps = new List<JsonElement>();
-        foreach (
-            string name in new TemplateReferences(
-                JsonSerializer.SerializeToElement(new { spec = new { template } })
-            ).ConfigMaps
-        )
+        var references = new TemplateReferences(JsonSerializer.SerializeToElement(new { spec = new { template } }));
+        foreach (string name in references.ConfigMaps)
         {
             JsonElement? map = await api.FindAsync(
                 KubernetesResource.ConfigMaps,
@@ -163,7 +160,7 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
     public static IEnumerable<int> Values(IEnumerable<JsonElement> maps) =>
         maps.SelectMany(static map => map.Map("data").Values).Select(BootstrapSettings.Read).OfType<int>();
 
-    private static string Hash(JsonObject data)
+    private static string ComputeHash(JsonObject data)
     {
         string text = string.Join(
             '\n',
@@ -180,26 +177,26 @@ internal sealed class ServerConfigMaps(KubernetesApi api)
     {
         IReadOnlyList<JsonElement> revisions = await RevisionsAsync(workload, cancellationToken);
         var maps = new List<JsonElement>();
-        foreach (
-            string name in revisions
-                .SelectMany(static revision => new TemplateReferences(revision.GetProperty("data")).ConfigMaps)
-                .Distinct()
-        )
+        IEnumerable<string> names = revisions
+            .SelectMany(static revision => new TemplateReferences(revision.GetProperty("data")).ConfigMaps)
+            .Distinct();
+        foreach (string name in names)
         {
-            if (
-                (
-                    await api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, cancellationToken)
-                    ?? await api.FindAsync(
-                        KubernetesResource.ConfigMaps,
-                        workload.Namespace,
-                        name + CopySuffix,
-                        cancellationToken
-                    )
-                ) is
-                { } map
-            )
+            JsonElement? map = await api.FindAsync(
+                KubernetesResource.ConfigMaps,
+                workload.Namespace,
+                name,
+                cancellationToken
+            );
+            map ??= await api.FindAsync(
+                KubernetesResource.ConfigMaps,
+                workload.Namespace,
+                name + CopySuffix,
+                cancellationToken
+            );
+            if (map is not null)
             {
-                maps.Add(map);
+                maps.Add(map.Value);
             }
         }
 

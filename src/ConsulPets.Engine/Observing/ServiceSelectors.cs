@@ -30,17 +30,17 @@ internal static class ServiceSelectors
     /// <summary>Returns the Service with its normal selector.</summary>
     public static JsonElement Restored(JsonElement service)
     {
-        if (Temporary(service) is not { } temporary)
+        if (Temporary(service) is not { } temporarySelector)
         {
             return service;
         }
 
-        JsonObject restored = JsonObject.Create(service)!;
-        foreach (string key in temporary.Labels.Keys)
+        JsonObject restoredService = JsonObject.Create(service)!;
+        foreach (string key in temporarySelector.Labels.Keys)
         {
-            restored["spec"]!["selector"]!.AsObject().Remove(key);
+            restoredService["spec"]!["selector"]!.AsObject().Remove(key);
         }
 
-        return JsonSerializer.SerializeToElement(restored);
+        return JsonSerializer.SerializeToElement(restoredService);
     }
 }

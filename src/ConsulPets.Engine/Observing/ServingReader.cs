@@ -6,12 +6,12 @@ namespace ConsulPets.Engine.Observing;
 /// </summary>
 internal sealed class ServingReader(ClusterConnection cluster)
 {
-    private static readonly TimeSpan Noticeable = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan SlowResponseTime = TimeSpan.FromMilliseconds(500);
 
     // A server that does not respond would otherwise delay each step for the others.
     private static readonly TimeSpan PauseAfterSilence = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<Identity, Attempt> known = [];
+    private readonly Dictionary<PodIdentity, Attempt> lastAttempts = [];
 
     /// <summary>Whether a server must also accept a new connection from another server.</summary>
     public bool TriesConnections { get; init; }
@@ -22,29 +22,30 @@ internal sealed class ServingReader(ClusterConnection cluster)
     /// <summary>Returns the latest results, by the UID of each Pod.</summary>
     public IReadOnlyDictionary<string, ObservedReads> For(PetSetObservation set) =>
         set
-            .Pods.Where(pod => known.ContainsKey(Identity.Of(pod)))
-            .ToDictionary(static pod => pod.Uid, pod => known[Identity.Of(pod)].Reads);
+            .Pods.Where(pod => lastAttempts.ContainsKey(PodIdentity.Of(pod)))
+            .ToDictionary(static pod => pod.Uid, pod => lastAttempts[PodIdentity.Of(pod)].Reads);
 
     /// <returns>True if that took so long that the observation is outdated.</returns>
     public async Task<bool> AskAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         DateTimeOffset start = cluster.Clock.GetUtcNow();
-        ObservedPod[] pods =
-        [
-            .. set.Pods.Where(pod =>
-                pod is { Running: true, Deleting: false } && !(known.GetValueOrDefault(Identity.Of(pod))?.Next > start)
-            ),
-        ];
-        Attempt[] attempts = await Task.WhenAll(pods.Select(pod => AskAsync(set, pod, start, cancellationToken)));
+        ObservedPod[] pods = [.. set.Pods.Where(pod => pod is { Running: true, Deleting: false } && IsDue(pod, start))];
+        Attempt[] attempts = await Task.WhenAll(pods.Select(pod => ProbeAsync(set, pod, start, cancellationToken)));
         foreach ((ObservedPod pod, Attempt attempt) in pods.Zip(attempts))
         {
-            known[Identity.Of(pod)] = attempt;
+            lastAttempts[PodIdentity.Of(pod)] = attempt;
         }
 
-        return cluster.Clock.GetUtcNow() - start > Noticeable;
+        return cluster.Clock.GetUtcNow() - start > SlowResponseTime;
     }
 
-    private async Task<Attempt> AskAsync(
+    private bool IsDue(ObservedPod pod, DateTimeOffset now)
+    {
+        Attempt? lastAttempt = lastAttempts.GetValueOrDefault(PodIdentity.Of(pod));
+        return lastAttempt is null || lastAttempt.Next <= now;
+    }
+
+    private async Task<Attempt> ProbeAsync(
         PetSetObservation set,
         ObservedPod pod,
         DateTimeOffset start,
@@ -52,10 +53,10 @@ internal sealed class ServingReader(ClusterConnection cluster)
     )
     {
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Attempt? last = known.GetValueOrDefault(Identity.Of(pod));
+        Attempt? lastAttempt = lastAttempts.GetValueOrDefault(PodIdentity.Of(pod));
 
         // A distant or busy server gets more time in the second attempt.
-        timeoutSource.CancelAfter(last is null ? Patience : Timeout.InfiniteTimeSpan);
+        timeoutSource.CancelAfter(lastAttempt is null ? Patience : Timeout.InfiniteTimeSpan);
         ObservedReads reads;
         try
         {
@@ -68,29 +69,29 @@ internal sealed class ServingReader(ClusterConnection cluster)
             reads = new(ReadResult.Silent, "no response");
         }
 
-        if (
-            TriesConnections
-            && reads.Result == ReadResult.Answered
-            && await ConnectionProbe.RefusedAsync(cluster, set, pod, cancellationToken) is { } other
-        )
+        if (TriesConnections && reads.Result == ReadResult.Answered)
         {
-            reads = reads with
+            string? refusedServer = await ConnectionProbe.RefusedAsync(cluster, set, pod, cancellationToken);
+            if (refusedServer is not null)
             {
-                Result = ReadResult.Throttled,
-                Message = $"it closes each new connection from {other}",
-            };
+                reads = reads with
+                {
+                    Result = ReadResult.Throttled,
+                    Message = $"it closes each new connection from {refusedServer}",
+                };
+            }
         }
 
         DateTimeOffset now = cluster.Clock.GetUtcNow();
-        DateTimeOffset since = last?.Reads.Result == reads.Result ? last.Since : now;
-        DateTimeOffset next = reads.Result switch
+        DateTimeOffset since = lastAttempt?.Reads.Result == reads.Result ? lastAttempt.Since : now;
+        DateTimeOffset nextAttemptAt = reads.Result switch
         {
             ReadResult.Answered => DateTimeOffset.MaxValue,
-            ReadResult.Silent when now - start > Noticeable => now
-                + (last is null ? PauseAfterSilence : 3 * PauseAfterSilence),
+            ReadResult.Silent when now - start > SlowResponseTime => now
+                + (lastAttempt is null ? PauseAfterSilence : 3 * PauseAfterSilence),
             _ => now,
         };
-        return new(reads with { Lasting = now - since }, since, next);
+        return new(reads with { Lasting = now - since }, since, nextAttemptAt);
     }
 
     /// <param name="Since">When the server first had this result.</param>
@@ -98,7 +99,7 @@ internal sealed class ServingReader(ClusterConnection cluster)
     private sealed record Attempt(ObservedReads Reads, DateTimeOffset Since, DateTimeOffset Next);
 
     // What changes with each step that can affect a server.
-    private sealed record Identity(
+    private sealed record PodIdentity(
         string Uid,
         string Container,
         string? Revision,
@@ -107,7 +108,7 @@ internal sealed class ServingReader(ClusterConnection cluster)
         bool Ready
     )
     {
-        public static Identity Of(ObservedPod pod) =>
+        public static PodIdentity Of(ObservedPod pod) =>
             new(pod.Uid, pod.ContainerId, pod.Revision, pod.Changed?.By, pod.Changed?.IsComplete, pod.Ready);
     }
 }

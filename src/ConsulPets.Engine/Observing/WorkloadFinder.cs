@@ -15,13 +15,13 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
         CancellationToken cancellationToken
     )
     {
-        (ObservedWorkload Workload, ConsulRole Role)[][] found = await Task.WhenAll(
+        (ObservedWorkload Workload, ConsulRole Role)[][] workloadsByKind = await Task.WhenAll(
             FindAsync(PetSetKind.StatefulSet, namespaceName, name, cancellationToken),
             FindAsync(PetSetKind.DaemonSet, namespaceName, name, cancellationToken)
         );
         return
         [
-            .. found
+            .. workloadsByKind
                 .SelectMany(static kind => kind)
                 .OrderBy(static item => item.Workload.Namespace, StringComparer.Ordinal)
                 .ThenBy(static item => item.Workload.Name, PetNameOrder.Instance),
@@ -34,16 +34,21 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
         string kind = $"{workload.Kind}";
         ShellCommand labels = $"{PetSetLabels.Component}=server";
         labels = role == ConsulRole.Unclear ? ShellCommand.Of($"{PetSetLabels.Name}=consul {labels}") : labels;
-        string mark = workload.Scope.Locate($"kubectl label {kind.ToLowerInvariant()} {workload.Name} {labels}");
-        return role is ConsulRole.None or ConsulRole.Client
-            ? PetSetObserver.NotFound(workload.Namespace, workload.Name)
-            : new ConsulPetsException(
-                ErrorId.PetSetNotFound,
-                $"The {kind} '{workload.FullName}' {(role == ConsulRole.Agent ? "runs" : "may run")} Consul, "
-                    + "but nothing shows that it runs Consul servers.",
-                $"If it runs servers, label it. This does not restart them. Run: {mark}",
-                workload.FullName
-            );
+        string labelCommand = workload.Scope.Locate(
+            $"kubectl label {kind.ToLowerInvariant()} {workload.Name} {labels}"
+        );
+        if (role is ConsulRole.None or ConsulRole.Client)
+        {
+            return PetSetObserver.NotFound(workload.Namespace, workload.Name);
+        }
+
+        string verb = role == ConsulRole.Agent ? "runs" : "may run";
+        return new ConsulPetsException(
+            ErrorId.PetSetNotFound,
+            $"The {kind} '{workload.FullName}' {verb} Consul, " + "but nothing shows that it runs Consul servers.",
+            $"If it runs servers, label it. This does not restart them. Run: {labelCommand}",
+            workload.FullName
+        );
     }
 
     /// <summary>
@@ -57,10 +62,10 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
         CancellationToken cancellationToken
     )
     {
-        JsonElement? found = await cluster.TryAsync($"cannot look for a Deployment '{name}'", () =>
+        JsonElement? json = await cluster.TryAsync($"cannot look for a Deployment '{name}'", () =>
             cluster.Api.FindAsync(KubernetesResource.Deployments, namespaceName, name, cancellationToken)
         );
-        if (found is not { } deployment || ConsulRoles.Of(deployment, PetSetKind.StatefulSet, []) < ConsulRole.Agent)
+        if (json is not { } deployment || ConsulRoles.Of(deployment, PetSetKind.StatefulSet, []) < ConsulRole.Agent)
         {
             return null;
         }
@@ -95,22 +100,21 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
             selector,
             cancellationToken
         );
-        return await Task.WhenAll(
-            items.Select(async item =>
+        return await Task.WhenAll(items.Select(ClassifyAsync));
+
+        async Task<(ObservedWorkload Workload, ConsulRole Role)> ClassifyAsync(JsonElement item)
+        {
+            ObservedWorkload workload = WorkloadReader.Workload(item, kind);
+            ConsulRole role = ConsulRoles.Of(item, kind, []);
+            bool isRoleCertain =
+                role is ConsulRole.Server or ConsulRole.Client || (role == ConsulRole.None && name is null);
+            if (!isRoleCertain)
             {
-                ObservedWorkload workload = WorkloadReader.Workload(item, kind);
-                ConsulRole role = ConsulRoles.Of(item, kind, []);
-                bool isClear =
-                    role is ConsulRole.Server or ConsulRole.Client || (role == ConsulRole.None && name is null);
-                return (
-                    workload with
-                    {
-                        Scope = api.Connection.ScopeOf(workload.Namespace),
-                    },
-                    isClear ? role : await ReadRoleAsync(item, workload, cancellationToken)
-                );
-            })
-        );
+                role = await ReadRoleAsync(item, workload, cancellationToken);
+            }
+
+            return (workload with { Scope = api.Connection.ScopeOf(workload.Namespace) }, role);
+        }
     }
 
     private async Task<ConsulRole> ReadRoleAsync(
@@ -119,32 +123,36 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
         CancellationToken cancellationToken
     )
     {
-        Task<IReadOnlyList<JsonElement>> configMaps = AllowedAsync(
-            async () =>
-            {
-                IEnumerable<JsonElement> references = ConsulContainer.ConfigMaps(item.PodSpec());
-                JsonElement?[] found = await Task.WhenAll(
-                    references
-                        .Select(static reference => reference.Text("name"))
-                        .Distinct()
-                        .Select(name =>
-                            api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, cancellationToken)
-                        )
-                );
-                return [.. found.OfType<JsonElement>()];
-            },
+        Task<IReadOnlyList<JsonElement>> configMapsTask = ReadIfAllowedAsync(
+            () => ReadConfigMapsAsync(item.PodSpec(), workload.Namespace, cancellationToken),
             workload
         );
 
         // Someone can have written a template with which no server starts. The others still run.
-        Task<IReadOnlyList<JsonElement>> revisions = IsRolledOut(item, workload)
+        Task<IReadOnlyList<JsonElement>> revisionsTask = IsRolledOut(item, workload)
             ? Task.FromResult<IReadOnlyList<JsonElement>>([])
-            : AllowedAsync(() => new ServerConfigMaps(api).RevisionsAsync(workload, cancellationToken), workload);
-        IReadOnlyList<JsonElement> known = await configMaps;
-        IEnumerable<JsonElement> templates = (await revisions)
+            : ReadIfAllowedAsync(() => new ServerConfigMaps(api).RevisionsAsync(workload, cancellationToken), workload);
+        IReadOnlyList<JsonElement> maps = await configMapsTask;
+        IEnumerable<JsonElement> templates = (await revisionsTask)
             .Select(static revision => revision.GetProperty("data"))
             .Prepend(item);
-        return templates.Max(template => ConsulRoles.Of(template, workload.Kind, known));
+        return templates.Max(template => ConsulRoles.Of(template, workload.Kind, maps));
+    }
+
+    private async Task<IReadOnlyList<JsonElement>> ReadConfigMapsAsync(
+        JsonElement podSpec,
+        string namespaceName,
+        CancellationToken cancellationToken
+    )
+    {
+        IEnumerable<string> names = ConsulContainer
+            .ConfigMaps(podSpec)
+            .Select(static reference => reference.Text("name"))
+            .Distinct();
+        JsonElement?[] maps = await Task.WhenAll(
+            names.Select(name => api.FindAsync(KubernetesResource.ConfigMaps, namespaceName, name, cancellationToken))
+        );
+        return [.. maps.OfType<JsonElement>()];
     }
 
     private static bool IsRolledOut(JsonElement item, ObservedWorkload workload) =>
@@ -153,7 +161,7 @@ internal sealed class WorkloadFinder(KubernetesApi api, Action<string>? onDetail
             : item.Count("status", "updatedNumberScheduled") == workload.Replicas
                 && item.Count("status", "numberReady") == workload.Replicas;
 
-    private async Task<IReadOnlyList<JsonElement>> AllowedAsync(
+    private async Task<IReadOnlyList<JsonElement>> ReadIfAllowedAsync(
         Func<Task<IReadOnlyList<JsonElement>>> read,
         ObservedWorkload workload
     )

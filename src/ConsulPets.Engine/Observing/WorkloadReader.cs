@@ -8,7 +8,7 @@ internal static class WorkloadReader
     /// <summary>The time that new sets give a server to become a voter, for rollouts without this module.</summary>
     public const int MinReadySeconds = 15;
 
-    private static readonly string[] Temporary =
+    private static readonly string[] TemporaryVolumeKinds =
     [
         "emptyDir",
         "ephemeral",
@@ -41,19 +41,12 @@ internal static class WorkloadReader
             CompletedRevision = workload.TextOrNull("status", "currentRevision"),
             UpdatedPods = isStatefulSet ? null : workload.Count("status", "updatedNumberScheduled"),
             Partition = workload.Count("spec", "updateStrategy", "rollingUpdate", "partition"),
-            ControllerIsCurrent =
-                workload.Number("status", "observedGeneration") >= workload.Number("metadata", "generation"),
+            ControllerIsCurrent = HasObservedLatestGeneration(workload),
             IsRolledOut =
-                workload.TextOrNull("status", "currentRevision") is { } current
-                && current == workload.Text("status", "updateRevision"),
+                workload.TextOrNull("status", "currentRevision") is { } currentRevision
+                && currentRevision == workload.Text("status", "updateRevision"),
             // A set from the output of "helm template" has Helm's labels too.
-            Tool = workload
-                .Items("metadata", "managedFields")
-                .Any(static entry =>
-                    (entry.Text("manager"), entry.Text("operation")) == (KubernetesApi.FieldManager, "Apply")
-                )
-                ? controller?.Tool
-                : ManagingTool.Of(workload)?.Name,
+            Tool = WasAppliedByModule(workload) ? controller?.Tool : ManagingTool.Of(workload)?.Name,
             Controller = controller,
             Release = workload.TextOrNull("metadata", "annotations", "meta.helm.sh/release-name"),
             HostNetwork = podSpec.Is("hostNetwork"),
@@ -71,7 +64,7 @@ internal static class WorkloadReader
             ClaimTemplates = [.. workload.Items("spec", "volumeClaimTemplates").Select(static claim => claim.Name())],
             DeletesClaimsWhenScaled =
                 workload.TextOrNull("spec", "persistentVolumeClaimRetentionPolicy", "whenScaled") == "Delete",
-            Selector = Selector(workload),
+            Selector = FormatSelector(workload),
             TemplateLabels = workload.Template().Labels(),
             Credentials = CredentialLocator.Locate(workload),
             TokenSecret = workload.Annotations().GetValueOrDefault(SecretNames.TokenAnnotation),
@@ -81,8 +74,8 @@ internal static class WorkloadReader
                 workload.TextOrNull("metadata", "annotations", ProtectionGoal.AnnotationName)
             ),
             UpgradeSnapshot = workload.TextOrNull("metadata", "annotations", UpgradeSnapshot.AnnotationName)
-                is { } saved
-                ? OperationAnnotation.TryRead<UpgradeSnapshot>(saved)
+                is { } snapshotText
+                ? OperationAnnotation.TryRead<UpgradeSnapshot>(snapshotText)
                 : null,
             Restore = workload.Annotations().GetValueOrDefault(UnfinishedOperation.RestoreAnnotation),
             Operation = OperationAnnotation.TryRead<OperationState>(
@@ -109,24 +102,24 @@ internal static class WorkloadReader
             owner.TextOrNull("spec", "template", "metadata", "annotations", ProtectionStages.AnnotationName)
         );
 
-    public static ObservedPod Pod(JsonElement pod) => Pod(pod, ConsulContainer.Find(pod.GetProperty("spec")));
+    public static ObservedPod Pod(JsonElement pod) => ParsePod(pod, ConsulContainer.Find(pod.GetProperty("spec")));
 
     /// <param name="container">The name of the container whose state counts.</param>
     public static ObservedPod Pod(JsonElement pod, string container) =>
-        Pod(pod, pod.Items("spec", "containers").FirstOrDefault(one => one.Text("name") == container));
+        ParsePod(pod, pod.Items("spec", "containers").FirstOrDefault(candidate => candidate.Text("name") == container));
 
-    private static ObservedPod Pod(JsonElement pod, JsonElement container)
+    private static ObservedPod ParsePod(JsonElement pod, JsonElement container)
     {
         string containerName = container.Text("name");
         JsonElement? status = pod.Items("status", "containerStatuses")
             .Where(candidate => candidate.Text("name") == containerName)
             .Select(static candidate => (JsonElement?)candidate)
             .FirstOrDefault();
-        bool deleting = pod.IsDeleting();
-        (string phase, string? detail) = Phase(pod, status, deleting);
-        (string? dataFolder, string? dataClaim) = DataVolume(pod, container);
+        bool isDeleting = pod.IsDeleting();
+        (string phase, string? detail) = DescribePhase(pod, status, isDeleting);
+        (string? dataFolder, string? dataClaim) = FindDataVolume(pod, container);
         var ports = ApiPorts.Of(container);
-        JsonElement ready = pod.Items("status", "conditions")
+        JsonElement readyCondition = pod.Items("status", "conditions")
             .FirstOrDefault(static condition => condition.Text("type") == "Ready");
         return new ObservedPod
         {
@@ -134,16 +127,16 @@ internal static class WorkloadReader
             Uid = pod.Uid(),
             Phase = phase,
             PhaseDetail = detail,
-            Problem = deleting ? null : PodProblemReader.Read(pod),
-            Ready = !deleting && ready.Text("status") == "True",
-            ReadyChanged = ready.Time("lastTransitionTime"),
+            Problem = isDeleting ? null : PodProblemReader.Read(pod),
+            Ready = !isDeleting && readyCondition.Text("status") == "True",
+            ReadyChanged = readyCondition.Time("lastTransitionTime"),
             Containers = [.. PodProblemReader.Containers(pod)],
             Running = status?.Find("state", "running") is not null,
-            Deleting = deleting,
+            Deleting = isDeleting,
             DeletionDue = pod.Time("metadata", "deletionTimestamp"),
             Finalizers = [.. pod.Texts("metadata", "finalizers")],
             Restarts = status?.Count("restartCount") ?? 0,
-            LastExit = LastExit(status),
+            LastExit = FindLastExit(status),
             LastStopped = status?.Time("lastState", "terminated", "finishedAt"),
             ContainerId = status?.Text("containerID") ?? string.Empty,
             StartedImage = $"{status?.Text("image")} {status?.Text("imageID")}",
@@ -166,7 +159,7 @@ internal static class WorkloadReader
             DataFolder = dataFolder ?? PetSetVolumes.DataFolder,
             DataClaim = dataClaim,
             KeepsData = container.ValueKind != JsonValueKind.Object || KeepsData(pod, container),
-            HasTemporaryFolder = HasTemporaryFolder(pod, container),
+            HasTemporaryFolder = HasTemporaryDataFolder(pod, container),
             Revision = pod.Labels().GetValueOrDefault("controller-revision-hash"),
             IsLabeledInside = pod.Labels().GetValueOrDefault(ServiceLabel.Name) is { } label
                 ? label == ServiceLabel.Inside
@@ -178,7 +171,11 @@ internal static class WorkloadReader
                     .Select(static volume => volume.TextOrNull("persistentVolumeClaim", "claimName"))
                     .OfType<string>(),
             ],
-            Waiting = [.. Waiting(pod, "initContainerStatuses"), .. Waiting(pod, "containerStatuses")],
+            Waiting =
+            [
+                .. ParseWaitingContainers(pod, "initContainerStatuses"),
+                .. ParseWaitingContainers(pod, "containerStatuses"),
+            ],
             ConsulPort = ports.Port,
             TlsPort = ports.Tls,
             Created = pod.Created() ?? DateTimeOffset.UtcNow,
@@ -211,7 +208,8 @@ internal static class WorkloadReader
     }
 
     /// <summary>Returns whether a volume disappears with its Pod.</summary>
-    public static bool IsTemporary(JsonElement volume) => Temporary.Any(kind => volume.Find(kind) is not null);
+    public static bool IsTemporary(JsonElement volume) =>
+        TemporaryVolumeKinds.Any(kind => volume.Find(kind) is not null);
 
     public static string? OwnerUid(JsonElement item) =>
         item.Owners()
@@ -220,7 +218,7 @@ internal static class WorkloadReader
             .FirstOrDefault();
 
     // The Pod does not show a folder from a configuration file. Then the first mounted claim has the data.
-    private static (string? Folder, string? Claim) DataVolume(JsonElement pod, JsonElement container)
+    private static (string? Folder, string? Claim) FindDataVolume(JsonElement pod, JsonElement container)
     {
         string? folder = DataFolder.Of(container, []);
         (string Folder, string Claim)[] claims =
@@ -230,10 +228,16 @@ internal static class WorkloadReader
             where volume.Find("persistentVolumeClaim") is not null
             select (mount.Text("mountPath"), volume.Text("persistentVolumeClaim", "claimName")),
         ];
-        string? used = folder is null ? null : DataFolder.Mount(container, folder)?.Text("mountPath");
-        return claims.FirstOrDefault(claim => claim.Folder == used) is { Claim: not null } found ? (folder, found.Claim)
-            : claims.Length > 0 ? claims[0]
-            : (folder, null);
+        string? dataMountPath = folder is null ? null : DataFolder.Mount(container, folder)?.Text("mountPath");
+        foreach ((string mountPath, string claim) in claims)
+        {
+            if (mountPath == dataMountPath)
+            {
+                return (folder, claim);
+            }
+        }
+
+        return claims.Length > 0 ? claims[0] : (folder, null);
     }
 
     // Returns false if all volumes of the servers disappear with the Pod.
@@ -246,7 +250,7 @@ internal static class WorkloadReader
 
     // Another image than Consul's can take the folder from a configuration file, which the Pod does not show. The Raft
     // folder can have a volume of its own.
-    private static bool HasTemporaryFolder(JsonElement pod, JsonElement container)
+    private static bool HasTemporaryDataFolder(JsonElement pod, JsonElement container)
     {
         if (!ImageReference.Parse(container.Text("image")).IsConsul || DataFolder.Of(container, []) is not { } folder)
         {
@@ -259,65 +263,93 @@ internal static class WorkloadReader
     }
 
     // Returns the image of the specification, because the node can report another name in the status.
-    private static IEnumerable<ObservedWaiting> Waiting(JsonElement pod, string statuses) =>
-        pod.Items("status", statuses)
-            .Where(static status => status.TextOrNull("state", "waiting", "reason") is not null)
-            .Select(status => new ObservedWaiting(
-                status.Text("name"),
-                pod.Items("spec", statuses == "containerStatuses" ? "containers" : "initContainers")
-                    .Where(container => container.Text("name") == status.Text("name"))
-                    .Select(static container => container.Text("image"))
-                    .FirstOrDefault()
-                    ?? status.Text("image"),
-                status.Text("state", "waiting", "reason"),
-                status.Text("state", "waiting", "message")
-            ));
+    private static IEnumerable<ObservedWaiting> ParseWaitingContainers(JsonElement pod, string statusesField)
+    {
+        string containersField = statusesField == "containerStatuses" ? "containers" : "initContainers";
+        foreach (JsonElement status in pod.Items("status", statusesField))
+        {
+            if (status.TextOrNull("state", "waiting", "reason") is not { } reason)
+            {
+                continue;
+            }
+
+            string name = status.Text("name");
+            string image = pod.Items("spec", containersField)
+                .Where(container => container.Text("name") == name)
+                .Select(static container => container.Text("image"))
+                .FirstOrDefault(status.Text("image"));
+            yield return new ObservedWaiting(name, image, reason, status.Text("state", "waiting", "message"));
+        }
+    }
 
     // Returns the reason why the container waits, which is more useful than the phase.
-    private static (string Phase, string? Detail) Phase(JsonElement pod, JsonElement? status, bool deleting)
+    private static (string Phase, string? Detail) DescribePhase(JsonElement pod, JsonElement? status, bool isDeleting)
     {
-        if (deleting)
+        if (isDeleting)
         {
             return ("Terminating", null);
         }
 
-        if (status?.TextOrNull("state", "waiting", "reason") is { } waiting)
+        if (status?.TextOrNull("state", "waiting", "reason") is { } waitingReason)
         {
-            if (waiting is "ContainerCreating" or "PodInitializing")
+            if (waitingReason is "ContainerCreating" or "PodInitializing")
             {
-                return (waiting, null);
+                return (waitingReason, null);
             }
 
-            string message = status.Value.TextOrNull("state", "waiting", "message") ?? waiting;
+            string message = status.Value.TextOrNull("state", "waiting", "message") ?? waitingReason;
             long? exitCode = status.Value.Number("lastState", "terminated", "exitCode");
-            string rest = waiting == "CrashLoopBackOff" ? string.Empty : $", {message}";
+            string suffix = waitingReason == "CrashLoopBackOff" ? string.Empty : $", {message}";
             return (
-                waiting,
+                waitingReason,
                 exitCode is null
                     ? message
-                    : FormattableString.Invariant($"the container exited with code {exitCode}{rest}")
+                    : FormattableString.Invariant($"the container exited with code {exitCode}{suffix}")
             );
         }
 
-        JsonElement unscheduled = pod.Items("status", "conditions")
+        JsonElement schedulingFailure = pod.Items("status", "conditions")
             .FirstOrDefault(static condition =>
                 condition.Text("type") == "PodScheduled" && condition.Text("status") == "False"
             );
-        return unscheduled.ValueKind == JsonValueKind.Object
-            ? (unscheduled.TextOrNull("reason") ?? "Unschedulable", unscheduled.TextOrNull("message"))
+        return schedulingFailure.ValueKind == JsonValueKind.Object
+            ? (schedulingFailure.TextOrNull("reason") ?? "Unschedulable", schedulingFailure.TextOrNull("message"))
             : (pod.TextOrNull("status", "phase") ?? "Unknown", null);
     }
 
     // While the container waits for its next run, the state contains only the reason.
-    private static ContainerExit? LastExit(JsonElement? status) =>
-        (status?.Find("state", "terminated") ?? status?.Find("lastState", "terminated")) is { } end
-        && end.Time("startedAt") is { } started
-        && end.Time("finishedAt") is { } finished
-        && !(DateTimeOffset.UtcNow - status?.Find("state", "running")?.Time("startedAt") > finished - started)
-            ? new ContainerExit(end.Count("exitCode"), finished - started)
-            : null;
+    private static ContainerExit? FindLastExit(JsonElement? status)
+    {
+        JsonElement? termination = status?.Find("state", "terminated") ?? status?.Find("lastState", "terminated");
+        if (
+            termination?.Time("startedAt") is not { } startedAt
+            || termination.Value.Time("finishedAt") is not { } finishedAt
+        )
+        {
+            return null;
+        }
 
-    private static string Selector(JsonElement workload)
+        TimeSpan runTime = finishedAt - startedAt;
+        DateTimeOffset? runningSince = status?.Find("state", "running")?.Time("startedAt");
+        bool hasOutlastedLastRun = runningSince is not null && DateTimeOffset.UtcNow - runningSince.Value > runTime;
+        return hasOutlastedLastRun ? null : new ContainerExit(termination.Value.Count("exitCode"), runTime);
+    }
+
+    private static bool HasObservedLatestGeneration(JsonElement workload)
+    {
+        long? observedGeneration = workload.Number("status", "observedGeneration");
+        long? generation = workload.Number("metadata", "generation");
+        return observedGeneration is not null && generation is not null && observedGeneration.Value >= generation.Value;
+    }
+
+    private static bool WasAppliedByModule(JsonElement workload) =>
+        workload
+            .Items("metadata", "managedFields")
+            .Any(static entry =>
+                entry.Text("manager") == KubernetesApi.FieldManager && entry.Text("operation") == "Apply"
+            );
+
+    private static string FormatSelector(JsonElement workload)
     {
         IEnumerable<string> labels = workload
             .Map("spec", "selector", "matchLabels")

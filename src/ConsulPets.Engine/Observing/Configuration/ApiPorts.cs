@@ -11,10 +11,15 @@ internal readonly partial record struct ApiPorts(int? Http, int? Https)
 {
     /// <summary>The port that commands use.</summary>
     public ConsulPort Port =>
-        Http is not > 0 && Tls is { } port ? new("https", port) : new("http", Http is > 0 and { } plain ? plain : 8500);
+        this switch
+        {
+            { Http: > 0 } => new ConsulPort("http", Http.Value),
+            { Https: > 0 } => new ConsulPort("https", Https.Value),
+            _ => new ConsulPort("http", 8500),
+        };
 
     /// <summary>The port of HTTPS; null if there is none.</summary>
-    public int? Tls => Https > 0 ? Https : null;
+    public int? Tls => Https is > 0 ? Https : null;
 
     /// <summary>
     /// Returns the ports from a container's arguments, from its configuration, or else from the ports that it declares.
@@ -26,26 +31,41 @@ internal readonly partial record struct ApiPorts(int? Http, int? Https)
             '\n',
             [.. files, .. container.Items("env").Select(static variable => variable.Text("value")), commandLine]
         );
-        int? http = Configured("http");
-        int? https = Configured("https");
-        bool isStandard = DeclaresStandard(container);
+        int? configuredHttp = FindConfiguredPort("http");
+        int? configuredHttps = FindConfiguredPort("https");
+        bool hasStandardPort = DeclaresStandardPort(container);
         // Plain HTTP stays on unless the configuration turns it off. A container that declares only HTTPS has done so.
-        int? plain = http
-            ?? Declared("http", 8500)
-            ?? (https > 0 && !ConsulContainer.Declares(container, https.Value) ? 8500 : null);
-        return new(plain, https ?? Declared("https", 8501));
+        int? httpPort = configuredHttp ?? FindDeclaredPort("http", 8500);
+        if (httpPort is null && configuredHttps is > 0 && !ConsulContainer.Declares(container, configuredHttps.Value))
+        {
+            httpPort = 8500;
+        }
 
-        int? Configured(string scheme) => Last(Option(), commandLine, scheme) ?? Last(Setting(), configuration, scheme);
+        return new ApiPorts(httpPort, configuredHttps ?? FindDeclaredPort("https", 8501));
+
+        int? FindConfiguredPort(string scheme) =>
+            FindLastPort(OptionRegex(), commandLine, scheme) ?? FindLastPort(SettingRegex(), configuration, scheme);
 
         // Old manifests give such names to ports that Consul does not use, so a standard number counts first.
-        int? Declared(string name, int standard) =>
-            isStandard ? (ConsulContainer.Declares(container, standard) ? standard : null)
-            : (http ?? https) > 0 ? null
-            : container
+        int? FindDeclaredPort(string name, int standardPort)
+        {
+            if (hasStandardPort)
+            {
+                return ConsulContainer.Declares(container, standardPort) ? standardPort : null;
+            }
+
+            int? configuredPort = configuredHttp ?? configuredHttps;
+            if (configuredPort is > 0)
+            {
+                return null;
+            }
+
+            return container
                 .Items("ports")
                 .Where(port => port.Text("name") == name)
                 .Select(static port => (int?)port.Count("containerPort"))
                 .FirstOrDefault();
+        }
     }
 
     /// <summary>
@@ -60,7 +80,7 @@ internal readonly partial record struct ApiPorts(int? Http, int? Https)
     )
     {
         JsonElement container = ConsulContainer.Find(podSpec);
-        IEnumerable<string> names = DeclaresStandard(container)
+        IEnumerable<string> names = DeclaresStandardPort(container)
             ? []
             : ConsulContainer.ConfigMaps(podSpec).Select(static map => map.Text("name")).Distinct();
         JsonElement?[] maps = await Task.WhenAll(
@@ -75,10 +95,10 @@ internal readonly partial record struct ApiPorts(int? Http, int? Https)
         return Of(container, [.. maps.SelectMany(static map => (map ?? default).Map("data").Values)]);
     }
 
-    private static bool DeclaresStandard(JsonElement container) =>
+    private static bool DeclaresStandardPort(JsonElement container) =>
         ConsulContainer.Declares(container, 8500) || ConsulContainer.Declares(container, 8501);
 
-    private static int? Last(Regex expression, string text, string scheme) =>
+    private static int? FindLastPort(Regex expression, string text, string scheme) =>
         expression
             .Matches(text)
             .SelectMany(static match => match.Groups["scheme"].Captures.Zip(match.Groups["port"].Captures))
@@ -90,12 +110,13 @@ internal readonly partial record struct ApiPorts(int? Http, int? Https)
         """(?<![\w-])--?(?<scheme>https?)-port(?:=|["']?\s+)["']?(?<port>-?[0-9]{1,5})\b""",
         RegexOptions.CultureInvariant
     )]
-    private static partial Regex Option();
+    private static partial Regex OptionRegex();
 
     // The block "ports" in JSON, in HCL, and escaped in a script, without comments.
     [GeneratedRegex(
-        """(?<!(?:#|//) ?)\bports[\\"\s=:\[]{0,20}\{(?>(?:#|//).*|\b(?<scheme>https?)[\\"\s]*[=:][\\"\s]*(?<port>-?[0-9]{1,5})\b|[^{}])*""",
+        """(?<!(?:#|//) ?)\bports[\\"\s=:\[]{0,20}\{(?>(?:#|//).*"""
+            + """|\b(?<scheme>https?)[\\"\s]*[=:][\\"\s]*(?<port>-?[0-9]{1,5})\b|[^{}])*""",
         RegexOptions.CultureInvariant
     )]
-    private static partial Regex Setting();
+    private static partial Regex SettingRegex();
 }

@@ -12,31 +12,34 @@ namespace ConsulPets.Engine.Observing;
 internal static partial class BootstrapSettings
 {
     /// <summary>Returns <c>bootstrap_expect</c> from a configuration file.</summary>
-    public static int? Read(string text) => Number(Expected(), text);
+    public static int? Read(string text) => FindNumber(BootstrapExpectRegex(), text);
 
     /// <summary>Returns a configuration file for another number of servers. Missing settings are not added.</summary>
-    public static string Change(string text, int servers) =>
-        MinQuorum().Replace(Expected().Replace(text, Text(servers)), Text(RaftQuorum.Majority(servers)));
+    public static string Change(string text, int serverCount)
+    {
+        string changedText = BootstrapExpectRegex().Replace(text, FormatNumber(serverCount));
+        return MinQuorumRegex().Replace(changedText, FormatNumber(RaftQuorum.Majority(serverCount)));
+    }
 
     /// <summary>Returns <c>-bootstrap-expect</c> from the command line of a container.</summary>
-    public static int? ReadArgument(JsonElement container) => Number(Argument(), container.CommandLine());
+    public static int? ReadArgument(JsonElement container) => FindNumber(Argument(), container.CommandLine());
 
     /// <summary>Matches the value of <c>-bootstrap-expect</c> in a command line or a shell script.</summary>
     [GeneratedRegex("""(?<=(?<![\w-])--?bootstrap-expect[= ]["']?)[0-9]+""", RegexOptions.CultureInvariant)]
     public static partial Regex Argument();
 
-    private static int? Number(Regex setting, string text) =>
+    private static int? FindNumber(Regex setting, string text) =>
         int.TryParse(setting.Match(text).ValueSpan, CultureInfo.InvariantCulture, out int value) ? value : null;
 
-    private static string Text(int value) => value.ToString(CultureInfo.InvariantCulture);
+    private static string FormatNumber(int value) => value.ToString(CultureInfo.InvariantCulture);
 
     // Ignores lines that are comments in HCL.
     [GeneratedRegex(
         """(?<=^(?![ \t]*(?:#|//)).*(?<!\w)bootstrap_expect"?\s*[=:]\s*)[0-9]+""",
         RegexOptions.CultureInvariant | RegexOptions.Multiline
     )]
-    private static partial Regex Expected();
+    private static partial Regex BootstrapExpectRegex();
 
     [GeneratedRegex("""(?<=(?<!\w)min_quorum"?\s*[=:]\s*)[0-9]+""", RegexOptions.CultureInvariant)]
-    private static partial Regex MinQuorum();
+    private static partial Regex MinQuorumRegex();
 }

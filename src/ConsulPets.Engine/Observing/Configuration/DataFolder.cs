@@ -18,11 +18,13 @@ internal static partial class DataFolder
         JsonElement[] variables = [.. container.Items("env")];
 
         // In Consul, -hcl takes precedence over other options, and options take precedence over files.
-        string? option = (commandLine.Contains("-hcl", StringComparison.Ordinal) ? Last(Setting(), commandLine) : null)
-            ?? Last(Option(), commandLine);
+        string? option = commandLine.Contains("-hcl", StringComparison.Ordinal)
+            ? FindLastMatch(SettingRegex(), commandLine)
+            : null;
+        option ??= FindLastMatch(OptionRegex(), commandLine);
         if (option is not null)
         {
-            return Known(option);
+            return ResolveOrNull(option);
         }
 
         if (ConsulSigns.IsBitnami(container) && !container.Texts("command").Any())
@@ -30,43 +32,25 @@ internal static partial class DataFolder
             return BitnamiFolder;
         }
 
-        string[] configured =
+        IEnumerable<string> localConfigs = variables
+            .Where(static variable => variable.Text("name") == "CONSUL_LOCAL_CONFIG")
+            .Select(static variable => variable.Text("value"));
+        string[] texts = [.. files, .. localConfigs, commandLine];
+        string[] configuredFolders =
         [
-            .. files
-                .Concat(
-                    variables
-                        .Where(static variable => variable.Text("name") == "CONSUL_LOCAL_CONFIG")
-                        .Select(static variable => variable.Text("value"))
-                )
-                .Append(commandLine)
-                .Select(static text => Last(Setting(), text))
-                .OfType<string>()
-                .Distinct(),
+            .. texts.Select(static text => FindLastMatch(SettingRegex(), text)).OfType<string>().Distinct(),
         ];
 
         // The entry point of the official image adds -data-dir only to the command "agent". A custom image can have
         // another entry point.
-        bool hasEntryPoint = container.Texts("command").Any()
-            ? EntryPoint().IsMatch(commandLine)
-            : container.Texts("args").TakeWhile(static argument => argument != "agent").Count() is var before
-                && before < container.Texts("args").Count()
-                && !container
-                    .Texts("args")
-                    .Take(before)
-                    .Any(static argument => argument.EndsWith("consul", StringComparison.Ordinal));
-        if (
-            hasEntryPoint
-            && (configured.Length == 0 || container.Text("image").Contains("consul", StringComparison.Ordinal))
-        )
+        bool isConsulImage = container.Text("image").Contains("consul", StringComparison.Ordinal);
+        if (StartsAgentThroughEntryPoint(container, commandLine) && (configuredFolders.Length == 0 || isConsulImage))
         {
-            JsonElement? variable = variables
-                .Where(static variable => variable.Text("name") == "CONSUL_DATA_DIR")
-                .Cast<JsonElement?>()
-                .FirstOrDefault();
-            return variable is { } found ? Known(found.Text("value")) : PetSetVolumes.DataFolder;
+            int index = Array.FindIndex(variables, static variable => variable.Text("name") == "CONSUL_DATA_DIR");
+            return index < 0 ? PetSetVolumes.DataFolder : ResolveOrNull(variables[index].Text("value"));
         }
 
-        return configured is [var only] ? Known(only) : null;
+        return configuredFolders.Length == 1 ? ResolveOrNull(configuredFolders[0]) : null;
     }
 
     /// <summary>Returns the volume mount that contains a folder.</summary>
@@ -82,21 +66,45 @@ internal static partial class DataFolder
         parent.Length > 0 && $"{folder}/".StartsWith($"{parent.TrimEnd('/')}/", StringComparison.Ordinal);
 
     // A relative folder or a variable cannot be resolved.
-    private static string? Known(string folder) =>
+    private static string? ResolveOrNull(string folder) =>
         folder.StartsWith('/') && !folder.Contains('$', StringComparison.Ordinal) ? folder : null;
 
-    private static string? Last(Regex expression, string text) => expression.Matches(text).LastOrDefault()?.Value;
+    private static bool StartsAgentThroughEntryPoint(JsonElement container, string commandLine)
+    {
+        if (container.Texts("command").Any())
+        {
+            return EntryPointRegex().IsMatch(commandLine);
+        }
+
+        foreach (string argument in container.Texts("args"))
+        {
+            if (argument == "agent")
+            {
+                return true;
+            }
+
+            if (argument.EndsWith("consul", StringComparison.Ordinal))
+            {
+                return false;
+            }
+        }
+
+        return false;
+    }
+
+    private static string? FindLastMatch(Regex expression, string text) =>
+        expression.Matches(text).LastOrDefault()?.Value;
 
     [GeneratedRegex("""(?<=(?<![^\s"'])--?data-dir(?:=|["']?\s+)["']?)[^\s"'\\;&|]+""", RegexOptions.CultureInvariant)]
-    private static partial Regex Option();
+    private static partial Regex OptionRegex();
 
     // In JSON, in HCL, and escaped in a script. Lines that are comments in HCL do not count.
     [GeneratedRegex(
         """(?<=^(?![ \t]*(?:#|//)).*(?<![\w-])data_dir\\?"?\s*[=:]\s*\\?")[^"\\]+""",
         RegexOptions.CultureInvariant | RegexOptions.Multiline
     )]
-    private static partial Regex Setting();
+    private static partial Regex SettingRegex();
 
     [GeneratedRegex("""docker-entrypoint\.sh["']?\s+["']?agent(?![\w.-])""", RegexOptions.CultureInvariant)]
-    private static partial Regex EntryPoint();
+    private static partial Regex EntryPointRegex();
 }

@@ -13,56 +13,92 @@ internal static partial class EmptyingCommand
     public static string? ContainerIn(JsonElement spec)
     {
         JsonElement server = ConsulContainer.Find(spec);
-        JsonElement[] suspects =
+        JsonElement[] candidates =
         [
             .. spec.Items("initContainers")
                 .Prepend(server)
-                .Where(static one => one.CommandLine().Contains("rm -", StringComparison.Ordinal)),
+                .Where(static container => container.CommandLine().Contains("rm -", StringComparison.Ordinal)),
         ];
-        if (suspects.Length == 0)
+        if (candidates.Length == 0)
         {
             return null;
         }
 
-        string raft = $"{(DataFolder.Of(server, []) ?? PetSetVolumes.DataFolder).TrimEnd('/')}/raft";
+        string dataFolder = DataFolder.Of(server, []) ?? PetSetVolumes.DataFolder;
+        if (FindInVolume(server, $"{dataFolder.TrimEnd('/')}/raft") is not { } raft)
+        {
+            return null;
+        }
+
         if (
-            Locate(server, raft) is not var (volume, folder)
-            || spec.Items("volumes").Any(one => one.Text("name") == volume && WorkloadReader.IsTemporary(one))
+            spec.Items("volumes")
+                .Any(volume => volume.Text("name") == raft.Volume && WorkloadReader.IsTemporary(volume))
         )
         {
             return null;
         }
 
-        return (
-            from container in suspects
-            let script = Irrelevant().Replace(container.CommandLine(), string.Empty)
-            where !Copy().IsMatch(script)
-            from Match removal in Removal().Matches(Condition().Split(script)[0])
-            from Capture path in removal.Groups["path"].Captures
-            where
-                Locate(container, path.Value) is var (name, deleted)
-                && name == volume
-                && DataFolder.IsIn(folder, deleted)
-            select container.Text("name")
-        ).FirstOrDefault();
+        foreach (JsonElement container in candidates)
+        {
+            if (AlwaysDeletes(container, raft.Volume, raft.Path))
+            {
+                return container.Text("name");
+            }
+        }
+
+        return null;
+    }
+
+    private static bool AlwaysDeletes(JsonElement container, string volume, string folder)
+    {
+        string script = IgnoredTextRegex().Replace(container.CommandLine(), string.Empty);
+        if (CopyRegex().IsMatch(script))
+        {
+            return false;
+        }
+
+        string unconditionalPart = ConditionRegex().Split(script)[0];
+        foreach (Match removal in RemovalRegex().Matches(unconditionalPart))
+        {
+            foreach (Capture path in removal.Groups["path"].Captures)
+            {
+                if (FindInVolume(container, path.Value) is not { } target)
+                {
+                    continue;
+                }
+
+                if (target.Volume == volume && DataFolder.IsIn(folder, target.Path))
+                {
+                    return true;
+                }
+            }
+        }
+
+        return false;
     }
 
     public static bool ChoosesNodeId(JsonElement spec) =>
         spec.Items("initContainers")
             .Concat(spec.Items("containers"))
-            .Any(static container => NodeId().IsMatch(container.CommandLine()));
+            .Any(static container => NodeIdRegex().IsMatch(container.CommandLine()));
 
     // Containers can mount the same volume at different paths.
-    private static (string Volume, string Path)? Locate(JsonElement container, string path)
+    private static (string Volume, string Path)? FindInVolume(JsonElement container, string path)
     {
         if (DataFolder.Mount(container, path) is not { } mount)
         {
             return null;
         }
 
-        string inside = $"{mount.Text("subPath")}/{path[mount.Text("mountPath").TrimEnd('/').Length..]}";
-        string[] parts = inside.Split('/', StringSplitOptions.RemoveEmptyEntries);
-        return (mount.Text("name"), "/" + string.Join('/', parts is [.. var folder, "*"] ? folder : parts));
+        string mountPath = mount.Text("mountPath").TrimEnd('/');
+        string pathInVolume = $"{mount.Text("subPath")}/{path[mountPath.Length..]}";
+        string[] parts = pathInVolume.Split('/', StringSplitOptions.RemoveEmptyEntries);
+        if (parts is [.., "*"])
+        {
+            parts = parts[..^1];
+        }
+
+        return (mount.Text("name"), "/" + string.Join('/', parts));
     }
 
     // Comments, messages, a step that does not fail, variables, and quotes.
@@ -70,21 +106,21 @@ internal static partial class EmptyingCommand
         """(?<!\S)#.*|\b(echo|mkdir) ("[^"]*"|'[^']*'|[^;&|\n])*(&&)?|(?<=\$)\{\w+\}|["']""",
         RegexOptions.CultureInvariant
     )]
-    private static partial Regex Irrelevant();
+    private static partial Regex IgnoredTextRegex();
 
     // The script can keep the data, or bring other data.
     [GeneratedRegex(@"\b(cp +-|mv |tar |rsync |snapshot restore)", RegexOptions.CultureInvariant)]
-    private static partial Regex Copy();
+    private static partial Regex CopyRegex();
 
     [GeneratedRegex("(?<!host[-_])node[-_]id", RegexOptions.CultureInvariant)]
-    private static partial Regex NodeId();
+    private static partial Regex NodeIdRegex();
 
     [GeneratedRegex(
         @"\b(if|case|while|until|for|test|trap|exit|exec|printf)\s|[\[{]|&&|\|\||<<",
         RegexOptions.CultureInvariant
     )]
-    private static partial Regex Condition();
+    private static partial Regex ConditionRegex();
 
     [GeneratedRegex(@"(?<![\w-])rm( +-f)? +-[a-z]*[rR][a-z]*( +(?<path>[^\s;]+))+", RegexOptions.CultureInvariant)]
-    private static partial Regex Removal();
+    private static partial Regex RemovalRegex();
 }

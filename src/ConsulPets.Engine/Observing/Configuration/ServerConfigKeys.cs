@@ -8,15 +8,15 @@ namespace ConsulPets.Engine.Observing;
 /// </summary>
 internal static class ServerConfigKeys
 {
-    private static readonly Version Newest = new(2, 1, int.MaxValue);
-    private static readonly Setting[] Known = Load();
+    private static readonly Version NewestKnownVersion = new(2, 1, int.MaxValue);
+    private static readonly Setting[] KnownSettings = Load();
 
     /// <summary>
     /// Returns whether the settings of an image's version are known. A newer version can have keys that look like
     /// misspelled ones.
     /// </summary>
     public static bool Cover(string? image) =>
-        ImageReference.Parse(image ?? string.Empty).Version is { } version && version <= Newest;
+        ImageReference.Parse(image ?? string.Empty).Version is { } version && version <= NewestKnownVersion;
 
     /// <summary>
     /// Returns the problems of a configuration, without its values. An unknown key that resembles no other has no
@@ -28,27 +28,29 @@ internal static class ServerConfigKeys
 
     private static IEnumerable<(string Problem, string? Correction)> Check(string section, string key, JsonNode? value)
     {
-        if (
-            Array.Find(Known, known =>
-                known.Section == section && known.Key.Equals(key, StringComparison.OrdinalIgnoreCase)
-            )
-            is not { } setting
-        )
+        Setting? setting = Array.Find(KnownSettings, candidate =>
+            candidate.Section == section && candidate.Key.Equals(key, StringComparison.OrdinalIgnoreCase)
+        );
+        if (setting is null)
         {
-            return [($"the unknown setting '{section}{key}'", Correct(section, key.ToLowerInvariant()))];
+            return [($"the unknown setting '{section}{key}'", FindCorrection(section, key.ToLowerInvariant()))];
         }
 
         // Consul reads a list with one item as that item, because HCL writes blocks this way.
-        value = setting.Type != "list" && value is JsonArray and [var only] ? only : value;
-        if (value is not null && Expected(setting.Type, value) is { } expected)
+        if (setting.Type != "list")
         {
-            return [($"an invalid value for '{setting.Path}'", $"Specify {expected}.")];
+            value = UnwrapSingleItem(value);
         }
 
-        return setting.Type == "object" && value is JsonObject inner ? Check(inner, $"{setting.Path}.") : [];
+        if (value is not null && CheckType(setting.Type, value) is { } expectedValue)
+        {
+            return [($"an invalid value for '{setting.Path}'", $"Specify {expectedValue}.")];
+        }
+
+        return setting.Type == "object" && value is JsonObject block ? Check(block, $"{setting.Path}.") : [];
     }
 
-    private static string? Expected(string type, JsonNode value) =>
+    private static string? CheckType(string type, JsonNode value) =>
         (type, value.GetValueKind()) switch
         {
             ("boolean", not (JsonValueKind.True or JsonValueKind.False)) =>
@@ -71,25 +73,29 @@ internal static class ServerConfigKeys
         };
 
     private static bool IsString(JsonNode? value) =>
-        (value is JsonArray and [var only] ? only : value)?.GetValueKind() is null or JsonValueKind.String;
+        UnwrapSingleItem(value)?.GetValueKind() is null or JsonValueKind.String;
 
-    private static string? Correct(string section, string key)
+    private static JsonNode? UnwrapSingleItem(JsonNode? value) =>
+        value is JsonArray { Count: 1 } list ? list[0] : value;
+
+    private static string? FindCorrection(string section, string key)
     {
-        if (Array.Find(Known, known => known.Path == section + key) is { } nested)
+        if (Array.Find(KnownSettings, candidate => candidate.Path == section + key) is { } nestedSetting)
         {
-            return $"Specify '{nested.Key}' in the nested object '{nested.Section.TrimEnd('.')}'.";
+            return $"Specify '{nestedSetting.Key}' in the nested object '{nestedSetting.Section.TrimEnd('.')}'.";
         }
 
-        Setting[] siblings = [.. Known.Where(known => known.Section == section)];
-        Setting? meant = siblings
-            .Where(known => Spelling.Distance(key, known.Key) <= (key.Length < 6 ? 1 : 2))
-            .MinBy(known => Spelling.Distance(key, known.Key))
-            ?? Only(siblings, known => known.Key.StartsWith($"{key}_", StringComparison.Ordinal))
-            ?? Only(Known, known => known.Key == key);
-        return meant is null ? null : $"Use '{meant.Path}' instead.";
+        Setting[] siblings = [.. KnownSettings.Where(candidate => candidate.Section == section)];
+        int maxDistance = key.Length < 6 ? 1 : 2;
+        Setting? suggestion = siblings
+            .Where(candidate => Spelling.Distance(key, candidate.Key) <= maxDistance)
+            .MinBy(candidate => Spelling.Distance(key, candidate.Key));
+        suggestion ??= FindSingle(siblings, candidate => candidate.Key.StartsWith($"{key}_", StringComparison.Ordinal));
+        suggestion ??= FindSingle(KnownSettings, candidate => candidate.Key == key);
+        return suggestion is null ? null : $"Use '{suggestion.Path}' instead.";
 
-        static Setting? Only(Setting[] settings, Predicate<Setting> matches) =>
-            Array.FindAll(settings, matches) is [var only] ? only : null;
+        static Setting? FindSingle(Setting[] settings, Predicate<Setting> matches) =>
+            Array.FindAll(settings, matches) is [var match] ? match : null;
     }
 
     private static Setting[] Load()

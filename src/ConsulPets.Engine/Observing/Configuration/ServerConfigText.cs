@@ -7,9 +7,9 @@ namespace ConsulPets.Engine.Observing;
 /// <summary>Reads settings as people write them. Errors contain no values, because these can be secret.</summary>
 internal static partial class ServerConfigText
 {
-    private const string Example =
+    private const string FormatAdvice =
         "Specify a hashtable, a JSON object, or a JSON file, for example: -ServerConfig @{ log_level = 'DEBUG' }";
-    private const string Reduce = "Specify only the settings of the servers.";
+    private const string SizeAdvice = "Specify only the settings of the servers.";
     private const int MaxLength = 1024 * 1024; // As in a ConfigMap.
     private const int MaxValues = 10_000;
 
@@ -24,55 +24,85 @@ internal static partial class ServerConfigText
     {
         try
         {
-            return Parse(await Task.Run(() => UserFile.ReadText(path, MaxLength), cancellationToken), path);
+            string text = await Task.Run(() => UserFile.ReadText(path, MaxLength), cancellationToken);
+            return Parse(text, path);
         }
         catch (Exception exception) when (UserFile.IsProblem(exception))
         {
-            throw UserFile.Unreadable(ErrorId.ServerConfigInvalid, path, Example, exception);
+            throw UserFile.Unreadable(ErrorId.ServerConfigInvalid, path, FormatAdvice, exception);
         }
     }
 
     /// <exception cref="ConsulPetsException">ServerConfigInvalid.</exception>
     public static JsonObject Parse(string text, string? path = null)
     {
-        text = text.Length <= MaxLength ? text : throw Invalid("It is larger than the limit of 1 MiB.", Reduce);
+        if (text.Length > MaxLength)
+        {
+            throw CreateError("It is larger than the limit of 1 MiB.", SizeAdvice);
+        }
+
         if (text.AsSpan().ContainsAny('\uFFFD', '\0'))
         {
-            throw Invalid("It is not valid UTF-8.", "Save the file as UTF-8.");
+            throw CreateError("It is not valid UTF-8.", "Save the file as UTF-8.");
         }
 
         try
         {
             using var document = JsonDocument.Parse(text.TrimStart('\uFEFF'), Tolerant);
             JsonElement root = document.RootElement;
-            return root.ValueKind != JsonValueKind.Object
-                    ? throw Invalid($"It is {FileKind.Of(text)?.Name ?? "not a JSON object"}.", Example)
-                : Count(root) > MaxValues ? throw Invalid($"It has more than {MaxValues} values.", Reduce)
-                : RepeatedKeys(root).FirstOrDefault() is { } key
-                    ? throw Invalid($"The key '{key}' is used twice.", "Remove one of them.")
-                : JsonSerializer.SerializeToNode(root)!.AsObject();
+            if (root.ValueKind != JsonValueKind.Object)
+            {
+                string description = FileKind.Of(text)?.Name ?? "not a JSON object";
+                throw CreateError($"It is {description}.", FormatAdvice);
+            }
+
+            if (CountValues(root) > MaxValues)
+            {
+                throw CreateError($"It has more than {MaxValues} values.", SizeAdvice);
+            }
+
+            if (FindRepeatedKeys(root).FirstOrDefault() is { } key)
+            {
+                throw CreateError($"The key '{key}' is used twice.", "Remove one of them.");
+            }
+
+            return JsonSerializer.SerializeToNode(root)!.AsObject();
         }
         catch (Exception exception)
             when (exception is InvalidOperationException or JsonException { InnerException: InvalidOperationException })
         {
-            throw Invalid("An escape sequence is not valid in UTF-8.", "Write the character itself.");
+            throw CreateError("An escape sequence is not valid in UTF-8.", "Write the character itself.");
         }
         catch (JsonException exception)
         {
-            throw Hcl().IsMatch(text) ? Invalid("It is HCL, and only JSON is supported.", Example)
-            : exception.Message.Contains("depth of 64", StringComparison.Ordinal)
-                ? Invalid("It is nested more than 64 levels deep.", Reduce)
-            : FileKind.Of(text) is { } kind && kind != FileKind.Settings ? Invalid($"It is {kind.Name}.", Example)
-            : Invalid($"It is not valid JSON at {PositionOf(exception)}.", Example);
+            if (HclRegex().IsMatch(text))
+            {
+                throw CreateError("It is HCL, and only JSON is supported.", FormatAdvice);
+            }
+
+            if (exception.Message.Contains("depth of 64", StringComparison.Ordinal))
+            {
+                throw CreateError("It is nested more than 64 levels deep.", SizeAdvice);
+            }
+
+            if (FileKind.Of(text) is { } kind && kind != FileKind.Settings)
+            {
+                throw CreateError($"It is {kind.Name}.", FormatAdvice);
+            }
+
+            throw CreateError($"It is not valid JSON at {PositionOf(exception)}.", FormatAdvice);
         }
 
-        ConsulPetsException Invalid(string problem, string action) =>
-            new(
+        ConsulPetsException CreateError(string problem, string action)
+        {
+            string source = path is null ? "the value of -ServerConfig" : $"the file '{path}'";
+            return new ConsulPetsException(
                 ErrorId.ServerConfigInvalid,
-                $"Cannot read {(path is null ? "the value of -ServerConfig" : $"the file '{path}'")}. {problem}",
+                $"Cannot read {source}. {problem}",
                 action,
                 path ?? "ServerConfig"
             );
+        }
     }
 
     /// <summary>
@@ -91,25 +121,27 @@ internal static partial class ServerConfigText
         }
     }
 
-    private static int Count(JsonElement value) =>
+    private static int CountValues(JsonElement value) =>
         1
         + (
             value.ValueKind == JsonValueKind.Object
-                ? value.EnumerateObject().Sum(static entry => Count(entry.Value))
-                : value.Items().Sum(Count)
+                ? value.EnumerateObject().Sum(static entry => CountValues(entry.Value))
+                : value.Items().Sum(CountValues)
         );
 
-    private static IEnumerable<string> RepeatedKeys(JsonElement value) =>
+    private static IEnumerable<string> FindRepeatedKeys(JsonElement value) =>
         value.ValueKind switch
         {
-            JsonValueKind.Array => value.EnumerateArray().SelectMany(RepeatedKeys),
+            JsonValueKind.Array => value.EnumerateArray().SelectMany(FindRepeatedKeys),
             JsonValueKind.Object => value
                 .EnumerateObject()
                 .GroupBy(static entry => entry.Name)
-                .SelectMany(static same => same.Count() > 1 ? [same.Key] : RepeatedKeys(same.First().Value)),
+                .SelectMany(static entries =>
+                    entries.Count() > 1 ? [entries.Key] : FindRepeatedKeys(entries.First().Value)
+                ),
             _ => [],
         };
 
     [GeneratedRegex("""^[ \t]*"?\w+"?[ \t]*[={]""", RegexOptions.CultureInvariant | RegexOptions.Multiline)]
-    private static partial Regex Hcl();
+    private static partial Regex HclRegex();
 }

@@ -6,13 +6,13 @@ namespace ConsulPets.Engine.Observing;
 /// <summary>The configuration file of the Consul servers.</summary>
 internal static class ServerConfiguration
 {
-    private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
+    private static readonly JsonSerializerOptions IndentedOptions = new() { WriteIndented = true };
 
     /// <summary>Changes the configuration of an existing set.</summary>
-    public static string Change(string current, string settings)
+    public static string Change(string currentText, string settings)
     {
         Check(settings, image: null);
-        return Merge(ServerConfigText.Parse(current), settings);
+        return Merge(ServerConfigText.Parse(currentText), settings);
     }
 
     /// <summary>Checks the value of -ServerConfig.</summary>
@@ -20,8 +20,8 @@ internal static class ServerConfiguration
     /// <exception cref="ConsulPetsException">ServerConfigInvalid, ServerConfigSecret.</exception>
     public static IReadOnlyList<string> Check(string settings, string? image)
     {
-        JsonObject parsed = ServerConfigText.Parse(settings);
-        if (KeyOf(parsed, "datacenter") is not null)
+        JsonObject configuration = ServerConfigText.Parse(settings);
+        if (FindKey(configuration, "datacenter") is not null)
         {
             throw new ConsulPetsException(
                 ErrorId.ServerConfigInvalid,
@@ -32,7 +32,7 @@ internal static class ServerConfiguration
             );
         }
 
-        if (KeyOf(parsed, "bootstrap_expect") is not null)
+        if (FindKey(configuration, "bootstrap_expect") is not null)
         {
             throw new ConsulPetsException(
                 ErrorId.ServerConfigInvalid,
@@ -43,8 +43,9 @@ internal static class ServerConfiguration
             );
         }
 
-        JsonObject acl = Block(parsed[KeyOf(parsed, "acl") ?? "acl"]) ?? [];
-        if ((KeyOf(acl, "tokens") is null ? PlaintextSecrets.Refused(SecretsIn(settings)) : "acl.tokens") is { } secret)
+        JsonObject acl = AsBlock(configuration[FindKey(configuration, "acl") ?? "acl"]) ?? [];
+        string? secret = FindKey(acl, "tokens") is null ? PlaintextSecrets.Refused(SecretsIn(settings)) : "acl.tokens";
+        if (secret is not null)
         {
             throw new ConsulPetsException(
                 ErrorId.ServerConfigSecret,
@@ -57,7 +58,7 @@ internal static class ServerConfiguration
         }
 
         var warnings = new List<string>();
-        foreach ((string problem, string? correction) in ServerConfigKeys.Check(parsed))
+        foreach ((string problem, string? correction) in ServerConfigKeys.Check(configuration))
         {
             if (correction is not null && ServerConfigKeys.Cover(image))
             {
@@ -99,16 +100,17 @@ internal static class ServerConfiguration
         }
 
         return new WrittenAutopilot(
-            Value<bool>("cleanup_dead_servers"),
-            Duration("last_contact_threshold"),
-            Value<long>("max_trailing_logs"),
-            Value<int>("min_quorum"),
-            Duration("server_stabilization_time")
+            FindValue<bool>("cleanup_dead_servers"),
+            FindDuration("last_contact_threshold"),
+            FindValue<long>("max_trailing_logs"),
+            FindValue<int>("min_quorum"),
+            FindDuration("server_stabilization_time")
         );
 
-        T? Value<T>(string name)
-            where T : struct => settings[name] is JsonValue value && value.TryGetValue(out T found) ? found : null;
-        TimeSpan? Duration(string name) => settings[name]?.ToString() is { } text ? ConsulDuration.Parse(text) : null;
+        T? FindValue<T>(string name)
+            where T : struct => settings[name] is JsonValue value && value.TryGetValue(out T result) ? result : null;
+        TimeSpan? FindDuration(string name) =>
+            settings[name]?.ToString() is { } text ? ConsulDuration.Parse(text) : null;
     }
 
     /// <summary>Adds the value of -ServerConfig to a configuration.</summary>
@@ -116,18 +118,19 @@ internal static class ServerConfiguration
     {
         JsonObject changes = settings is null ? [] : ServerConfigText.Parse(settings);
         Merge(configuration, changes);
-        return
-            changes["domain"] is { } domain
-            && domain.ToString() != "consul"
-            && (bool?)configuration["verify_server_hostname"] == true
-            ? throw new ConsulPetsException(
+        bool setsCustomDomain = changes["domain"] is { } domain && domain.ToString() != "consul";
+        if (setsCustomDomain && (bool?)configuration["verify_server_hostname"] is true)
+        {
+            throw new ConsulPetsException(
                 ErrorId.ServerConfigInvalid,
                 "-ServerConfig cannot set 'domain' for servers with TLS, "
                     + "because their certificate is for the domain 'consul'.",
                 "Remove it from -ServerConfig. To use another domain for DNS, set 'alt_domain'.",
                 "ServerConfig"
-            )
-            : configuration.ToJsonString(Indented).ReplaceLineEndings("\n");
+            );
+        }
+
+        return configuration.ToJsonString(IndentedOptions).ReplaceLineEndings("\n");
     }
 
     /// <summary>Adds settings to a configuration, or replaces them.</summary>
@@ -135,14 +138,14 @@ internal static class ServerConfiguration
     {
         foreach ((string name, JsonNode? value) in source)
         {
-            string key = KeyOf(target, name) ?? name;
+            string key = FindKey(target, name) ?? name;
             if (
                 (value is JsonObject || target[key] is JsonObject)
-                && Block(value) is { } inner
-                && Block(target[key]) is { } existing
+                && AsBlock(value) is { } sourceBlock
+                && AsBlock(target[key]) is { } targetBlock
             )
             {
-                Merge(existing, inner);
+                Merge(targetBlock, sourceBlock);
             }
             else
             {
@@ -152,20 +155,38 @@ internal static class ServerConfiguration
     }
 
     /// <summary>Returns a setting by its path, for example <c>acl.enabled</c>.</summary>
-    public static JsonNode? Find(JsonObject configuration, string path) =>
-        path.Split('.')
-            .Aggregate((JsonNode?)configuration, static (parent, name) =>
-                Block(parent) is { } block ? block[KeyOf(block, name) ?? name] : null
-            );
+    public static JsonNode? Find(JsonObject configuration, string path)
+    {
+        JsonNode? node = configuration;
+        foreach (string name in path.Split('.'))
+        {
+            JsonObject? block = AsBlock(node);
+            if (block is null)
+            {
+                return null;
+            }
+
+            node = block[FindKey(block, name) ?? name];
+        }
+
+        return node;
+    }
 
     /// <summary>Changes a setting by its path. Null removes it.</summary>
     public static void Set(JsonObject configuration, string path, JsonNode? value)
     {
         string[] names = path.Split('.', 2);
-        string key = KeyOf(configuration, names[0]) ?? names[0];
-        if (names is [_, var rest])
+        string key = FindKey(configuration, names[0]) ?? names[0];
+        if (names is [_, var remainingPath])
         {
-            Set(Block(configuration[key]) ?? (configuration[key] = new JsonObject()).AsObject(), rest, value);
+            JsonObject? block = AsBlock(configuration[key]);
+            if (block is null)
+            {
+                block = [];
+                configuration[key] = block;
+            }
+
+            Set(block, remainingPath, value);
         }
         else if (value is null)
         {
@@ -191,10 +212,10 @@ internal static class ServerConfiguration
     }
 
     // Consul ignores the case of a key, but refuses two spellings of it.
-    private static string? KeyOf(JsonObject settings, string name) =>
+    private static string? FindKey(JsonObject settings, string name) =>
         settings.FirstOrDefault(setting => setting.Key.Equals(name, StringComparison.OrdinalIgnoreCase)).Key;
 
     // Programs that convert HCL write a block as a list with one item.
-    private static JsonObject? Block(JsonNode? value) =>
-        (value is JsonArray and [var only] ? only : value) as JsonObject;
+    private static JsonObject? AsBlock(JsonNode? value) =>
+        (value is JsonArray and [var item] ? item : value) as JsonObject;
 }

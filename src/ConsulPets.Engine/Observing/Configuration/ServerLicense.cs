@@ -19,32 +19,40 @@ internal static partial class ServerLicense
     )
     {
         var secret = new ServerSecret(api, namespaceName, name);
-        JsonElement? found = await secret.FindAsync(cancellationToken);
-        string entry = found?.Map("data").Keys.ToArray() is [var only] ? only : "key";
-        return SecretData.Entry(found ?? default, entry) is not null
-            ? new CredentialReference("Secret", name, entry)
-            : throw new ConsulPetsException(
-                ErrorId.SecretIncomplete,
-                $"The Secret '{secret.Path}' "
-                    + $"{(found is null ? "does not exist" : $"has no license in the entry '{entry}'")}.",
-                Advice.Run(
-                    "Specify a Secret with the license in the entry 'key'. To create one",
-                    $"kubectl create secret generic {(found is null ? name : "NAME")} --namespace "
-                        + $"{namespaceName} --from-file=key=consul.hclic"
-                ),
-                secret.Path
-            );
+        JsonElement? json = await secret.FindAsync(cancellationToken);
+        string entry = json?.Map("data").Keys.ToArray() is [var onlyEntry] ? onlyEntry : "key";
+        if (SecretData.Entry(json ?? default, entry) is not null)
+        {
+            return new CredentialReference("Secret", name, entry);
+        }
+
+        string problem = json is null ? "does not exist" : $"has no license in the entry '{entry}'";
+        string suggestedName = json is null ? name : "NAME";
+        throw new ConsulPetsException(
+            ErrorId.SecretIncomplete,
+            $"The Secret '{secret.Path}' {problem}.",
+            Advice.Run(
+                "Specify a Secret with the license in the entry 'key'. To create one",
+                $"kubectl create secret generic {suggestedName} --namespace "
+                    + $"{namespaceName} --from-file=key=consul.hclic"
+            ),
+            secret.Path
+        );
     }
 
     /// <summary>Returns the entry that a Consul container gets as <see cref="Variable"/>.</summary>
-    public static CredentialReference? Of(JsonElement server) =>
-        server
+    public static CredentialReference? Of(JsonElement container)
+    {
+        JsonElement licenseVariable = container
             .Items("env")
-            .FirstOrDefault(static variable => variable.Text("name") == Variable)
-            .Find("valueFrom", "secretKeyRef")
-            is { } source
-            ? new CredentialReference("Secret", source.Text("name"), source.Text("key"))
-            : null;
+            .FirstOrDefault(static variable => variable.Text("name") == Variable);
+        if (licenseVariable.Find("valueFrom", "secretKeyRef") is not { } source)
+        {
+            return null;
+        }
+
+        return new CredentialReference("Secret", source.Text("name"), source.Text("key"));
+    }
 
     /// <summary>
     /// Returns <c>license_path</c> from the ConfigMaps of a Pod template. Null if it is not set, or if the account
@@ -65,11 +73,11 @@ internal static partial class ServerLicense
 
     /// <param name="texts">JSON, HCL, or command lines.</param>
     public static string? PathIn(IEnumerable<string> texts) =>
-        texts.SelectMany(static text => Setting().Matches(text)).LastOrDefault()?.Groups[1].Value;
+        texts.SelectMany(static text => LicensePathRegex().Matches(text)).LastOrDefault()?.Groups[1].Value;
 
     [GeneratedRegex(
         """^(?![ \t]*(?:#|//)).*\blicense_path[\\"]*\s*[=:]\s*\\?"(/[^"\\]+)""",
         RegexOptions.CultureInvariant | RegexOptions.Multiline
     )]
-    private static partial Regex Setting();
+    private static partial Regex LicensePathRegex();
 }

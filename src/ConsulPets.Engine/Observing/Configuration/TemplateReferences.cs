@@ -15,17 +15,17 @@ internal sealed class TemplateReferences(JsonElement workload)
     public string? ServiceAccount => podSpec.TextOrNull("serviceAccountName");
 
     public IReadOnlyList<string> ConfigMaps =>
-        Names(
-            [.. Sources.Select(static source => source.TextOrNull("configMap", "name"))],
+        CollectNames(
+            [.. VolumeSources.Select(static source => source.TextOrNull("configMap", "name"))],
             "configMapKeyRef",
             "configMapRef"
         );
 
     /// <summary>The Secrets, except those for pulling images.</summary>
     public IReadOnlyList<string> Secrets =>
-        Names(
+        CollectNames(
             [
-                .. Sources.Select(static source =>
+                .. VolumeSources.Select(static source =>
                     source.TextOrNull("secret", "secretName") ?? source.TextOrNull("secret", "name")
                 ),
             ],
@@ -35,19 +35,7 @@ internal sealed class TemplateReferences(JsonElement workload)
 
     /// <summary>The Secrets and ConfigMaps without which the Pods do not start.</summary>
     public IEnumerable<RequiredEntry> Required =>
-        Sources
-            .Concat(
-                Containers
-                    .SelectMany(static container => container.Items("env"))
-                    .Select(static variable => variable.Find("valueFrom") ?? default)
-            )
-            .Concat(Containers.SelectMany(static container => container.Items("envFrom")))
-            .SelectMany(static source =>
-                Entries(KubernetesResource.Secrets, source, "secret", "secretKeyRef", "secretRef")
-                    .Concat(
-                        Entries(KubernetesResource.ConfigMaps, source, "configMap", "configMapKeyRef", "configMapRef")
-                    )
-            );
+        VolumeSources.Concat(VariableSources).Concat(EnvFromSources).SelectMany(GetRequiredEntries);
 
     /// <summary>Returns whether an object from a manifest belongs to the Pods.</summary>
     /// <param name="kind">The kind of an item of a list, which does not contain it.</param>
@@ -84,44 +72,59 @@ internal sealed class TemplateReferences(JsonElement workload)
     public bool IsLimitedBy(JsonElement budget, string policyVersion) =>
         PlacementReader.Budget(budget, policyVersion).Selector is { } selector && selector.Fits(labels);
 
-    private IEnumerable<JsonElement> Sources =>
+    private IEnumerable<JsonElement> VolumeSources =>
         podSpec.Items("volumes").SelectMany(static volume => volume.Items("projected", "sources").Append(volume));
 
     private IEnumerable<JsonElement> Containers => podSpec.Items("initContainers").Concat(podSpec.Items("containers"));
 
-    private static IEnumerable<RequiredEntry> Entries(
+    private IEnumerable<JsonElement> VariableSources =>
+        Containers
+            .SelectMany(static container => container.Items("env"))
+            .Select(static variable => variable.Find("valueFrom") ?? default);
+
+    private IEnumerable<JsonElement> EnvFromSources =>
+        Containers.SelectMany(static container => container.Items("envFrom"));
+
+    private static IEnumerable<RequiredEntry> GetRequiredEntries(JsonElement source) =>
+        GetEntries(KubernetesResource.Secrets, source, "secret", "secretKeyRef", "secretRef")
+            .Concat(GetEntries(KubernetesResource.ConfigMaps, source, "configMap", "configMapKeyRef", "configMapRef"));
+
+    private static IEnumerable<RequiredEntry> GetEntries(
         KubernetesResource resource,
         JsonElement source,
         params string[] fields
-    ) =>
-        from field in fields
-        let reference = source.Find(field) ?? default
-        let name = reference.TextOrNull("secretName") ?? reference.TextOrNull("name")
-        where name is not null && !reference.Is("optional")
-        from entry in reference
-            .Items("items")
-            .Select(static item => item.TextOrNull("key"))
-            .DefaultIfEmpty(reference.TextOrNull("key"))
-        select new RequiredEntry(resource, name, entry);
-
-    private IReadOnlyList<string> Names(IEnumerable<string?> mounted, string variableSource, string environmentSource)
+    )
     {
-        JsonElement[] containers = [.. Containers];
-        return
-        [
-            .. mounted
-                .Concat(
-                    containers
-                        .SelectMany(static container => container.Items("env"))
-                        .Select(variable => variable.TextOrNull("valueFrom", variableSource, "name"))
-                )
-                .Concat(
-                    containers
-                        .SelectMany(static container => container.Items("envFrom"))
-                        .Select(source => source.TextOrNull(environmentSource, "name"))
-                )
-                .OfType<string>()
-                .Distinct(),
-        ];
+        foreach (string field in fields)
+        {
+            JsonElement reference = source.Find(field) ?? default;
+            string? name = reference.TextOrNull("secretName") ?? reference.TextOrNull("name");
+            if (name is null || reference.Is("optional"))
+            {
+                continue;
+            }
+
+            IEnumerable<string?> keys = reference
+                .Items("items")
+                .Select(static item => item.TextOrNull("key"))
+                .DefaultIfEmpty(reference.TextOrNull("key"));
+            foreach (string? key in keys)
+            {
+                yield return new RequiredEntry(resource, name, key);
+            }
+        }
+    }
+
+    private IReadOnlyList<string> CollectNames(
+        IEnumerable<string?> mountedNames,
+        string variableField,
+        string envFromField
+    )
+    {
+        IEnumerable<string?> namesInVariables = VariableSources.Select(source =>
+            source.TextOrNull(variableField, "name")
+        );
+        IEnumerable<string?> namesInEnvFrom = EnvFromSources.Select(source => source.TextOrNull(envFromField, "name"));
+        return [.. mountedNames.Concat(namesInVariables).Concat(namesInEnvFrom).OfType<string>().Distinct()];
     }
 }

@@ -8,7 +8,10 @@ namespace ConsulPets.Engine.Observing;
 /// </summary>
 internal static class VisibleSettings
 {
-    private static readonly JsonSerializerOptions OneLine = new(JsonObjects.Readable) { WriteIndented = false };
+    private static readonly JsonSerializerOptions SingleLineOptions = new(JsonObjects.Readable)
+    {
+        WriteIndented = false,
+    };
 
     /// <summary>Returns the name of the ConfigMap with the settings. Null if the module did not name it.</summary>
     public static string? ConfigMapOf(JsonElement podSpec, string set)
@@ -24,10 +27,17 @@ internal static class VisibleSettings
         return null;
     }
 
-    public static DeferredSettings? Of(KubernetesConnection connection, ObservedWorkload workload) =>
-        workload.SettingsConfigMap is { } name
-            ? new(name, () => Task.Run(() => ReadAsync(connection, workload.Namespace, name)).GetAwaiter().GetResult())
-            : null;
+    public static DeferredSettings? Of(KubernetesConnection connection, ObservedWorkload workload)
+    {
+        if (workload.SettingsConfigMap is not { } name)
+        {
+            return null;
+        }
+
+        return new DeferredSettings(name, Read);
+
+        string? Read() => Task.Run(() => ReadAsync(connection, workload.Namespace, name)).GetAwaiter().GetResult();
+    }
 
     // The command can have ended, so the request uses neither its streams nor its token.
     private static Task<string?> ReadAsync(KubernetesConnection connection, string namespaceName, string name)
@@ -42,13 +52,13 @@ internal static class VisibleSettings
                     name,
                     deadline
                 );
-                return map?.TextOrNull("data", ServerConfigMaps.File) is { } text ? Show(text) : null;
+                return map?.TextOrNull("data", ServerConfigMaps.File) is { } text ? FormatWithoutSecrets(text) : null;
             },
             CancellationToken.None
         );
     }
 
-    private static string? Show(string text)
+    private static string? FormatWithoutSecrets(string text)
     {
         if (ServerConfigText.ParseOrNull(text) is not { } settings)
         {
@@ -59,7 +69,7 @@ internal static class VisibleSettings
         ServerConfiguration.Set(settings, "datacenter", null);
         ServerConfiguration.Set(settings, "bootstrap_expect", null);
         RemoveSecrets(settings);
-        return settings.ToJsonString(OneLine);
+        return settings.ToJsonString(SingleLineOptions);
     }
 
     // An update replaces a list as a whole, so a list with one secret is left out as a whole.
@@ -67,9 +77,9 @@ internal static class VisibleSettings
     {
         foreach ((string name, JsonNode? value) in settings.ToArray())
         {
-            if (value is JsonObject inner && !HoldsSecrets(name))
+            if (value is JsonObject block && !IsSecretBlock(name))
             {
-                RemoveSecrets(inner);
+                RemoveSecrets(block);
             }
             else if (value is null || HasSecret(name, value))
             {
@@ -81,7 +91,7 @@ internal static class VisibleSettings
     private static bool HasSecret(string name, JsonNode? value)
     {
         if (
-            HoldsSecrets(name)
+            IsSecretBlock(name)
             || (value is JsonObject block && block.Any(static entry => HasSecret(entry.Key, entry.Value)))
         )
         {
@@ -93,11 +103,11 @@ internal static class VisibleSettings
             return true;
         }
 
-        string text = $"\"{name}\": {value?.ToJsonString(OneLine)}";
+        string text = $"\"{name}\": {value?.ToJsonString(SingleLineOptions)}";
         return value?.GetValueKind() is JsonValueKind.String or JsonValueKind.Array
             && SecretPatterns.Hide(text) != text;
     }
 
     // The names inside these blocks do not show that their values are secret.
-    private static bool HoldsSecrets(string name) => name.ToUpperInvariant() is "TOKENS" or "HEADER";
+    private static bool IsSecretBlock(string name) => name.ToUpperInvariant() is "TOKENS" or "HEADER";
 }

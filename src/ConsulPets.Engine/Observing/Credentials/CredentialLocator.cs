@@ -15,12 +15,12 @@ internal static class CredentialLocator
         string name = workload.Name();
         Dictionary<string, string> annotations = workload.Annotations();
         CredentialReference? token = annotations.TryGetValue(SecretNames.TokenAnnotation, out string? secret)
-            ? Secret(secret, SecretNames.TokenEntry)
+            ? ReferToSecret(secret, SecretNames.TokenEntry)
             : null;
         CredentialReference? ca = SecretNames.CAConfigMap(annotations) is { } configMap
             ? new CredentialReference("ConfigMap", configMap, SecretNames.CACertificateEntry)
             : null;
-        CredentialReference? configuration = Mounted(
+        CredentialReference? configuration = FindMountedSecret(
             workload,
             PetSetVolumes.SecretsVolume,
             SecretNames.ConfigurationEntry
@@ -31,63 +31,67 @@ internal static class CredentialLocator
             {
                 Token = token,
                 CACertificate = ca,
-                CAKey = ca is null ? null : Secret(ca.Name, SecretNames.CAKeyEntry),
+                CAKey = ca is null ? null : ReferToSecret(ca.Name, SecretNames.CAKeyEntry),
                 ServerCertificate = ca is null ? null : configuration with { Key = SecretNames.CertificateEntry },
                 GossipKey = configuration,
             };
         }
 
         // A job of the chart creates the token's Secret after the first start, so the template does not refer to it.
-        string? release = IsOfChart(workload, name) ? name[..^ChartSuffix.Length] : null;
-        ca ??= Mounted(workload, "consul-ca-cert", SecretNames.CertificateEntry);
-        token ??= OfVariable(workload, "ACL_BOOTSTRAP_TOKEN");
-        CredentialReference? certificate = Mounted(workload, "consul-server-cert", SecretNames.CertificateEntry);
+        string? release = IsFromHelmChart(workload, name) ? name[..^ChartSuffix.Length] : null;
+        ca ??= FindMountedSecret(workload, "consul-ca-cert", SecretNames.CertificateEntry);
+        token ??= FindSecretInVariable(workload, "ACL_BOOTSTRAP_TOKEN");
+        CredentialReference? certificate = FindMountedSecret(
+            workload,
+            "consul-server-cert",
+            SecretNames.CertificateEntry
+        );
+        CredentialReference? chartToken = release is null
+            ? null
+            : ReferToSecret($"{release}-bootstrap-acl-token", SecretNames.TokenEntry);
+        bool hasChartCA = release is not null && ca?.Name == $"{release}-ca-cert";
         return new CredentialReferences
         {
-            Token = token
-                ?? (release is null ? null : Secret($"{release}-bootstrap-acl-token", SecretNames.TokenEntry)),
+            Token = token ?? chartToken,
             IsTokenGuessed = token is null && release is not null,
             CACertificate = ca,
-            CAKey =
-                release is not null && ca?.Name == $"{release}-ca-cert"
-                    ? Secret($"{release}-ca-key", SecretNames.KeyEntry)
-                    : null,
+            CAKey = hasChartCA ? ReferToSecret($"{release}-ca-key", SecretNames.KeyEntry) : null,
             IsIssuedByChart = release is not null && certificate?.Name == $"{release}-server-cert",
             ServerCertificate = certificate,
-            GossipKey = OfVariable(workload, "GOSSIP_KEY"),
+            GossipKey = FindSecretInVariable(workload, "GOSSIP_KEY"),
         };
     }
 
-    private static CredentialReference Secret(string name, string key) => new("Secret", name, key);
+    private static CredentialReference ReferToSecret(string name, string key) => new("Secret", name, key);
 
-    private static bool IsOfChart(JsonElement workload, string name) =>
+    private static bool IsFromHelmChart(JsonElement workload, string name) =>
         name.EndsWith(ChartSuffix, StringComparison.Ordinal)
         && workload.Template().Labels() is { } labels
         && labels.GetValueOrDefault("component") == "server"
         && labels.GetValueOrDefault("chart") == "consul-helm";
 
-    private static CredentialReference? OfVariable(JsonElement workload, string variable) =>
+    private static CredentialReference? FindSecretInVariable(JsonElement workload, string variable) =>
         workload
             .PodSpec()
             .Items("containers")
             .SelectMany(static container => container.Items("env"))
             .Where(candidate => candidate.Text("name") == variable)
-            .Select(static found => found.Find("valueFrom", "secretKeyRef"))
+            .Select(static match => match.Find("valueFrom", "secretKeyRef"))
             .OfType<JsonElement>()
-            .Select(static source => Secret(source.Text("name"), source.Text("key")))
+            .Select(static source => ReferToSecret(source.Text("name"), source.Text("key")))
             .FirstOrDefault();
 
-    private static CredentialReference? Mounted(JsonElement workload, string volume, string file) =>
+    private static CredentialReference? FindMountedSecret(JsonElement workload, string volume, string file) =>
         workload
             .PodSpec()
             .Items("volumes")
             .Where(candidate => candidate.Text("name") == volume)
-            .Select(static found => found.Find("secret"))
+            .Select(static match => match.Find("secret"))
             .OfType<JsonElement>()
-            .Select(source => Secret(source.Text("secretName"), KeyOf(source, file)))
+            .Select(source => ReferToSecret(source.Text("secretName"), GetKeyOfFile(source, file)))
             .FirstOrDefault();
 
-    private static string KeyOf(JsonElement source, string file) =>
+    private static string GetKeyOfFile(JsonElement source, string file) =>
         source
             .Items("items")
             .Where(item => item.Text("path") == file)

@@ -9,16 +9,16 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
 {
     private string? token;
     private string? certificate;
-    private bool isWithoutToken;
-    private bool isMissing;
-    private bool isRejected;
-    private bool isUnknown;
-    private bool wasAccepted;
+    private bool skipsTokenRead;
+    private bool isTokenMissing;
+    private bool isTokenRejected;
+    private bool isTokenUnknown;
+    private bool wasTokenAccepted;
 
     public bool HasToken => token is not null;
 
     /// <summary>Whether only a name suggests that the token belongs to the set.</summary>
-    public bool IsTokenGuessed => HasToken && !wasAccepted && workload.Credentials.IsTokenGuessed;
+    public bool IsTokenGuessed => HasToken && !wasTokenAccepted && workload.Credentials.IsTokenGuessed;
 
     /// <summary>
     /// Whether the token is the management token that New-ConsulPetSet created. It has all permissions.
@@ -29,13 +29,26 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
     /// <summary>
     /// What is wrong with the Secret that should contain the token. Null if it has been of use, or was not needed.
     /// </summary>
-    public string? SecretProblem =>
-        workload.Credentials.Token is not { } reference || TokenProblem is not null ? null
-        : isRejected || (isUnknown && !wasAccepted)
-            ? $"Consul does not know the token in the Secret '{reference.Name}'. "
-                + "The token might be from an earlier installation."
-        : isMissing ? $"The Secret '{reference.Name}' with the ACL token does not exist or is empty."
-        : null;
+    public string? SecretProblem
+    {
+        get
+        {
+            if (workload.Credentials.Token is not { } reference || TokenProblem is not null)
+            {
+                return null;
+            }
+
+            if (isTokenRejected || (isTokenUnknown && !wasTokenAccepted))
+            {
+                return $"Consul does not know the token in the Secret '{reference.Name}'. "
+                    + "The token might be from an earlier installation.";
+            }
+
+            return isTokenMissing
+                ? $"The Secret '{reference.Name}' with the ACL token does not exist or is empty."
+                : null;
+        }
+    }
 
     /// <summary>
     /// Why the account cannot read the token. This matters only if Consul denies a request, because a set without ACLs
@@ -45,7 +58,7 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
 
     public async Task<string?> TokenAsync(CancellationToken cancellationToken)
     {
-        if (token is not null || isWithoutToken || isRejected || workload.Credentials.Token is not { } reference)
+        if (token is not null || skipsTokenRead || isTokenRejected || workload.Credentials.Token is not { } reference)
         {
             return token;
         }
@@ -71,7 +84,8 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
             );
         }
 
-        isWithoutToken = isMissing = token is null;
+        isTokenMissing = token is null;
+        skipsTokenRead = isTokenMissing;
         return token;
     }
 
@@ -104,19 +118,19 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
     /// <summary>
     /// Reads the token again for the next request. Helm's job creates it after the first start of the servers.
     /// </summary>
-    public void Retry() => isWithoutToken = false;
+    public void Retry() => skipsTokenRead = false;
 
     /// <summary>Remembers that Consul does not know the token, at least not yet.</summary>
-    public void ReportUnknownToken() => isUnknown = true;
+    public void ReportUnknownToken() => isTokenUnknown = true;
 
     /// <summary>Remembers that the token is valid, even if a server that has just started does not know it.</summary>
-    public void ReportAcceptedToken() => wasAccepted = true;
+    public void ReportAcceptedToken() => wasTokenAccepted = true;
 
     /// <summary>Continues without the token.</summary>
     public void RejectToken()
     {
         token = null;
-        isRejected = true;
+        isTokenRejected = true;
     }
 
     public async Task<string?> CACertificateAsync(CancellationToken cancellationToken)
@@ -132,7 +146,7 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
 
     private async Task<string?> ReadAsync(
         CredentialReference reference,
-        string what,
+        string description,
         string alternative,
         CancellationToken cancellationToken
     )
@@ -141,16 +155,16 @@ internal sealed class PetSetCredentials(KubernetesApi api, ObservedWorkload work
         try
         {
             KubernetesResource resource = isSecret ? KubernetesResource.Secrets : KubernetesResource.ConfigMaps;
-            JsonElement found = await api.FindAsync(resource, workload.Namespace, reference.Name, cancellationToken)
+            JsonElement json = await api.FindAsync(resource, workload.Namespace, reference.Name, cancellationToken)
                 ?? default;
-            return isSecret ? SecretData.Entry(found, reference.Key) : found.TextOrNull("data", reference.Key);
+            return isSecret ? SecretData.Entry(json, reference.Key) : json.TextOrNull("data", reference.Key);
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
             string path = $"{workload.Namespace}/{reference.Name}";
             throw new ConsulPetsException(
                 exception.ErrorId,
-                $"Cannot read the {what} of '{workload.Name}' from the {reference.Kind} '{reference.Name}'. "
+                $"Cannot read the {description} of '{workload.Name}' from the {reference.Kind} '{reference.Name}'. "
                     + $"{exception.Message}",
                 $"{alternative}, or get permission for the verb 'get' on the {reference.Kind} '{path}'.",
                 path,

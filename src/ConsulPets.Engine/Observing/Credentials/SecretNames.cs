@@ -10,7 +10,7 @@ internal static class SecretNames
     public const string CAAnnotation = "consulpets.io/ca-config-map";
 
     // The names of version 0.1. Its sets keep them.
-    private const string FirstCAAnnotation = "consulpets.io/authority";
+    private const string LegacyCAAnnotation = "consulpets.io/authority";
 
     public const string CACertificateEntry = "ca.crt";
 
@@ -51,17 +51,17 @@ internal static class SecretNames
     /// Returns the name of the ConfigMap with the CA certificate, from the annotations of a workload.
     /// </summary>
     public static string? CAConfigMap(IReadOnlyDictionary<string, string> annotations) =>
-        annotations.GetValueOrDefault(CAAnnotation) ?? annotations.GetValueOrDefault(FirstCAAnnotation);
+        annotations.GetValueOrDefault(CAAnnotation) ?? annotations.GetValueOrDefault(LegacyCAAnnotation);
 
     public static IEnumerable<string> Needed(string set, PetSetSecurity security)
     {
-        (bool IsNeeded, string Name)[] all =
+        (bool IsNeeded, string Name)[] secrets =
         [
             (security.Tls, CA(set)),
             (security.Acl, Token(set)),
             (security.IsAny, ServerSecrets(set)),
         ];
-        return all.Where(static secret => secret.IsNeeded).Select(static secret => secret.Name);
+        return secrets.Where(static secret => secret.IsNeeded).Select(static secret => secret.Name);
     }
 
     public static IReadOnlyList<string> Secrets(string set) =>

@@ -6,20 +6,20 @@ namespace ConsulPets.Engine.Observing;
 /// </summary>
 internal sealed class DataComparer(ClusterConnection cluster)
 {
-    private static readonly TimeSpan FirstCatchUp = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan LongestFailure = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan InitialCatchUpTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FailureTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly HashSet<(string Uid, string Container)> guarded = [];
-    private HashSet<(string Uid, string Container)> covered = [];
-    private DataComparison last = new();
+    private readonly HashSet<(string Uid, string Container)> guardedContainers = [];
+    private HashSet<(string Uid, string Container)> checkedContainers = [];
+    private DataComparison lastResult = new();
     private long? failingSince;
     private bool hasCompared;
 
-    // Why a server had no room. A later attempt would only add garbage.
-    private string? lackOfMemory;
+    // Why a server had too little free memory. A later attempt would only add garbage.
+    private string? memoryProblem;
 
     // The config entries that the only server of a set had before it restarted.
-    private ServerData? alone;
+    private ServerData? singleServerEntries;
 
     /// <summary>Whether a sample is enough for a server that reports a guarded start.</summary>
     public bool TrustsGuard { get; init; }
@@ -30,23 +30,29 @@ internal sealed class DataComparer(ClusterConnection cluster)
     /// <inheritdoc cref="DataComparison.MeshIsChanging"/>
     public bool MeshIsChanging { get; set; }
 
-    public bool LacksMemory => lackOfMemory is not null;
+    public bool LacksMemory => memoryProblem is not null;
 
-    private TimeSpan Failing => failingSince is { } since ? cluster.Clock.GetElapsedTime(since) : TimeSpan.Zero;
+    private TimeSpan FailureDuration => failingSince is { } since ? cluster.Clock.GetElapsedTime(since) : TimeSpan.Zero;
 
     /// <summary>Returns what is known about the servers of an observation, without a request.</summary>
     public DataComparison For(PetSetObservation set)
     {
-        string[] same = [.. set.Pods.Where(IsCovered).Select(static pod => pod.Name)];
-        ObservedPod? unknown = ReadOrder.Healthy(set).FirstOrDefault(pod => !IsCovered(pod));
-        return last with
+        string[] checkedServers = [.. set.Pods.Where(IsChecked).Select(static pod => pod.Name)];
+        ObservedPod? uncheckedPod = ReadOrder.Healthy(set).FirstOrDefault(pod => !IsChecked(pod));
+        string? waitReason = null;
+        if (uncheckedPod is not null)
+        {
+            waitReason = lastResult.Waiting ?? $"{uncheckedPod.Name} has just started";
+        }
+
+        return lastResult with
         {
             LacksMemory = LacksMemory,
             MeshIsChanging = MeshIsChanging,
             Guarded = [.. set.Pods.Where(IsGuarded).Select(static pod => pod.Name)],
-            Compared = [.. last.Compared.Intersect(same)],
-            Gaps = [.. last.Gaps.Where(gap => same.Contains(gap.Server))],
-            Waiting = unknown is null ? null : last.Waiting ?? $"{unknown.Name} has just started",
+            Compared = [.. lastResult.Compared.Intersect(checkedServers)],
+            Gaps = [.. lastResult.Gaps.Where(gap => checkedServers.Contains(gap.Server))],
+            Waiting = waitReason,
         };
     }
 
@@ -55,8 +61,8 @@ internal sealed class DataComparer(ClusterConnection cluster)
     public async Task<bool> CompareAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         ObservedPod[] pods = ReadOrder.Healthy(set);
-        ObservedPod[] started = [.. pods.Where(pod => !IsCovered(pod))];
-        if (started.Length == 0)
+        ObservedPod[] uncheckedPods = [.. pods.Where(pod => !IsChecked(pod))];
+        if (uncheckedPods.Length == 0)
         {
             failingSince = null;
             return false;
@@ -66,111 +72,116 @@ internal sealed class DataComparer(ClusterConnection cluster)
         bool lacksToken = false;
         try
         {
-            await ReadStartsAsync(set, started, cancellationToken);
-            if (
-                TrustsGuard
-                && started.All(IsGuarded)
-                && last.Gaps.Count == 0
-                && await IsSampleSameAsync(set, cancellationToken)
-            )
+            await RecordGuardedStartsAsync(set, uncheckedPods, cancellationToken);
+            bool isSampleEnough = TrustsGuard && uncheckedPods.All(IsGuarded) && lastResult.Gaps.Count == 0;
+            if (isSampleEnough && await IsSampleSameAsync(set, cancellationToken))
             {
                 // A sample has no proxies, so it cannot rule out a mesh.
-                last = For(set);
-                last = last with
+                lastResult = For(set);
+                lastResult = lastResult with
                 {
-                    Compared = [.. last.Compared, .. started.Select(static pod => pod.Name)],
+                    Compared = [.. lastResult.Compared, .. uncheckedPods.Select(static pod => pod.Name)],
                     HasMeshData = true,
                     Waiting = null,
                 };
-                Cover(pods);
+                MarkChecked(pods);
                 return true;
             }
 
-            result = await ReadAsync(set, cancellationToken);
+            result = await CompareCatalogAsync(set, cancellationToken);
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
             // A server that has just started can deny a token that it does not know yet.
             bool isDenied =
                 exception.ErrorId is ErrorId.ConsulPermissionDenied or ErrorId.ConsulResultsFiltered
-                && last.Compared.Count == 0;
+                && lastResult.Compared.Count == 0;
             string problem = exception.Message.TrimEnd('.');
             result = isDenied ? new() { Obstacle = problem } : new() { Waiting = problem };
 
             // While ACLs are turned on, the token does not exist until a restarted server is the leader.
-            bool turnsAclsOn = set.Workload.Protection is { Acl: ProtectionStage.Accepted };
-            lacksToken = turnsAclsOn && exception.ErrorId == ErrorId.TokenNotYetValid;
+            bool isEnablingAcls = set.Workload.Protection is { Acl: ProtectionStage.Accepted };
+            lacksToken = isEnablingAcls && exception.ErrorId == ErrorId.TokenNotYetValid;
         }
 
         // A guarded server takes no snapshot before it stops, so it can need long for its log.
-        bool canBeLoading = covered.Count > 0 && started.All(IsGuarded) && !lacksToken;
-        bool givesUp = Failing >= LongestFailure && !canBeLoading;
-        result = result.Waiting is not null && givesUp ? new() { Obstacle = result.Waiting } : result;
+        bool canBeLoading = checkedContainers.Count > 0 && uncheckedPods.All(IsGuarded) && !lacksToken;
+        bool hasTimedOut = FailureDuration >= FailureTimeout && !canBeLoading;
+        if (result.Waiting is not null && hasTimedOut)
+        {
+            result = new DataComparison { Obstacle = result.Waiting };
+        }
+
         if (result.Waiting is null)
         {
-            // An obstacle does not undo what is known about the servers that have kept running, and only a comparison
-            // disproves a gap. Without memory, none can follow, and the update that raises the limit must go on.
-            DataComparison known = For(set);
-            last = result.Obstacle is null
-                ? result
-                : known with
-                {
-                    Obstacle = result.Obstacle,
-                    Waiting = null,
-                    Gaps =
-                    [
-                        .. result.Gaps.UnionBy(LacksMemory ? known.Gaps : last.Gaps, static gap =>
-                            (gap.Server, gap.Item)
-                        ),
-                    ],
-                };
-            Cover(pods);
+            lastResult = result.Obstacle is null ? result : MergeIncompleteResult(set, result);
+            MarkChecked(pods);
         }
         else
         {
             failingSince ??= cluster.Clock.GetTimestamp();
-            last = last with { Waiting = result.Waiting };
+            lastResult = lastResult with { Waiting = result.Waiting };
         }
 
         return true;
     }
 
-    private bool IsCovered(ObservedPod pod) => covered.Contains((pod.Uid, pod.ContainerId));
-
-    private bool IsGuarded(ObservedPod pod) => guarded.Contains((pod.Uid, pod.ContainerId));
-
-    private void Cover(ObservedPod[] pods)
+    // An incomplete comparison does not invalidate what is known about the servers that have kept running.
+    private DataComparison MergeIncompleteResult(PetSetObservation set, DataComparison result)
     {
-        covered = [.. pods.Select(static pod => (pod.Uid, pod.ContainerId))];
+        DataComparison previousResult = For(set);
+
+        // Only a comparison disproves a gap. But without free memory, no comparison can follow, and the update that
+        // raises the memory limit must continue. Then the gaps of restarted servers are dropped.
+        IReadOnlyList<DataGap> previousGaps = LacksMemory ? previousResult.Gaps : lastResult.Gaps;
+        return previousResult with
+        {
+            Obstacle = result.Obstacle,
+            Waiting = null,
+            Gaps = [.. result.Gaps.UnionBy(previousGaps, static gap => (gap.Server, gap.Item))],
+        };
+    }
+
+    private bool IsChecked(ObservedPod pod) => checkedContainers.Contains((pod.Uid, pod.ContainerId));
+
+    private bool IsGuarded(ObservedPod pod) => guardedContainers.Contains((pod.Uid, pod.ContainerId));
+
+    private void MarkChecked(ObservedPod[] pods)
+    {
+        checkedContainers = [.. pods.Select(static pod => (pod.Uid, pod.ContainerId))];
         failingSince = null;
     }
 
-    private async Task ReadStartsAsync(
+    private async Task RecordGuardedStartsAsync(
         PetSetObservation set,
-        ObservedPod[] started,
+        ObservedPod[] uncheckedPods,
         CancellationToken cancellationToken
     )
     {
-        ObservedPod[] pods = [.. started.Where(pod => pod.HasGuard && !IsGuarded(pod))];
+        ObservedPod[] pods = [.. uncheckedPods.Where(pod => pod.HasGuard && !IsGuarded(pod))];
         ServerStart[] starts = await Task.WhenAll(
             pods.Select(pod => cluster.Agent(set.Workload, pod).StartAsync(cancellationToken))
         );
-        guarded.UnionWith(
+        guardedContainers.UnionWith(
             pods.Where((_, index) => starts[index].IsGuarded).Select(static pod => (pod.Uid, pod.ContainerId))
         );
     }
 
     // Each attempt waits longer, because a server can be behind all the time.
-    private DataReading NewReading(PetSetObservation set) =>
-        new(cluster, set, new(cluster, set)) { LongestCatchUp = FirstCatchUp + Failing, Earlier = alone };
+    private DataReading CreateReading(PetSetObservation set) =>
+        new(cluster, set, new LargeReader(cluster, set))
+        {
+            LongestCatchUp = InitialCatchUpTimeout + FailureDuration,
+            Earlier = singleServerEntries,
+        };
 
     // The servers must have applied the same writes. The config entries are the sample, if the token and the memory
     // allow it.
     private async Task<bool> IsSampleSameAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        DataReading reading = NewReading(set);
+        DataReading reading = CreateReading(set);
         await reading.StartAsync(cancellationToken);
-        if (last.Obstacle is null)
+        if (lastResult.Obstacle is null)
         {
             await cluster.TryAsync(
                 "cannot compare the config entries",
@@ -186,14 +197,14 @@ internal sealed class DataComparer(ClusterConnection cluster)
             );
         }
 
-        alone ??= set.Workload.Replicas == 1 ? reading.Entries : null;
-        last = last with { EntriesIndex = reading.Result.EntriesIndex };
+        singleServerEntries ??= set.Workload.Replicas == 1 ? reading.Entries : null;
+        lastResult = lastResult with { EntriesIndex = reading.Result.EntriesIndex };
         return reading.Result.Gaps.Count == 0;
     }
 
-    private async Task<DataComparison> ReadAsync(PetSetObservation set, CancellationToken cancellationToken)
+    private async Task<DataComparison> CompareCatalogAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        DataReading reading = NewReading(set);
+        DataReading reading = CreateReading(set);
         if (!hasCompared && await reading.CanBeFilteredAsync(cancellationToken))
         {
             return new() { Obstacle = DataReading.Unverifiable };
@@ -202,9 +213,9 @@ internal sealed class DataComparer(ClusterConnection cluster)
         // This wait matters without a comparison too, because Consul hangs if it shuts down while it still applies its
         // log.
         await reading.StartAsync(cancellationToken);
-        if (lackOfMemory is not null)
+        if (memoryProblem is not null)
         {
-            return new() { Obstacle = lackOfMemory };
+            return new() { Obstacle = memoryProblem };
         }
 
         try
@@ -217,19 +228,19 @@ internal sealed class DataComparer(ClusterConnection cluster)
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ServerLacksMemory)
         {
-            lackOfMemory = exception.Message.TrimEnd('.');
-            return new() { Obstacle = lackOfMemory, Gaps = reading.Result.Gaps };
+            memoryProblem = exception.Message.TrimEnd('.');
+            return new() { Obstacle = memoryProblem, Gaps = reading.Result.Gaps };
         }
 
         hasCompared = true;
-        if (WatchesMesh && covered.Count == 0 && reading is { Result.HasMeshData: true, Pods.Length: > 1 })
+        if (WatchesMesh && checkedContainers.Count == 0 && reading is { Result.HasMeshData: true, Pods.Length: > 1 })
         {
             MeshIsChanging = await cluster.TryAsync("cannot watch the service mesh", () =>
                 reading.SeesChangeAsync(cancellationToken)
             );
         }
 
-        alone ??= set.Workload.Replicas == 1 ? reading.Entries : null;
+        singleServerEntries ??= set.Workload.Replicas == 1 ? reading.Entries : null;
         return reading.Result;
     }
 }

@@ -19,13 +19,13 @@ internal static class DataItems
         "Permissions",
         "Description",
     ];
-    private static readonly TimeSpan LargestClockDifference = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(10);
 
     public static (DataItem, DataVersion) Named(string kind, JsonElement item, params string[] nameFields) =>
-        (new(kind, Path([.. nameFields.Select(field => item.Text(field))])), VersionOf(item));
+        (new(kind, JoinPath([.. nameFields.Select(field => item.Text(field))])), ComputeVersion(item));
 
     public static IEnumerable<(DataItem, DataVersion)> ServicesAndChecks(JsonElement node) =>
-        Services(node).Concat(node.Items("Checks").Select(Check));
+        ParseServices(node).Concat(node.Items("Checks").Select(ParseCheck));
 
     /// <summary>
     /// consul-k8s changes a check by registering its proxy again. A starting server drops that whole write, and only
@@ -33,22 +33,29 @@ internal static class DataItems
     /// </summary>
     public static IEnumerable<(DataItem, DataVersion)> ServicesAndMeshChecks(JsonElement node)
     {
-        HashSet<string> inMesh =
+        HashSet<string> meshServiceIds =
         [
             .. from service in node.Items("Services")
             where service.Text("Kind").Length > 0 || service.Is("Connect", "Native")
             select service.Text("ID"),
         ];
-        return Services(node)
-            .Concat(node.Items("Checks").Where(check => inMesh.Contains(check.Text("ServiceID"))).Select(Check));
+        return ParseServices(node)
+            .Concat(
+                node.Items("Checks").Where(check => meshServiceIds.Contains(check.Text("ServiceID"))).Select(ParseCheck)
+            );
     }
 
-    private static IEnumerable<(DataItem, DataVersion)> Services(JsonElement node)
+    private static IEnumerable<(DataItem, DataVersion)> ParseServices(JsonElement node)
     {
         foreach (JsonElement service in node.Items("Services"))
         {
-            string name = Path(node.Text("PeerName"), node.Text("Node"), service.Text("Namespace"), service.Text("ID"));
-            DataVersion version = VersionOf(service);
+            string name = JoinPath(
+                node.Text("PeerName"),
+                node.Text("Node"),
+                service.Text("Namespace"),
+                service.Text("ID")
+            );
+            DataVersion version = ComputeVersion(service);
             yield return (new(DataItem.Service, name), version);
             if (service.TextOrNull("TaggedAddresses", "consul-virtual", "Address") is { } address)
             {
@@ -60,50 +67,40 @@ internal static class DataItems
 
     public static IEnumerable<(DataItem, DataVersion)> Entries(JsonElement entry)
     {
-        int sources = entry
+        int sourcesFingerprint = entry
             .Items("Sources")
             .Aggregate(0, static (sum, source) => unchecked(sum + Fingerprint(source, SourceFields.Contains)));
-        return
-        [
-            (
-                new(entry.Text("Kind"), Path(entry.Text("Namespace"), entry.Text("Name"))),
-                VersionOf(entry) with
-                {
-                    Computed = sources,
-                }
-            ),
-        ];
+        var item = new DataItem(entry.Text("Kind"), JoinPath(entry.Text("Namespace"), entry.Text("Name")));
+        return [(item, ComputeVersion(entry) with { Computed = sourcesFingerprint })];
     }
 
     // A server copies the tags of the service into the check again when it loads a snapshot.
-    private static (DataItem, DataVersion) Check(JsonElement check) =>
-        (
-            new(
-                DataItem.Check,
-                Path(check.Text("PeerName"), check.Text("Node"), check.Text("Namespace"), check.Text("CheckID"))
-            ),
-            VersionOf(check, except: "ServiceTags")
+    private static (DataItem, DataVersion) ParseCheck(JsonElement check)
+    {
+        string name = JoinPath(
+            check.Text("PeerName"),
+            check.Text("Node"),
+            check.Text("Namespace"),
+            check.Text("CheckID")
         );
+        return (new DataItem(DataItem.Check, name), ComputeVersion(check, ignoredField: "ServiceTags"));
+    }
 
     /// <summary>Names an item by the index of its creation, because its ID lets anyone use it.</summary>
-    public static IEnumerable<(DataItem, DataVersion)> WithSecretId(string kind, JsonElement item) =>
-        [
-            (
-                new(
-                    kind,
-                    FormattableString
-                        .Invariant($"{Path(item.Text("Node"), item.Text("Name"))} #{item.Number("CreateIndex")}")
-                        .TrimStart()
-                ),
-                VersionOf(item)
-            ),
-        ];
+    public static IEnumerable<(DataItem, DataVersion)> WithSecretId(string kind, JsonElement item)
+    {
+        string path = JoinPath(item.Text("Node"), item.Text("Name"));
+        string name = FormattableString.Invariant($"{path} #{item.Number("CreateIndex")}").TrimStart();
+        return [(new DataItem(kind, name), ComputeVersion(item))];
+    }
 
     // Each server hides expired tokens by its own clock.
-    public static IEnumerable<(DataItem, DataVersion)> Tokens(JsonElement token) =>
-        token.Time("ExpirationTime") < DateTimeOffset.UtcNow + LargestClockDifference
-            ? []
-            : [Named("token with the accessor", token, "AccessorID")];
+    public static IEnumerable<(DataItem, DataVersion)> Tokens(JsonElement token)
+    {
+        DateTimeOffset? expiration = token.Time("ExpirationTime");
+        bool expiresSoon = expiration is not null && expiration.Value < DateTimeOffset.UtcNow + MaxClockSkew;
+        return expiresSoon ? [] : [Named("token with the accessor", token, "AccessorID")];
+    }
 
     // The list has only a hash of the rules.
     public static IEnumerable<(DataItem, DataVersion)> Policies(JsonElement policy)
@@ -141,7 +138,9 @@ internal static class DataItems
     {
         var reader = new Utf8JsonReader(json);
         var content = default(HashCode);
-        (string name, string namespaceName, long index) = (string.Empty, string.Empty, 0);
+        string name = string.Empty;
+        string namespaceName = string.Empty;
+        long index = 0;
         reader.Read();
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
@@ -178,20 +177,27 @@ internal static class DataItems
         );
     }
 
-    private static DataVersion VersionOf(JsonElement item, string? except = null) =>
+    private static DataVersion ComputeVersion(JsonElement item, string? ignoredField = null) =>
         new(
             item.Number("ModifyIndex") ?? 0,
-            Fingerprint(item, field => field is not ("CreateIndex" or "ModifyIndex" or "Hash") && field != except)
+            Fingerprint(item, field => field is not ("CreateIndex" or "ModifyIndex" or "Hash") && field != ignoredField)
         );
 
-    private static int Fingerprint(JsonElement item, Func<string, bool> includes)
+    private static int Fingerprint(JsonElement item, Func<string, bool> includesField)
     {
         int sum = 0;
         foreach (JsonProperty field in item.EnumerateObject())
         {
-            if (Fingerprint(field.Value) is not 0 and int value && field.Name is var name && includes(name))
+            int fingerprint = Fingerprint(field.Value);
+            if (fingerprint == 0)
             {
-                sum = unchecked(sum + HashCode.Combine(name, value));
+                continue;
+            }
+
+            string name = field.Name;
+            if (includesField(name))
+            {
+                sum = unchecked(sum + HashCode.Combine(name, fingerprint));
             }
         }
 
@@ -205,12 +211,18 @@ internal static class DataItems
             JsonValueKind.Object => Fingerprint(value, static _ => true),
             JsonValueKind.Array => value
                 .EnumerateArray()
-                .Aggregate(0, static (earlier, item) => HashCode.Combine(earlier, Fingerprint(item))),
+                .Aggregate(0, static (hash, item) => HashCode.Combine(hash, Fingerprint(item))),
             JsonValueKind.Null or JsonValueKind.False => 0,
-            _ => value.ToString() is { Length: > 0 } text && (text != "0" || value.ValueKind == JsonValueKind.String)
-                ? HashCode.Combine(text)
-                : 0,
+            _ => FingerprintScalar(value),
         };
 
-    private static string Path(params string[] parts) => string.Join('/', parts.Where(static part => part.Length > 0));
+    private static int FingerprintScalar(JsonElement value)
+    {
+        string text = value.ToString();
+        bool isZero = text == "0" && value.ValueKind != JsonValueKind.String;
+        return text.Length == 0 || isZero ? 0 : HashCode.Combine(text);
+    }
+
+    private static string JoinPath(params string[] parts) =>
+        string.Join('/', parts.Where(static part => part.Length > 0));
 }

@@ -9,8 +9,8 @@ internal static class DataKinds
 {
     public const string Intentions = "v1/config/service-intentions";
 
-    private const string Catalog = "nodes and services";
-    private const string ReadCatalog = "node:read and service:read";
+    private const string CatalogDescription = "nodes and services";
+    private const string CatalogPermission = "node:read and service:read";
 
     /// <summary>
     /// All nodes with their instances and checks. No other list has them in one response, or has what was imported from
@@ -18,18 +18,23 @@ internal static class DataKinds
     /// </summary>
     public static readonly DataList ServicesAndChecks = new(
         "v1/internal/ui/nodes",
-        Catalog,
-        ReadCatalog,
-        Parsed(DataItems.ServicesAndChecks)
+        CatalogDescription,
+        CatalogPermission,
+        CreateParser(DataItems.ServicesAndChecks)
     );
 
     /// <summary>The part of the catalog that a rollout compares.</summary>
     public static readonly DataList ServicesAndMeshChecks = ServicesAndChecks with
     {
-        Items = Parsed(DataItems.ServicesAndMeshChecks),
+        Items = CreateParser(DataItems.ServicesAndMeshChecks),
     };
 
-    public static readonly DataList Nodes = new("v1/catalog/nodes", Catalog, ReadCatalog, Named("node", "Node"))
+    public static readonly DataList Nodes = new(
+        "v1/catalog/nodes",
+        CatalogDescription,
+        CatalogPermission,
+        CreateNamedItemParser("node", "Node")
+    )
     {
         Bytes = static sizes => sizes.Nodes,
     };
@@ -38,7 +43,7 @@ internal static class DataKinds
         "v1/config/",
         "config entries",
         "service:read, mesh:read, and operator:read",
-        Parsed(DataItems.Entries)
+        CreateParser(DataItems.Entries)
     )
     {
         Bytes = static sizes => sizes.Entries,
@@ -48,10 +53,10 @@ internal static class DataKinds
         "v1/namespaces",
         "namespaces",
         "operator:read",
-        Named("namespace", "Name")
+        CreateNamedItemParser("namespace", "Name")
     );
 
-    private static readonly string[] EntriesOfServices =
+    private static readonly string[] ServiceEntryKinds =
     [
         "service-intentions",
         "service-defaults",
@@ -69,62 +74,67 @@ internal static class DataKinds
     /// </summary>
     public static readonly DataList[] DroppableEntries =
     [
-        .. EntriesOfServices.Select(static kind =>
+        .. ServiceEntryKinds.Select(static kind =>
             AllEntries with
             {
                 Path = $"v1/config/{kind}",
-                Content = Catalog,
-                Permission = ReadCatalog,
+                Content = CatalogDescription,
+                Permission = CatalogPermission,
             }
         ),
     ];
 
-    private static readonly DataList[] Always =
+    private static readonly DataList[] CoreLists =
     [
         Nodes,
         new(
             "v1/session/list",
             "sessions",
             "session:read",
-            Parsed(static one => DataItems.WithSecretId("session", one))
+            CreateParser(static item => DataItems.WithSecretId("session", item))
         ),
         new(
             "v1/query",
             "prepared queries",
             "query:read",
-            Parsed(static one => DataItems.WithSecretId("prepared query", one))
+            CreateParser(static item => DataItems.WithSecretId("prepared query", item))
         ),
         new(
             "v1/operator/autopilot/configuration",
             "settings of Autopilot",
             "operator:read",
-            Named("configuration of Autopilot")
+            CreateNamedItemParser("configuration of Autopilot")
         ),
     ];
 
-    private static readonly DataList[] Acls =
+    private static readonly DataList[] AclLists =
     [
-        new("v1/acl/policies", "policies", "acl:read", Parsed(DataItems.Policies)),
-        new("v1/acl/roles", "roles", "acl:read", Named("role", "Namespace", "Name")),
+        new("v1/acl/policies", "policies", "acl:read", CreateParser(DataItems.Policies)),
+        new("v1/acl/roles", "roles", "acl:read", CreateNamedItemParser("role", "Namespace", "Name")),
     ];
 
-    private static readonly DataList[] Tokens =
+    private static readonly DataList[] TokenLists =
     [
-        new("v1/acl/tokens", "tokens", "acl:read", Parsed(DataItems.Tokens)),
-        new("v1/acl/binding-rules", "binding rules", "acl:read", Named("binding rule", "Namespace", "ID")),
-        new("v1/acl/auth-methods", "auth methods", "acl:read", Parsed(DataItems.AuthMethods)),
+        new("v1/acl/tokens", "tokens", "acl:read", CreateParser(DataItems.Tokens)),
+        new(
+            "v1/acl/binding-rules",
+            "binding rules",
+            "acl:read",
+            CreateNamedItemParser("binding rule", "Namespace", "ID")
+        ),
+        new("v1/acl/auth-methods", "auth methods", "acl:read", CreateParser(DataItems.AuthMethods)),
     ];
 
     // The roots come first, because a server without a CA reports that only for them. It has no answer to the other
     // request.
-    private static readonly DataList[] Mesh =
+    private static readonly DataList[] MeshLists =
     [
-        new("v1/connect/ca/roots", "CA roots", "none", Parsed(DataItems.Roots)),
+        new("v1/connect/ca/roots", "CA roots", "none", CreateParser(DataItems.Roots)),
         new(
             "v1/connect/ca/configuration",
             "settings of the mesh CA",
             "operator:write",
-            Named("configuration of the mesh CA")
+            CreateNamedItemParser("configuration of the mesh CA")
         )
         {
             IsOptional = true,
@@ -133,32 +143,35 @@ internal static class DataKinds
             "v1/internal/federation-states",
             "federation states",
             "operator:read",
-            Named("federation state", "Datacenter")
+            CreateNamedItemParser("federation state", "Datacenter")
         ),
     ];
 
-    private static readonly DataList OldIntentions = new(
+    private static readonly DataList LegacyIntentions = new(
         "v1/connect/intentions",
         "intentions",
         "intentions:read",
-        Named("intention", "SourceNS", "SourceName", "DestinationNS", "DestinationName")
+        CreateNamedItemParser("intention", "SourceNS", "SourceName", "DestinationNS", "DestinationName")
     );
 
     /// <summary>
     /// Returns all lists except those of services, config entries, and keys. A server logs an error for a list of a
     /// feature that is off.
     /// </summary>
-    /// <param name="oldest">The oldest version of the servers. Before 1.9, intentions are not config entries.</param>
-    public static IEnumerable<DataList> Others(ServerStore[] stores, Version? oldest)
+    /// <param name="oldestVersion">
+    /// The oldest version of the servers. Before 1.9, intentions are not config entries.
+    /// </param>
+    public static IEnumerable<DataList> Others(ServerStore[] stores, Version? oldestVersion)
     {
         bool hasMesh = stores.All(static store => store.HasMesh);
+        bool hasLegacyIntentions = oldestVersion is null || oldestVersion < new Version(1, 9);
         (bool Exists, DataList[] Lists)[] groups =
         [
-            (true, Always),
-            (stores.All(static store => store.HasAcls), Acls),
-            (stores.All(static store => store.HasTokens), Tokens),
-            (hasMesh, Mesh),
-            (hasMesh && oldest < new Version(1, 9), [OldIntentions]),
+            (true, CoreLists),
+            (stores.All(static store => store.HasAcls), AclLists),
+            (stores.All(static store => store.HasTokens), TokenLists),
+            (hasMesh, MeshLists),
+            (hasMesh && hasLegacyIntentions, [LegacyIntentions]),
         ];
         return groups.Where(static group => group.Exists).SelectMany(static group => group.Lists);
     }
@@ -182,17 +195,17 @@ internal static class DataKinds
             Items = static json => [DataItems.Key(json.Span)],
         };
 
-    private static Func<ReadOnlyMemory<byte>, (DataItem, DataVersion)[]> Named(
+    private static Func<ReadOnlyMemory<byte>, (DataItem, DataVersion)[]> CreateNamedItemParser(
         string kind,
         params string[] nameFields
-    ) => Parsed(one => [DataItems.Named(kind, one, nameFields)]);
+    ) => CreateParser(item => [DataItems.Named(kind, item, nameFields)]);
 
-    private static Func<ReadOnlyMemory<byte>, (DataItem, DataVersion)[]> Parsed(
-        Func<JsonElement, IEnumerable<(DataItem, DataVersion)>> items
+    private static Func<ReadOnlyMemory<byte>, (DataItem, DataVersion)[]> CreateParser(
+        Func<JsonElement, IEnumerable<(DataItem, DataVersion)>> parseItems
     ) =>
         json =>
         {
             using var document = JsonDocument.Parse(json);
-            return [.. items(document.RootElement)];
+            return [.. parseItems(document.RootElement)];
         };
 }

@@ -1,23 +1,23 @@
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>
-/// Reads the same pieces from the healthy servers, until it knows which differences no write can explain. It holds one
-/// piece at a time.
+/// Reads the same batches from the healthy servers, until it knows which differences no write can explain. It holds one
+/// batch at a time.
 /// </summary>
 internal sealed class DataReading(ClusterConnection cluster, PetSetObservation set, LargeReader reader)
 {
     public const string Unverifiable = "Consul does not report whether ACLs hide data from this token";
 
-    private const int MostReadings = 4;
-    private const int MostAttempts = 10;
+    private const int MaxReadings = 4;
+    private const int MaxAttempts = 10;
 
     // The guess for servers without metrics.
-    private const long BytesOfNode = 100_000;
+    private const long BytesPerNode = 100_000;
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan ShortestWatch = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MinWatchTime = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<(string Server, DataItem Item), DataGap> gaps = [];
-    private readonly long created = cluster.Clock.GetTimestamp();
+    private readonly long createdAt = cluster.Clock.GetTimestamp();
     private bool hasMeshData;
     private long? firstIndex;
 
@@ -70,9 +70,9 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
     /// <summary>Waits until the servers have applied the same writes, and estimates their lists.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        Task<DataSizes?> sizes = reader.SizesAsync(Pods, cancellationToken);
-        await Task.WhenAll(CatchUpAsync(cancellationToken), sizes);
-        Sizes = await sizes;
+        Task<DataSizes?> sizesTask = reader.SizesAsync(Pods, cancellationToken);
+        await Task.WhenAll(WaitForCatchUpAsync(cancellationToken), sizesTask);
+        Sizes = await sizesTask;
     }
 
     /// <summary>
@@ -80,9 +80,14 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
     /// </summary>
     public async Task<bool> SeesChangeAsync(CancellationToken cancellationToken)
     {
-        TimeSpan rest = ShortestWatch - cluster.Clock.GetElapsedTime(created);
-        await Task.Delay(rest > TimeSpan.Zero ? rest : TimeSpan.Zero, cluster.Clock, cancellationToken);
-        return await Agents.First().LastMeshChangeAsync(cancellationToken) > firstIndex;
+        TimeSpan remainingTime = MinWatchTime - cluster.Clock.GetElapsedTime(createdAt);
+        await Task.Delay(
+            remainingTime > TimeSpan.Zero ? remainingTime : TimeSpan.Zero,
+            cluster.Clock,
+            cancellationToken
+        );
+        long? lastChangeIndex = await Agents.First().LastMeshChangeAsync(cancellationToken);
+        return lastChangeIndex is not null && firstIndex is not null && lastChangeIndex.Value > firstIndex.Value;
     }
 
     public ReadSize SizeOf(DataList list) => new(Sizes is null ? 0 : list.Bytes(Sizes));
@@ -99,41 +104,34 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
         );
         return [.. names.Order(StringComparer.Ordinal)];
 
-        void Add(ReadOnlyMemory<byte> json) => Array.ForEach(list.Items(json), one => names.Add(one.Item.Name));
+        void Add(ReadOnlyMemory<byte> json) => Array.ForEach(list.Items(json), entry => names.Add(entry.Item.Name));
     }
 
-    /// <summary>Compares the catalog and the config entries. If the catalog is small, both are one piece.</summary>
+    /// <summary>Compares the catalog and the config entries. If the catalog is small, both are one batch.</summary>
     /// <param name="catalog">A list of nodes with their instances.</param>
     public async Task CompareCatalogAsync(DataList catalog, DataList[] entries, CancellationToken cancellationToken)
     {
-        string[] nodes =
-            Sizes?.Catalog <= NodePieces.FirstPiece ? [] : await NamesAsync(DataKinds.Nodes, cancellationToken);
+        bool isKnownToBeSmall = Sizes is { Catalog: <= NodePieces.FirstPiece };
+        string[] nodes = isKnownToBeSmall ? [] : await NamesAsync(DataKinds.Nodes, cancellationToken);
         Random.Shared.Shuffle(nodes);
-        var pieces = new NodePieces(nodes, Sizes?.Catalog ?? nodes.Length * BytesOfNode);
-        bool isSmall = pieces.Expected <= NodePieces.FirstPiece;
-        bool hasPeers = Sizes?.Counts.Peerings is { } peerings
-            ? peerings > 0
-            : !isSmall && OldestVersion >= new Version(1, 13);
-        string[] local = hasPeers ? ["PeerName == ``"] : [];
+        var batches = new NodePieces(nodes, Sizes?.Catalog ?? nodes.Length * BytesPerNode);
+        bool isSmall = batches.Expected <= NodePieces.FirstPiece;
+        bool supportsPeering = OldestVersion is { } version && version >= new Version(1, 13);
+        bool hasPeers = Sizes?.Counts.Peerings is { } peerings ? peerings > 0 : !isSmall && supportsPeering;
+        string[] localFilters = hasPeers ? ["PeerName == ``"] : [];
         if (isSmall)
         {
-            await CompareAsync(
-                [catalog.Where(local), .. entries],
-                new(pieces.Expected + SizeOf(entries[0]).Bytes),
-                cancellationToken
-            );
+            var size = new ReadSize(batches.Expected + SizeOf(entries[0]).Bytes);
+            await CompareAsync([catalog.Where(localFilters), .. entries], size, cancellationToken);
         }
         else
         {
-            while (pieces.Done < nodes.Length)
+            while (batches.Done < nodes.Length)
             {
-                IReadOnlyList<string> next = pieces.Next();
-                await CompareAsync(
-                    [catalog.Where([NodePieces.Filter(next), .. local]).Cached()],
-                    pieces.SizeOf(next.Count),
-                    cancellationToken
-                );
-                pieces = pieces.After(next.Count, reader.Received);
+                IReadOnlyList<string> batchNodes = batches.Next();
+                DataList batch = catalog.Where([NodePieces.Filter(batchNodes), .. localFilters]).Cached();
+                await CompareAsync([batch], batches.SizeOf(batchNodes.Count), cancellationToken);
+                batches = batches.After(batchNodes.Count, reader.Received);
             }
 
             await CompareAsync(entries, SizeOf(entries[0]), cancellationToken);
@@ -144,16 +142,16 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
         {
             await CompareAsync(
                 [catalog.Where("PeerName != ``")],
-                new(Sizes?.Uncounted ?? 0, pieces.Expected / 2),
+                new ReadSize(Sizes?.Uncounted ?? 0, batches.Expected / 2),
                 cancellationToken
             );
         }
     }
 
-    /// <summary>Compares one piece, and reads it again only if it differs.</summary>
+    /// <summary>Compares one batch, and reads it again only if it differs.</summary>
     /// <returns>The lists that were not compared, because a server rejects the name of a key in their path.</returns>
     /// <exception cref="ConsulPetsException">
-    /// A server has no room, does not return a list, or does not catch up.
+    /// A server has too little free memory, does not return a list, or does not catch up.
     /// </exception>
     public async Task<IReadOnlyCollection<DataList>> CompareAsync(
         DataList[] lists,
@@ -161,77 +159,81 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
         CancellationToken cancellationToken
     )
     {
-        var rejected = new HashSet<DataList>();
-        IReadOnlyList<DataGap>? remaining = null;
+        var rejectedLists = new HashSet<DataList>();
+        IReadOnlyList<DataGap>? remainingGaps = null;
         for (int reading = 1; ; reading++)
         {
-            DataList[] accepted = [.. lists.Except(rejected)];
+            DataList[] acceptedLists = [.. lists.Except(rejectedLists)];
             ServerData[] copies = await reader.ReadEachAsync(
                 Pods,
                 size,
-                agent => CopyAsync(agent, accepted, rejected, cancellationToken),
+                agent => ReadServerDataAsync(agent, acceptedLists, rejectedLists, cancellationToken),
                 cancellationToken
             );
-            IReadOnlyList<DataGap> found =
-                copies is [var only] && Earlier is not null
-                    ? DataGap.Since(Earlier, only)
+            IReadOnlyList<DataGap> currentGaps =
+                copies is [var onlyCopy] && Earlier is not null
+                    ? DataGap.Since(Earlier, onlyCopy)
                     : DataGap.In(copies, Pods[^1].Name);
-            (remaining, IReadOnlyList<DataGap> certain) = DataGap.Confirm(remaining, found);
+            (remainingGaps, IReadOnlyList<DataGap> confirmedGaps) = DataGap.Confirm(remainingGaps, currentGaps);
+            bool areAllConfirmed = confirmedGaps.Count == remainingGaps.Count && reading >= FewestReadings;
 
             // An item that is still undecided after the last reading is being rewritten all the time.
-            if (
-                remaining.Count == 0
-                || (certain.Count == remaining.Count && reading >= FewestReadings)
-                || reading == MostReadings
-            )
+            if (remainingGaps.Count == 0 || areAllConfirmed || reading == MaxReadings)
             {
-                Add(certain, copies);
-                return rejected;
+                Add(confirmedGaps, copies);
+                return rejectedLists;
             }
 
             size = size with { Bytes = reader.Received };
-            await CatchUpAsync(cancellationToken);
+            await WaitForCatchUpAsync(cancellationToken);
         }
     }
 
-    private void Add(IReadOnlyList<DataGap> certain, ServerData[] copies)
+    private void Add(IReadOnlyList<DataGap> confirmedGaps, ServerData[] copies)
     {
-        foreach (DataGap gap in certain)
+        foreach (DataGap gap in confirmedGaps)
         {
             gaps[(gap.Server, gap.Item)] = gap;
         }
 
         Items += copies.Max(static copy => copy.Items.Keys.Count(static item => item.Kind != DataItem.VirtualAddress));
         hasMeshData |= copies.Any(static copy => copy.HasMeshData);
-        Entries = copies[0].ConfigIndex is null ? Entries : copies[0];
+        if (copies[0].ConfigIndex is not null)
+        {
+            Entries = copies[0];
+        }
     }
 
     // Waits until each server has applied all writes that any server has applied now.
-    private Task CatchUpAsync(CancellationToken cancellationToken)
+    private Task WaitForCatchUpAsync(CancellationToken cancellationToken)
     {
-        long? newest = null;
-        var lagging = new List<ConsulClient>(Agents);
-        return new ClusterWaiter(cluster.Clock, LongestCatchUp) { Pause = static () => Interval }.WaitAsync(
-            async () =>
-            {
-                (long Index, bool IsBusy)[] applied = await Task.WhenAll(
-                    lagging.Select(agent => agent.AppliedAsync(cancellationToken))
-                );
-                newest ??= applied.Max(static one => one.Index);
-                firstIndex ??= newest;
-                lagging = [.. lagging.Where((_, index) => applied[index].Index < newest || applied[index].IsBusy)];
-                return lagging.FirstOrDefault()?.Name;
-            },
-            static server =>
-                new(ErrorId.ConsulBusy, $"{server} has not applied all writes yet.", "Retry in a minute.", server),
-            cancellationToken
-        );
+        long? targetIndex = null;
+        var laggingAgents = new List<ConsulClient>(Agents);
+        var waiter = new ClusterWaiter(cluster.Clock, LongestCatchUp) { Pause = static () => Interval };
+        return waiter.WaitAsync(FindLaggingServerAsync, CreateTimeoutError, cancellationToken);
+
+        async Task<string?> FindLaggingServerAsync()
+        {
+            (long Index, bool IsBusy)[] states = await Task.WhenAll(
+                laggingAgents.Select(agent => agent.AppliedAsync(cancellationToken))
+            );
+            targetIndex ??= states.Max(static state => state.Index);
+            firstIndex ??= targetIndex;
+            laggingAgents =
+            [
+                .. laggingAgents.Where((_, index) => states[index].Index < targetIndex.Value || states[index].IsBusy),
+            ];
+            return laggingAgents.FirstOrDefault()?.Name;
+        }
+
+        static ConsulPetsException CreateTimeoutError(string server) =>
+            new(ErrorId.ConsulBusy, $"{server} has not applied all writes yet.", "Retry in a minute.", server);
     }
 
-    private async Task<ServerData> CopyAsync(
+    private async Task<ServerData> ReadServerDataAsync(
         ConsulClient agent,
         DataList[] lists,
-        HashSet<DataList> rejected,
+        HashSet<DataList> rejectedLists,
         CancellationToken cancellationToken
     )
     {
@@ -240,7 +242,7 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
         foreach (DataList[] group in lists.Chunk(LargeReader.ParallelRequests))
         {
             (long? Index, bool IsRejected)[] answers = await Task.WhenAll(group.Select(ListAsync));
-            rejected.UnionWith(group.Where((_, index) => answers[index].IsRejected));
+            rejectedLists.UnionWith(group.Where((_, index) => answers[index].IsRejected));
             configIndex ??= answers
                 .Where((_, index) => group[index].Path == DataKinds.Intentions)
                 .FirstOrDefault()
@@ -264,18 +266,21 @@ internal sealed class DataReading(ClusterConnection cluster, PetSetObservation s
                     );
                 }
                 catch (ConsulPetsException exception)
-                    when (exception.ErrorId == ErrorId.ConsulBusy && list.NamesKey && attempt < MostAttempts)
+                    when (exception.ErrorId == ErrorId.ConsulBusy && list.NamesKey && attempt < MaxAttempts)
                 {
                     await Task.Delay(TimeSpan.FromSeconds(1), cluster.Clock, cancellationToken);
                 }
             }
         }
 
-        void Add((DataItem Item, DataVersion Version)[] found)
+        void Add((DataItem Item, DataVersion Version)[] newItems)
         {
             lock (items)
             {
-                Array.ForEach(found, one => items.TryAdd(one.Item, one.Version));
+                foreach ((DataItem item, DataVersion version) in newItems)
+                {
+                    items.TryAdd(item, version);
+                }
             }
         }
     }

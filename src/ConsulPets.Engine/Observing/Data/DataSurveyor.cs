@@ -3,14 +3,14 @@ namespace ConsulPets.Engine.Observing;
 /// <summary>Compares every kind of data of the healthy servers, once.</summary>
 internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation set)
 {
-    private readonly DataReading reading = new(cluster, set, new(cluster, set) { Waits = true })
+    private readonly DataReading reading = new(cluster, set, new LargeReader(cluster, set) { Waits = true })
     {
         LongestCatchUp = TimeSpan.FromSeconds(30),
         FewestReadings = 3,
     };
-    private readonly List<string> omitted = [];
+    private readonly List<string> omissions = [];
     private ServerStore[] stores = [];
-    private int omittedKeys;
+    private int omittedKeyCount;
 
     /// <summary>Returns the result. A difference counts also if a later list cannot be read.</summary>
     public async Task<DataSurvey> SurveyAsync(CancellationToken cancellationToken)
@@ -18,17 +18,20 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
         ObservedFailure? failure = null;
         try
         {
-            await (reading.Pods.Length < 2 ? Task.CompletedTask : CompareAsync(cancellationToken));
+            if (reading.Pods.Length >= 2)
+            {
+                await CompareAsync(cancellationToken);
+            }
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
             failure = PetSetObserver.FailureOf(exception);
         }
 
-        if (omittedKeys > 0)
+        if (omittedKeyCount > 0)
         {
-            omitted.Add(
-                $"For {Phrases.Count(omittedKeys, "key")}, only the name was compared, "
+            omissions.Add(
+                $"For {Phrases.Count(omittedKeyCount, "key")}, only the name was compared, "
                     + "because Consul does not accept it in a URL."
             );
         }
@@ -39,8 +42,8 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
             Items = reading.Items,
             SnapshotIndexes = reading
                 .Pods.Zip(stores)
-                .ToDictionary(static one => one.First.Name, static one => one.Second.SnapshotIndex),
-            Omitted = omitted,
+                .ToDictionary(static pair => pair.First.Name, static pair => pair.Second.SnapshotIndex),
+            Omitted = omissions,
             Failure = failure,
         };
     }
@@ -48,7 +51,7 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
     private async Task CompareAsync(CancellationToken cancellationToken)
     {
         ReadAhead.End();
-        long started = cluster.Clock.GetTimestamp();
+        long startedAt = cluster.Clock.GetTimestamp();
         if (await reading.CanBeFilteredAsync(cancellationToken))
         {
             throw new ConsulPetsException(
@@ -76,7 +79,7 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
             await CompareKeysAsync(namespaceName, cancellationToken);
         }
 
-        double seconds = cluster.Clock.GetElapsedTime(started).TotalSeconds;
+        double seconds = cluster.Clock.GetElapsedTime(startedAt).TotalSeconds;
         cluster.OnDetail?.Invoke(
             FormattableString.Invariant(
                 $"compared {reading.Items} items of {reading.Pods.Length} servers in {seconds:0.00} seconds"
@@ -94,53 +97,55 @@ internal sealed class DataSurveyor(ClusterConnection cluster, PetSetObservation 
             when (list.IsOptional && exception.ErrorId == ErrorId.ConsulPermissionDenied)
         {
             cluster.OnDetail?.Invoke(exception.Message);
-            omitted.Add($"The {list.Content} were not compared, because that needs {list.Permission}.");
+            omissions.Add($"The {list.Content} were not compared, because that needs {list.Permission}.");
         }
     }
 
     private async Task CompareKeysAsync(string? namespaceName, CancellationToken cancellationToken)
     {
-        DataList names = DataKinds.KeyNames(namespaceName);
-        var pieces = new KeyPieces(
-            await reading.NamesAsync(names, cancellationToken),
-            stores.Max(static store => store.LargestValue)
-        );
-        var unread = new HashSet<string>();
-        while (pieces.Done < pieces.Names.Length)
+        DataList nameList = DataKinds.KeyNames(namespaceName);
+        string[] keyNames = await reading.NamesAsync(nameList, cancellationToken);
+        var batches = new KeyPieces(keyNames, stores.Max(static store => store.LargestValue));
+        var unreadKeys = new HashSet<string>();
+        while (batches.Done < batches.Names.Length)
         {
             cluster.OnWaiting?.Invoke(
-                FormattableString.Invariant($"compared {100L * pieces.Done / pieces.Names.Length}% of the keys")
+                FormattableString.Invariant($"compared {100L * batches.Done / batches.Names.Length}% of the keys")
             );
 
-            // With less room than this, the pieces would be so small that the comparison takes too long.
-            await reading.Reader.RequireRoomAsync(
-                reading.Pods,
-                new(Math.Min(ReadSize.Piece, SizeOf(pieces.Names.Length - pieces.Done).Bytes)),
-                cancellationToken
-            );
-            IReadOnlyList<KeyRange> ranges = pieces.Next(reading.Pods.Min(reading.Reader.SpareOf));
-            int keys = Math.Max(1, ranges.Sum(static range => range.Count));
+            // With less free memory than this, the batches would be so small that the comparison takes too long.
+            long remainingBytes = EstimateSize(batches.Names.Length - batches.Done).Bytes;
+            var minBatchSize = new ReadSize(Math.Min(ReadSize.Piece, remainingBytes));
+            await reading.Reader.RequireRoomAsync(reading.Pods, minBatchSize, cancellationToken);
+
+            long freeMemory = reading.Pods.Min(reading.Reader.SpareOf);
+            IReadOnlyList<KeyRange> ranges = batches.Next(freeMemory);
+            int keyCount = Math.Max(1, ranges.Sum(static range => range.Count));
             DataList[] lists = [.. ranges.Select(range => DataKinds.Keys(range, namespaceName))];
-            IReadOnlyCollection<DataList> rejected =
-                ranges.Count == 0 ? [] : await reading.CompareAsync(lists, SizeOf(keys), cancellationToken);
-            KeyRange[] accepted = [.. ranges.Where((_, index) => !rejected.Contains(lists[index]))];
-            unread.UnionWith(
-                pieces.Names.Skip(pieces.Done).Take(keys).Where(name => !accepted.Any(range => range.Contains(name)))
+            IReadOnlyCollection<DataList> rejectedLists =
+                ranges.Count == 0 ? [] : await reading.CompareAsync(lists, EstimateSize(keyCount), cancellationToken);
+            KeyRange[] acceptedRanges = [.. ranges.Where((_, index) => !rejectedLists.Contains(lists[index]))];
+            unreadKeys.UnionWith(
+                batches
+                    .Names.Skip(batches.Done)
+                    .Take(keyCount)
+                    .Where(name => !acceptedRanges.Any(range => range.Contains(name)))
             );
-            pieces = pieces.After(keys, reading.Reader.Received);
+            batches = batches.After(keyCount, reading.Reader.Received);
         }
 
-        if (unread.Count > 0)
+        if (unreadKeys.Count > 0)
         {
-            omittedKeys += unread.Count;
-            DataList unreadNames = names with
+            omittedKeyCount += unreadKeys.Count;
+            DataList unreadNames = nameList with
             {
-                Items = json => [.. names.Items(json).Where(one => unread.Contains(one.Item.Name))],
+                Items = json => [.. nameList.Items(json).Where(pair => unreadKeys.Contains(pair.Item.Name))],
             };
             await CompareAsync(unreadNames, cancellationToken);
         }
 
         // A server cannot return more than it holds, whatever size it allows for a value.
-        ReadSize SizeOf(int keys) => new(Math.Min(pieces.SizeOf(keys).Bytes, reading.Sizes?.Heap ?? long.MaxValue));
+        ReadSize EstimateSize(int keyCount) =>
+            new(Math.Min(batches.SizeOf(keyCount).Bytes, reading.Sizes?.Heap ?? long.MaxValue));
     }
 }

@@ -3,8 +3,8 @@ using System.Text.Json;
 namespace ConsulPets.Engine.Observing;
 
 /// <summary>
-/// Sends each read that grows with the data: to one server, only while that server has room, and to no other server
-/// after a read has killed one. A caller awaits each read before it starts the next one.
+/// Sends each read that grows with the data: to one server, only while that server has enough free memory, and to no
+/// other server after a read has killed one. A caller awaits each read before it starts the next one.
 /// </summary>
 internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation set)
 {
@@ -12,18 +12,19 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
     public const int ParallelRequests = 9;
 
     // Go collects garbage at least every two minutes, and the metrics show that up to ten seconds later.
-    private static readonly TimeSpan LongestCollection = TimeSpan.FromSeconds(135);
+    private static readonly TimeSpan GarbageCollectionTimeout = TimeSpan.FromSeconds(135);
 
     // A busy server has new garbage in each report, so one report after a collection is not enough.
-    private static readonly TimeSpan SeveralReports = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MetricsTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly MemoryWatch watch = cluster.MemoryWatches.GetOrAdd(set.Workload.Uid, static _ => new());
-    private readonly long created = cluster.Clock.GetTimestamp();
+    private readonly long createdAt = cluster.Clock.GetTimestamp();
     private bool hasRefused;
 
     /// <summary>
-    /// Whether to wait for a garbage collection that can show more room. That suits a command whose result is the read.
+    /// Whether to wait for a garbage collection that can show more free memory. That suits a command whose result is
+    /// the read.
     /// </summary>
     public bool Waits { get; init; }
 
@@ -36,7 +37,7 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
     /// <param name="content">What the list contains, for messages.</param>
     public Task<T?> ReadOptionalAsync<T>(
         string content,
-        Func<DataSizes, long> bytes,
+        Func<DataSizes, long> estimateBytes,
         Func<ConsulClient, CancellationToken, Task<T>> read,
         CancellationToken cancellationToken
     )
@@ -46,7 +47,12 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
             {
                 try
                 {
-                    return await ReadAsync(ReadOrder.First(set), bytes, agent => read(agent, deadline), deadline);
+                    return await ReadAsync(
+                        ReadOrder.First(set),
+                        estimateBytes,
+                        agent => read(agent, deadline),
+                        deadline
+                    );
                 }
                 catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ServerLacksMemory)
                 {
@@ -63,17 +69,19 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
     /// <exception cref="ConsulPetsException">ServerLacksMemory, and the errors of the read.</exception>
     public async Task<T> ReadAsync<T>(
         ObservedPod pod,
-        Func<DataSizes, long> bytes,
+        Func<DataSizes, long> estimateBytes,
         Func<ConsulClient, Task<T>> read,
         CancellationToken cancellationToken
     )
     {
         DataSizes? sizes = pod.MemoryLimit is null ? null : await SizesAsync([pod], cancellationToken);
-        return (await ReadEachAsync([pod], new(sizes is null ? 0 : bytes(sizes)), read, cancellationToken))[0];
+        var size = new ReadSize(sizes is null ? 0 : estimateBytes(sizes));
+        T[] results = await ReadEachAsync([pod], size, read, cancellationToken);
+        return results[0];
     }
 
     /// <summary>
-    /// Reads the same piece from one server after another. It asks none of them unless all have room.
+    /// Reads the same batch from one server after another. It asks none of them unless all have enough free memory.
     /// </summary>
     /// <exception cref="ConsulPetsException">ServerLacksMemory, and the errors of the read.</exception>
     public async Task<T[]> ReadEachAsync<T>(
@@ -123,70 +131,77 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
         // A repeated command would send a remembered request before it has measured anything.
         ReadAhead.End();
         bool hasLimit = pods.Any(static pod => pod.MemoryLimit is not null);
-        await new ClusterWaiter(cluster.Clock, SeveralReports) { Pause = static () => Interval }.TryWaitAsync(
-            async () =>
-            {
-                DateTimeOffset now = set.Taken + cluster.Clock.GetElapsedTime(created);
-                return await watch.MeasureAsync(cluster, set.Workload, pods, now, cancellationToken) || !hasLimit
-                    ? null
-                    : "the first metrics";
-            },
-            cancellationToken
-        );
+        var waiter = new ClusterWaiter(cluster.Clock, MetricsTimeout) { Pause = static () => Interval };
+        await waiter.TryWaitAsync(CheckMetricsAsync, cancellationToken);
         return watch.Sizes;
+
+        async Task<string?> CheckMetricsAsync()
+        {
+            DateTimeOffset now = set.Taken + cluster.Clock.GetElapsedTime(createdAt);
+            bool isMeasured = await watch.MeasureAsync(cluster, set.Workload, pods, now, cancellationToken);
+            return isMeasured || !hasLimit ? null : "the first metrics";
+        }
     }
 
     /// <summary>Checks that a read fits into the memory of each server.</summary>
     /// <exception cref="ConsulPetsException">ServerLacksMemory.</exception>
     public async Task RequireRoomAsync(ObservedPod[] pods, ReadSize size, CancellationToken cancellationToken)
     {
-        await CheckFailureAsync(cancellationToken);
-        ObservedPod[] limited = [.. pods.Where(static pod => pod.MemoryLimit is not null)];
-        long started = cluster.Clock.GetTimestamp();
+        await ThrowIfReadKilledServerAsync(cancellationToken);
+        ObservedPod[] podsWithLimit = [.. pods.Where(static pod => pod.MemoryLimit is not null)];
+        long startedAt = cluster.Clock.GetTimestamp();
         while (true)
         {
-            await SizesAsync(limited, cancellationToken);
-            ObservedPod[] tight =
+            await SizesAsync(podsWithLimit, cancellationToken);
+            ObservedPod[] lowMemoryPods =
             [
-                .. limited.Where(pod => watch.RoomOf(pod) is not null && SpareOf(pod) < size.Memory),
+                .. podsWithLimit.Where(pod => watch.RoomOf(pod) is not null && SpareOf(pod) < size.Memory),
             ];
-            if (tight.Length == 0)
+            if (lowMemoryPods.Length == 0)
             {
                 return;
             }
 
-            TimeSpan waited = cluster.Clock.GetElapsedTime(started);
-            foreach (ObservedPod pod in tight)
+            TimeSpan elapsed = cluster.Clock.GetElapsedTime(startedAt);
+            foreach (ObservedPod pod in lowMemoryPods)
             {
-                ServerRoom room = watch.RoomOf(pod)!;
-                if (
-                    !Waits
-                    || hasRefused
-                    || !room.CanFitLater(pod.MemoryLimit!, size)
-                    || waited >= (room.HasCollected ? SeveralReports : LongestCollection)
-                )
+                ServerRoom budget = watch.RoomOf(pod)!;
+                TimeSpan timeout = budget.HasCollected ? MetricsTimeout : GarbageCollectionTimeout;
+                bool canWait = Waits && !hasRefused && elapsed < timeout;
+                if (!canWait || !budget.CanFitLater(pod.MemoryLimit!, size))
                 {
                     hasRefused = true;
-                    throw room.Refusal(pod.Name, pod.MemoryLimit!, size).ToException(pod.Name);
+                    throw budget.Refusal(pod.Name, pod.MemoryLimit!, size).ToException(pod.Name);
                 }
             }
 
             cluster.OnWaiting?.Invoke(
-                $"waiting up to two minutes until {tight[0].Name} collects its garbage, "
+                $"waiting up to two minutes until {lowMemoryPods[0].Name} collects its garbage, "
                     + "to see whether it has memory for a large read"
             );
             await Task.Delay(Interval, cluster.Clock, cancellationToken);
         }
     }
 
-    /// <summary>Returns the memory that a server has for the next piece. Without metrics, that is a guess.</summary>
-    public long SpareOf(ObservedPod pod) =>
-        pod.MemoryLimit is { } limit ? watch.RoomOf(pod)?.Spare(limit) ?? limit.Bytes / 4 : long.MaxValue;
+    /// <summary>Returns the memory that a server has for the next batch. Without metrics, that is a guess.</summary>
+    public long SpareOf(ObservedPod pod)
+    {
+        if (pod.MemoryLimit is not { } limit)
+        {
+            return long.MaxValue;
+        }
+
+        ServerRoom? budget = watch.RoomOf(pod);
+        return budget is null ? limit.Bytes / 4 : budget.Spare(limit);
+    }
+
+    private static bool RanOutOfMemory(ObservedPod pod) =>
+        pod.Containers.Any(container => container.Name == pod.Container && container.End is { IsOutOfMemory: true });
 
     // The servers hold the same data, so a read that has killed one of them would kill the next one too.
-    private async Task CheckFailureAsync(CancellationToken cancellationToken)
+    private async Task ThrowIfReadKilledServerAsync(CancellationToken cancellationToken)
     {
-        if (watch.Failed is not { } failed)
+        if (watch.Failed is not { } failedPod)
         {
             return;
         }
@@ -194,20 +209,16 @@ internal sealed class LargeReader(ClusterConnection cluster, PetSetObservation s
         JsonElement? json = await cluster.Api.FindInListAsync(
             KubernetesResource.Pods,
             set.Workload.Namespace,
-            failed.Name,
+            failedPod.Name,
             cancellationToken
         );
-        ObservedPod? pod = json?.Uid() == failed.Uid ? WorkloadReader.Pod(json.Value) : null;
-        if (pod is { Running: true } && pod.ContainerId == failed.ContainerId)
+        ObservedPod? pod = json?.Uid() == failedPod.Uid ? WorkloadReader.Pod(json.Value) : null;
+        if (pod is { Running: true } && pod.ContainerId == failedPod.ContainerId)
         {
             // The kubelet reports the end of a container late, so only an answer shows that the server has survived.
             await cluster.Agent(set.Workload, pod).LeaderAddressAsync(cancellationToken);
         }
-        else if (
-            pod?.Containers.Any(container =>
-                container.Name == pod.Container && container.End is { IsOutOfMemory: true }
-            ) == true
-        )
+        else if (pod is not null && RanOutOfMemory(pod))
         {
             throw new ConsulPetsException(
                 ErrorId.ServerLacksMemory,

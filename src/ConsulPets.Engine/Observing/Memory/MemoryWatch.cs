@@ -7,28 +7,28 @@ internal sealed class MemoryWatch
 
     // A server reports the last full ten seconds. Before that, the request can fail (hashicorp/consul#15061), or show a
     // server that is still loading its data.
-    private static readonly TimeSpan Start = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan WarmUpTime = TimeSpan.FromSeconds(20);
 
-    private readonly Dictionary<(string Uid, string Container), ServerRoom> rooms = [];
-    private readonly Dictionary<(string Uid, string Container), long> asked = [];
+    private readonly Dictionary<(string Uid, string Container), ServerRoom> budgets = [];
+    private readonly Dictionary<(string Uid, string Container), long> measuredAt = [];
     private bool isDenied;
 
     /// <summary>The server that has failed during a read, until it is clear that the read did not kill it.</summary>
     public ObservedPod? Failed { get; set; }
 
     /// <summary>The sizes of the lists. Null if no server has reported metrics.</summary>
-    public DataSizes? Sizes => Largest?.Sizes;
+    public DataSizes? Sizes => LargestServer?.Sizes;
 
-    private ServerRoom? Largest => rooms.Values.MaxBy(static room => room.Sizes.Heap);
+    private ServerRoom? LargestServer => budgets.Values.MaxBy(static budget => budget.Sizes.Heap);
 
     /// <returns>Null if no server has reported metrics.</returns>
-    public ServerRoom? RoomOf(ObservedPod pod) => rooms.GetValueOrDefault(KeyOf(pod));
+    public ServerRoom? RoomOf(ObservedPod pod) => budgets.GetValueOrDefault(GetKey(pod));
 
     public void Add(ObservedPod pod, ReadSize read)
     {
-        if (RoomOf(pod) is { } room)
+        if (RoomOf(pod) is { } budget)
         {
-            rooms[KeyOf(pod)] = room.After(read);
+            budgets[GetKey(pod)] = budget.After(read);
         }
     }
 
@@ -45,31 +45,40 @@ internal sealed class MemoryWatch
         CancellationToken cancellationToken
     )
     {
-        ObservedPod[] settled = [.. pods.Where(pod => !(now - pod.RunningSince < Start))];
-        ObservedPod[] due = [.. (settled.Length + rooms.Count > 0 ? settled : pods).Where(IsDue)];
-        ObservedLoad?[] loads = await Task.WhenAll(due.Select(LoadAsync));
-        foreach ((ObservedPod pod, ObservedLoad? load) in due.Zip(loads))
+        ObservedPod[] warmPods =
+        [
+            .. pods.Where(pod => pod.RunningSince is null || now - pod.RunningSince.Value >= WarmUpTime),
+        ];
+        bool canSkipStartingPods = warmPods.Length > 0 || budgets.Count > 0;
+        ObservedPod[] candidates = canSkipStartingPods ? warmPods : pods;
+        ObservedPod[] duePods = [.. candidates.Where(IsDue)];
+        ObservedLoad?[] loads = await Task.WhenAll(duePods.Select(ReadLoadAsync));
+        foreach ((ObservedPod pod, ObservedLoad? load) in duePods.Zip(loads))
         {
-            asked[KeyOf(pod)] = cluster.Clock.GetTimestamp();
+            measuredAt[GetKey(pod)] = cluster.Clock.GetTimestamp();
             if (load is not null)
             {
-                rooms[KeyOf(pod)] = RoomOf(pod)?.With(load) ?? new(load);
+                budgets[GetKey(pod)] = RoomOf(pod)?.With(load) ?? new ServerRoom(load);
             }
         }
 
-        if (Largest is not { } largest)
+        if (LargestServer is not { } largestServer)
         {
-            return isDenied || settled.Length > 0;
+            return isDenied || warmPods.Length > 0;
         }
 
-        Array.ForEach(pods, pod => rooms.TryAdd(KeyOf(pod), largest.ForOther()));
+        foreach (ObservedPod pod in pods)
+        {
+            budgets.TryAdd(GetKey(pod), largestServer.ForOther());
+        }
+
         return true;
 
         bool IsDue(ObservedPod pod) =>
             !isDenied
-            && (!asked.TryGetValue(KeyOf(pod), out long time) || cluster.Clock.GetElapsedTime(time) >= Interval);
+            && (!measuredAt.TryGetValue(GetKey(pod), out long time) || cluster.Clock.GetElapsedTime(time) >= Interval);
 
-        async Task<ObservedLoad?> LoadAsync(ObservedPod pod)
+        async Task<ObservedLoad?> ReadLoadAsync(ObservedPod pod)
         {
             try
             {
@@ -85,5 +94,5 @@ internal sealed class MemoryWatch
         }
     }
 
-    private static (string Uid, string Container) KeyOf(ObservedPod pod) => (pod.Uid, pod.ContainerId);
+    private static (string Uid, string Container) GetKey(ObservedPod pod) => (pod.Uid, pod.ContainerId);
 }

@@ -16,18 +16,27 @@ internal static class ReadOrder
         }
 
         var matcher = new ServerMatcher(set);
-        return
-        [
-            .. from pod in set.Pods
-            let id = matcher.IdOf(pod)
-            where
-                pod is { Running: true, Deleting: false }
-                && id is not null
-                && matcher.Peer(id) is not null
-                && consul.IsHealthy(id)
-            orderby id == leader.Id
-            select pod,
-        ];
+        var followers = new List<ObservedPod>();
+        var leaders = new List<ObservedPod>();
+        foreach (ObservedPod pod in set.Pods.Where(static pod => pod is { Running: true, Deleting: false }))
+        {
+            string? id = matcher.IdOf(pod);
+            if (id is null || matcher.Peer(id) is null || !consul.IsHealthy(id))
+            {
+                continue;
+            }
+
+            if (id == leader.Id)
+            {
+                leaders.Add(pod);
+            }
+            else
+            {
+                followers.Add(pod);
+            }
+        }
+
+        return [.. followers, .. leaders];
     }
 
     /// <summary>Returns the server for a read from its own copy.</summary>
