@@ -2,13 +2,13 @@ using System.Net;
 
 namespace ConsulPets.Engine.Consul;
 
-// A token that only the name of its Secret suggests can be from an earlier installation. But a server that has just
-// started does not know the right token either, so only the leader can tell the two apart.
+// If the token's Secret was found only by its name, the token can be from an earlier installation. But a server that
+// has just started rejects the correct token too, so only the leader can distinguish the two cases.
 internal sealed partial class AgentConnection
 {
     /// <summary>Repeats a request without the token. Returns null if that does not help.</summary>
-    private async Task<ConsulResponse?> WithoutTokenAsync(
-        PetSetCredentials guessed,
+    private async Task<ConsulResponse?> RetryWithoutTokenAsync(
+        PetSetCredentials guessedCredentials,
         HttpMethod method,
         string path,
         string? body,
@@ -16,7 +16,7 @@ internal sealed partial class AgentConnection
         CancellationToken cancellationToken
     )
     {
-        ConsulResponse response = await SendAsync(method, path, body, Anonymous, timeout, cancellationToken);
+        ConsulResponse response = await SendAsync(method, path, body, AnonymousToken, timeout, cancellationToken);
         if (response.Status == (int)HttpStatusCode.Forbidden)
         {
             return null;
@@ -24,13 +24,13 @@ internal sealed partial class AgentConnection
 
         if (await IsTokenUnknownToLeaderAsync(cancellationToken))
         {
-            guessed.RejectToken();
+            guessedCredentials.RejectToken();
         }
 
         // Before it has applied its log, an old version denies a request without a token. A new version hides all
         // results instead.
         bool hidesAll = response.Body.AsSpan().StartsWith("[]"u8);
-        return guessed.HasToken && hidesAll ? null : response;
+        return guessedCredentials.HasToken && hidesAll ? null : response;
     }
 
     private async Task<bool> IsTokenUnknownToLeaderAsync(CancellationToken cancellationToken)
@@ -40,8 +40,8 @@ internal sealed partial class AgentConnection
             HttpMethod.Get,
             "v1/status/leader",
             null,
-            Anonymous,
-            TimeoutOf(HttpMethod.Get),
+            AnonymousToken,
+            GetTimeout(HttpMethod.Get),
             cancellationToken
         );
         if (leader.Body.AsSpan().StartsWith("\"\""u8))
@@ -53,7 +53,7 @@ internal sealed partial class AgentConnection
         using HttpResponseMessage response = await SendAsync(
             request,
             HttpCompletionOption.ResponseContentRead,
-            TimeoutOf(HttpMethod.Get),
+            GetTimeout(HttpMethod.Get),
             cancellationToken
         );
         return response.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.NotFound;

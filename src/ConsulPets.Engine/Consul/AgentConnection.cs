@@ -8,18 +8,18 @@ namespace ConsulPets.Engine.Consul;
 /// </summary>
 /// <param name="name">The Pod or address, for messages.</param>
 /// <param name="route">How the Pod is reached; null for an address that the user specified.</param>
-/// <param name="open">Returns the HTTP client. Its base address is the root of the agent's API.</param>
+/// <param name="getClient">Returns the HTTP client. Its base address is the root of the agent's API.</param>
 /// <param name="token">The ACL token; null for the token in the set's Secret.</param>
 internal sealed partial class AgentConnection(
     string name,
     ConsulRoute? route,
-    Func<CancellationToken, Task<HttpClient>> open,
+    Func<CancellationToken, Task<HttpClient>> getClient,
     string? token,
     PetSetCredentials? credentials = null
 )
 {
     private const string TokenHeader = "X-Consul-Token";
-    private const string Anonymous = "";
+    private const string AnonymousToken = "";
     private const int ChunkBytes = 128 * 1024;
 
     public string Name => name;
@@ -50,16 +50,27 @@ internal sealed partial class AgentConnection(
     )
     {
         var route = PodRoute.To(api.Connection, namespaceName, pod);
-        return new(pod.Name, ConsulRoute.ApiProxy, _ => Task.FromResult(route.Client), token, credentials)
+        return new AgentConnection(
+            pod.Name,
+            ConsulRoute.ApiProxy,
+            _ => Task.FromResult(route.Client),
+            token,
+            credentials
+        )
         {
-            OnRequest = request =>
-                api.OnRequest?.Invoke(
-                    route.ForwardsRequest(request.Method)
-                        ? $"{request.Method} {request.RequestUri} by port-forward to {pod.Name}"
-                        : $"{request.Method} "
-                            + $"{api.Connection.Server.MakeRelativeUri(route.ProxyAddress)}{request.RequestUri}"
-                ),
+            OnRequest = request => api.OnRequest?.Invoke(Describe(request)),
         };
+
+        string Describe(HttpRequestMessage request)
+        {
+            if (route.ForwardsRequest(request.Method))
+            {
+                return $"{request.Method} {request.RequestUri} by port-forward to {pod.Name}";
+            }
+
+            Uri proxyPath = api.Connection.Server.MakeRelativeUri(route.ProxyAddress);
+            return $"{request.Method} {proxyPath}{request.RequestUri}";
+        }
     }
 
     public static AgentConnection To(ConsulAddress address, string? token) =>
@@ -70,33 +81,31 @@ internal sealed partial class AgentConnection(
             token
         );
 
-    /// <param name="otherToken">The ACL token; null for that of the connection.</param>
-    public static HttpRequestMessage Request(HttpMethod method, string path, string? otherToken)
+    /// <param name="tokenOverride">The ACL token; null for that of the connection.</param>
+    public static HttpRequestMessage Request(HttpMethod method, string path, string? tokenOverride)
     {
         var request = new HttpRequestMessage(method, path);
-        if (otherToken is not null)
+        if (tokenOverride is not null)
         {
-            request.Headers.TryAddWithoutValidation(TokenHeader, otherToken);
+            request.Headers.TryAddWithoutValidation(TokenHeader, tokenOverride);
         }
 
         return request;
     }
 
     public Task<ConsulResponse> GetWithoutTokenAsync(string path, CancellationToken cancellationToken) =>
-        SendAsync(HttpMethod.Get, path, null, Anonymous, TimeoutOf(HttpMethod.Get), cancellationToken);
+        SendAsync(HttpMethod.Get, path, null, AnonymousToken, GetTimeout(HttpMethod.Get), cancellationToken);
 
     /// <summary>
     /// Returns a connection with the present address and token, which reads nothing from Kubernetes and can outlive the
     /// command.
     /// </summary>
-    public async Task<AgentConnection> PinAsync(CancellationToken cancellationToken) =>
-        Pin(
-            name,
-            route,
-            await open(cancellationToken),
-            await TokenAsync(cancellationToken) ?? Anonymous,
-            OmitsPassword
-        );
+    public async Task<AgentConnection> PinAsync(CancellationToken cancellationToken)
+    {
+        HttpClient client = await getClient(cancellationToken);
+        string? currentToken = await GetTokenAsync(cancellationToken);
+        return CreatePinned(name, route, client, currentToken ?? AnonymousToken, OmitsPassword);
+    }
 
     public bool IsSameAs(AgentConnection other) => Pinned is not null && Pinned == other.Pinned;
 
@@ -104,20 +113,27 @@ internal sealed partial class AgentConnection(
     /// Returns the token for a request about the agent itself, if the response shows that it does not know the set's
     /// token.
     /// </summary>
-    public async Task<string?> RecoveryTokenAsync(string path, string response, CancellationToken cancellationToken) =>
-        token is null
-        && credentials is not null
-        && IsTokenUnknown(response)
-        && path.StartsWith("v1/agent/", StringComparison.Ordinal)
-            ? await credentials.RecoveryTokenAsync(cancellationToken)
-            : null;
+    public async Task<string?> RecoveryTokenAsync(string path, string response, CancellationToken cancellationToken)
+    {
+        if (token is not null || credentials is null)
+        {
+            return null;
+        }
+
+        if (!IsTokenUnknown(response) || !path.StartsWith("v1/agent/", StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        return await credentials.RecoveryTokenAsync(cancellationToken);
+    }
 
     public Task<ConsulResponse> SendAsync(
         HttpMethod method,
         string path,
         string? body,
         CancellationToken cancellationToken
-    ) => SendAsync(method, path, body, null, TimeoutOf(method), cancellationToken);
+    ) => SendAsync(method, path, body, null, GetTimeout(method), cancellationToken);
 
     /// <summary>Sends a request for a response that can take long.</summary>
     public Task<ConsulResponse> GetAsync(string path, TimeSpan timeout, CancellationToken cancellationToken) =>
@@ -127,12 +143,12 @@ internal sealed partial class AgentConnection(
         HttpMethod method,
         string path,
         string? body,
-        string? otherToken,
+        string? tokenOverride,
         TimeSpan timeout,
         CancellationToken cancellationToken
     )
     {
-        using HttpRequestMessage request = Request(method, path, otherToken);
+        using HttpRequestMessage request = Request(method, path, tokenOverride);
         request.Content = body is null ? null : new StringContent(body, Encoding.UTF8, "application/json");
         using HttpResponseMessage response = await SendAsync(
             request,
@@ -144,24 +160,31 @@ internal sealed partial class AgentConnection(
         if (response.StatusCode == HttpStatusCode.Forbidden)
         {
             string text = Encoding.UTF8.GetString(content);
-            if (IsTokenUnknown(text) && token is null && credentials is not null && otherToken is null)
+            if (IsTokenUnknown(text) && token is null && credentials is not null && tokenOverride is null)
             {
-                if (
-                    credentials.IsTokenGuessed
-                    && await WithoutTokenAsync(credentials, method, path, body, timeout, cancellationToken)
-                        is { } accepted
-                )
+                if (credentials.IsTokenGuessed)
                 {
-                    return accepted;
+                    ConsulResponse? anonymousResponse = await RetryWithoutTokenAsync(
+                        credentials,
+                        method,
+                        path,
+                        body,
+                        timeout,
+                        cancellationToken
+                    );
+                    if (anonymousResponse is not null)
+                    {
+                        return anonymousResponse;
+                    }
                 }
 
-                if (await RecoveryTokenAsync(path, text, cancellationToken) is { } recovery)
+                if (await RecoveryTokenAsync(path, text, cancellationToken) is { } recoveryToken)
                 {
-                    return await SendAsync(method, path, body, recovery, timeout, cancellationToken);
+                    return await SendAsync(method, path, body, recoveryToken, timeout, cancellationToken);
                 }
             }
 
-            if (otherToken != Anonymous)
+            if (tokenOverride != AnonymousToken)
             {
                 CheckToken(text);
             }
@@ -169,7 +192,7 @@ internal sealed partial class AgentConnection(
 
         if (
             response.IsSuccessStatusCode
-            && otherToken is null
+            && tokenOverride is null
             && path.StartsWith("v1/operator/", StringComparison.Ordinal)
         )
         {
@@ -179,7 +202,7 @@ internal sealed partial class AgentConnection(
         bool isFiltered =
             response.Headers.TryGetValues("X-Consul-Results-Filtered-By-ACLs", out IEnumerable<string>? values)
             && values.Contains("true");
-        TimeSpan offset = response.Headers.Date - DateTimeOffset.UtcNow ?? TimeSpan.Zero;
+        TimeSpan offset = response.Headers.Date is { } serverTime ? serverTime - DateTimeOffset.UtcNow : TimeSpan.Zero;
         return new ConsulResponse((int)response.StatusCode, content, isFiltered)
         {
             ClockOffset = offset.Duration() > TimeSpan.FromSeconds(2) ? offset : TimeSpan.Zero,
@@ -199,7 +222,7 @@ internal sealed partial class AgentConnection(
         CancellationToken cancellationToken
     )
     {
-        string? secret = await TokenAsync(cancellationToken);
+        string? secret = await GetTokenAsync(cancellationToken);
         if (!string.IsNullOrEmpty(secret) && !request.Headers.Contains(TokenHeader))
         {
             // Not "?token=": the API server logs paths, and Consul 1.15 and later warn about it.
@@ -212,21 +235,25 @@ internal sealed partial class AgentConnection(
         }
 
         // If a connection closes without a response, .NET repeats a request that has no content.
-        request.Content ??= request.Method == HttpMethod.Get ? null : new ByteArrayContent([]);
-        HttpClient client = await open(cancellationToken);
+        if (request.Method != HttpMethod.Get)
+        {
+            request.Content ??= new ByteArrayContent([]);
+        }
+
+        HttpClient client = await getClient(cancellationToken);
         RequestGuard.Pass();
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(timeout);
         try
         {
             OnRequest?.Invoke(request);
-            HttpResponseMessage response = await (
+            bool canReadAhead =
                 request.Method == HttpMethod.Get
                 && CanBeRemembered
-                && completion == HttpCompletionOption.ResponseContentRead
-                    ? ReadAhead.SendAsync(client, request, Reader(client, timeout), deadline.Token)
-                    : client.SendAsync(request, completion, deadline.Token)
-            );
+                && completion == HttpCompletionOption.ResponseContentRead;
+            HttpResponseMessage response = canReadAhead
+                ? await ReadAhead.SendAsync(client, request, CreateSender(client, timeout), deadline.Token)
+                : await client.SendAsync(request, completion, deadline.Token);
             OnResponse?.Invoke();
             if (request.Method != HttpMethod.Get && await RestrictedWriteException.IsInAsync(response, deadline.Token))
             {
@@ -238,17 +265,22 @@ internal sealed partial class AgentConnection(
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
-            TimeSpan limit = exception.InnerException is TimeoutException ? AgentHttpClient.ConnectTimeout : timeout;
-            throw Unreachable(
+            TimeSpan expiredTimeout =
+                exception.InnerException is TimeoutException ? AgentHttpClient.ConnectTimeout : timeout;
+            throw CreateUnreachableError(
                 client.BaseAddress!,
-                FormattableString.Invariant($"no response within {limit.TotalSeconds:0} seconds"),
+                FormattableString.Invariant($"no response within {expiredTimeout.TotalSeconds:0} seconds"),
                 exception
             );
         }
         catch (Exception exception) when (IsConnectionFailure(exception))
         {
-            throw Known(exception)
-                ?? Unreachable(client.BaseAddress!, exception.GetBaseException().Message.TrimEnd('.'), exception);
+            throw FindKnownError(exception)
+                ?? CreateUnreachableError(
+                    client.BaseAddress!,
+                    exception.GetBaseException().Message.TrimEnd('.'),
+                    exception
+                );
         }
     }
 
@@ -274,11 +306,11 @@ internal sealed partial class AgentConnection(
 
         async Task<int> ReadAsync()
         {
-            using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            silence.CancelAfter(LongestSilence);
+            using var idleTimeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            idleTimeoutSource.CancelAfter(LongestSilence);
             try
             {
-                return await body.ReadAsync(chunk, silence.Token);
+                return await body.ReadAsync(chunk, idleTimeoutSource.Token);
             }
             catch (Exception exception)
                 when (IsConnectionFailure(exception)
@@ -290,7 +322,7 @@ internal sealed partial class AgentConnection(
                         ? FormattableString.Invariant($"no more data within {LongestSilence.TotalSeconds:0} seconds")
                         : exception.GetBaseException().Message.TrimEnd('.');
                 Uri address = response.RequestMessage!.RequestUri!;
-                throw Unreachable(
+                throw CreateUnreachableError(
                     address,
                     FormattableString.Invariant($"the response ended after {received} bytes ({problem})"),
                     exception
@@ -328,10 +360,8 @@ internal sealed partial class AgentConnection(
         }
 
         // A server of an old version that has just joined can deny everything before it knows the tokens.
-        if (
-            credentials.HasToken
-            && (IsTokenUnknown(response) || (credentials.HasManagementToken && response.Trim() == "Permission denied"))
-        )
+        bool deniesManagementToken = credentials.HasManagementToken && response.Trim() == "Permission denied";
+        if (credentials.HasToken && (IsTokenUnknown(response) || deniesManagementToken))
         {
             credentials.ReportUnknownToken();
             throw new ConsulPetsException(
@@ -345,7 +375,7 @@ internal sealed partial class AgentConnection(
         }
     }
 
-    private static AgentConnection Pin(
+    private static AgentConnection CreatePinned(
         string name,
         ConsulRoute? route,
         HttpClient client,
@@ -358,7 +388,7 @@ internal sealed partial class AgentConnection(
             Pinned = (client, token),
         };
 
-    private static HttpSender Reader(HttpClient client, TimeSpan timeout) =>
+    private static HttpSender CreateSender(HttpClient client, TimeSpan timeout) =>
         async (request, cancellationToken) =>
         {
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -366,7 +396,7 @@ internal sealed partial class AgentConnection(
             return await client.SendAsync(request, deadline.Token);
         };
 
-    private async Task<string?> TokenAsync(CancellationToken cancellationToken) =>
+    private async Task<string?> GetTokenAsync(CancellationToken cancellationToken) =>
         token ?? (credentials is null ? null : await credentials.TokenAsync(cancellationToken));
 
     private static bool IsTokenUnknown(string response) =>
@@ -375,23 +405,23 @@ internal sealed partial class AgentConnection(
     private static bool IsConnectionFailure(Exception exception) =>
         exception is HttpRequestException or IOException or ObjectDisposedException;
 
-    private ConsulPetsException? Known(Exception exception)
+    private ConsulPetsException? FindKnownError(Exception exception)
     {
         for (Exception? cause = exception; cause is not null; cause = cause.InnerException)
         {
             switch (cause)
             {
-                case ConsulPetsException known:
-                    return known;
-                case CertificateNotTrustedException notTrusted:
-                    return ConsulTls.NotTrusted(name, notTrusted);
+                case ConsulPetsException moduleError:
+                    return moduleError;
+                case CertificateNotTrustedException certificateError:
+                    return ConsulTls.NotTrusted(name, certificateError);
             }
         }
 
         return null;
     }
 
-    private TimeSpan TimeoutOf(HttpMethod method)
+    private TimeSpan GetTimeout(HttpMethod method)
     {
         if (method != HttpMethod.Get)
         {
@@ -404,7 +434,7 @@ internal sealed partial class AgentConnection(
         return TimeSpan.FromSeconds(route is null ? 10 : 5);
     }
 
-    private ConsulPetsException Unreachable(Uri address, string problem, Exception cause) =>
+    private ConsulPetsException CreateUnreachableError(Uri address, string problem, Exception cause) =>
         route switch
         {
             null => new(

@@ -13,10 +13,10 @@ internal static class AgentHttpClient
 
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly ConcurrentDictionary<ConsulAddress, HttpClient> Direct = new();
+    private static readonly ConcurrentDictionary<ConsulAddress, HttpClient> ClientsByAddress = new();
 
     /// <summary>Returns a client whose connections stay open for the life of the process.</summary>
-    public static HttpClient To(ConsulAddress address) => Direct.GetOrAdd(address, static address =>
+    public static HttpClient To(ConsulAddress address) => ClientsByAddress.GetOrAdd(address, static address =>
         {
             var handler = new SocketsHttpHandler { ConnectTimeout = ConnectTimeout };
             if (address.UnixSocket is { } path)
@@ -52,17 +52,18 @@ internal static class AgentHttpClient
         string namespaceName,
         string pod,
         ConsulPort port
-    ) =>
-        new(new PodProxyHandler(connection, namespaceName, pod))
+    )
+    {
+        string podsPath = KubernetesResource.Pods.Path(namespaceName);
+        string proxyPath = FormattableString.Invariant(
+            $"{podsPath}/{port.Scheme}:{Uri.EscapeDataString(pod)}:{port.Number}/proxy/"
+        );
+        return new HttpClient(new PodProxyHandler(connection, namespaceName, pod))
         {
-            BaseAddress = new Uri(
-                connection.Server,
-                FormattableString.Invariant(
-                    $"{KubernetesResource.Pods.Path(namespaceName)}/{port.Scheme}:{Uri.EscapeDataString(pod)}:{port.Number}/proxy/"
-                )
-            ),
+            BaseAddress = new Uri(connection.Server, proxyPath),
             Timeout = Timeout.InfiniteTimeSpan,
         };
+    }
 
     private static HttpClient Create(SocketsHttpHandler handler, Uri root, ConsulTls tls)
     {

@@ -61,7 +61,8 @@ internal sealed record ConsulAddress
         }
         else if (!address.Contains("://", StringComparison.Ordinal))
         {
-            url = $"{(ConsulEnvironment.Flag("CONSUL_HTTP_SSL") == true ? "https" : "http")}://{address}";
+            string scheme = ConsulEnvironment.Flag("CONSUL_HTTP_SSL") is true ? "https" : "http";
+            url = $"{scheme}://{address}";
         }
 
         if (
@@ -90,8 +91,8 @@ internal sealed record ConsulAddress
     /// <summary>Returns the address of a Pod's agent in the cluster's network.</summary>
     public static ConsulAddress Of(ObservedPod pod, ConsulTls tls)
     {
-        string host =
-            pod.PodIP?.Contains(':', StringComparison.Ordinal) == true ? $"[{pod.PodIP}]" : pod.PodIP ?? string.Empty;
+        string ip = pod.PodIP ?? string.Empty;
+        string host = ip.Contains(':', StringComparison.Ordinal) ? $"[{ip}]" : ip;
         return Parse(FormattableString.Invariant($"{pod.ConsulPort.Scheme}://{host}:{pod.ConsulPort.Number}"), tls);
     }
 }

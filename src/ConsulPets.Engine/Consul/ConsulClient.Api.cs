@@ -61,9 +61,11 @@ internal sealed partial class ConsulClient
                     null,
                     cancellationToken
                 );
-                string[] found =
-                    response.Status == 404 ? [] : Json(Checked(response, "key:list")).Deserialize<string[]>() ?? [];
-                keys.UnionWith(found.Where(key => key.StartsWith(prefix, StringComparison.Ordinal)));
+                string[] listedKeys =
+                    response.Status == 404
+                        ? []
+                        : ParseJson(EnsureSuccess(response, "key:list")).Deserialize<string[]>() ?? [];
+                keys.UnionWith(listedKeys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal)));
                 isFiltered |= response.IsFiltered;
             }
         }
@@ -78,14 +80,14 @@ internal sealed partial class ConsulClient
     private async Task<ConsulApiResponse> InvokeAsync(
         ApiCall call,
         Stream target,
-        string? otherToken,
+        string? tokenOverride,
         CancellationToken cancellationToken
     )
     {
         using HttpRequestMessage request = AgentConnection.Request(
             new HttpMethod(call.Request.Method),
             call.Request.Address,
-            otherToken
+            tokenOverride
         );
         request.Content = call.Body;
         request.Headers.ExpectContinue = call.Body is StreamContent;
@@ -102,18 +104,19 @@ internal sealed partial class ConsulClient
             using var body = new MemoryStream();
             await agent.ReceiveAsync(response, body, null, cancellationToken);
             string text = Encoding.UTF8.GetString(body.ToArray()).Trim();
-            bool canRepeat = status == 403 && !call.Request.IsWrite && otherToken is null;
+            bool canRepeat = status == 403 && !call.Request.IsWrite && tokenOverride is null;
             if (
                 canRepeat
-                && await agent.RecoveryTokenAsync(call.Request.Address, text, cancellationToken) is { } recovery
+                && await agent.RecoveryTokenAsync(call.Request.Address, text, cancellationToken) is { } recoveryToken
             )
             {
-                return await InvokeAsync(call, target, recovery, cancellationToken);
+                return await InvokeAsync(call, target, recoveryToken, cancellationToken);
             }
 
-            if (!ApiRequest.IsHealthReport(status, text) && !(call.AcceptsRefusal && status is 404 or 409))
+            bool isAcceptedStatus = call.AcceptsRefusal && status is 404 or 409;
+            if (!isAcceptedStatus && !ApiRequest.IsHealthReport(status, text))
             {
-                Fail(call.Request, status, call.HideSecrets(text));
+                ThrowApiError(call.Request, status, call.HideSecrets(text));
             }
 
             body.WriteTo(target);
@@ -145,7 +148,7 @@ internal sealed partial class ConsulClient
         };
     }
 
-    private void Fail(ApiRequest request, int status, string text)
+    private void ThrowApiError(ApiRequest request, int status, string text)
     {
         // "ACL not found" can also mean the token that the request is about.
         bool isAboutToken =
@@ -158,7 +161,10 @@ internal sealed partial class ConsulClient
 
         if (status is 403 or 429 or >= 500)
         {
-            Checked(new ConsulResponse(status, Encoding.UTF8.GetBytes(text), IsFiltered: false), $"for {request}");
+            EnsureSuccess(
+                new ConsulResponse(status, Encoding.UTF8.GetBytes(text), IsFiltered: false),
+                $"for {request}"
+            );
         }
 
         (ErrorId error, string action) = status switch

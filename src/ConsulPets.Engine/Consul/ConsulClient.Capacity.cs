@@ -15,57 +15,66 @@ internal sealed partial class ConsulClient
     public async Task<ObservedLoad?> LoadAsync(ObservedPod pod, bool isLeader, CancellationToken cancellationToken)
     {
         string[] paths = isLeader || pod.HasGuard ? ["v1/agent/metrics", "v1/agent/self"] : ["v1/agent/metrics"];
-        JsonElement[] answers = await Task.WhenAll(
+        JsonElement[] responses = await Task.WhenAll(
             paths.Select(path => GetAsync(path, "agent:read", cancellationToken))
         );
         JsonElement[] metrics =
         [
-            .. answers[0].Items("Gauges"),
-            .. answers[0].Items("Counters"),
-            .. answers[0].Items("Samples"),
+            .. responses[0].Items("Gauges"),
+            .. responses[0].Items("Counters"),
+            .. responses[0].Items("Samples"),
         ];
-        if ((Metric("runtime.alloc_bytes"), Metric("runtime.sys_bytes")) is not ({ } heap, { } reserved))
+        if (
+            FindMetric("runtime.alloc_bytes") is not { } heapBytes
+            || FindMetric("runtime.sys_bytes") is not { } reservedBytes
+        )
         {
             return null;
         }
 
-        // Without writes, the counter is missing. Consul 2.0.3 has no Raft metrics at all (hashicorp/consul#23813).
-        double? writes = Metric("raft.apply", "Sum")
-            ?? (
-                metrics.Any(static one => one.Text("Name").Contains(".raft.leader.", StringComparison.Ordinal))
-                    ? 0
-                    : null
-            );
-        LeaderLog? log =
-            isLeader && writes is { } count
-                ? new LeaderLog(
-                    count / MetricsSeconds,
-                    answers[1].Number("DebugConfig", "RaftTrailingLogs") is > 0 and long trailing
-                        ? trailing
-                        : DefaultTrailingLogs,
-                    Index("last_log_index"),
-                    Index("last_snapshot_index"),
-                    (Metric("raft.leader.oldestLogAge") ?? 0) / 1000
-                )
-                : null;
-        return new ObservedLoad(pod.Name, (long)heap, (long)reserved, log)
+        LeaderLog? log = isLeader ? FindLeaderLog() : null;
+        return new ObservedLoad(pod.Name, (long)heapBytes, (long)reservedBytes, log)
         {
-            RefusedReads = Refused("read") + (long)(Metric("client.rpc.exceeded", "Count") ?? 0),
-            RefusedWrites = Refused("write"),
-            Collections = (long)(Metric("runtime.total_gc_runs") ?? 0),
-            Writes = WritesIn([.. answers[0].Items("Samples")]),
+            RefusedReads = CountRefused("read") + (long)(FindMetric("client.rpc.exceeded", "Count") ?? 0),
+            RefusedWrites = CountRefused("write"),
+            Collections = (long)(FindMetric("runtime.total_gc_runs") ?? 0),
+            Writes = ParseWrites([.. responses[0].Items("Samples")]),
             Counts = new(
-                Count("nodes"),
-                Count("service_instances"),
-                Count("config_entries"),
-                Count("kv_entries"),
-                Count("peerings")
+                CountItems("nodes"),
+                CountItems("service_instances"),
+                CountItems("config_entries"),
+                CountItems("kv_entries"),
+                CountItems("peerings")
             ),
-            HasMeshData = metrics.Any(static one =>
-                one.Number("Value") > 0 && CountsMeshData(one.Text("Name"), one.Text("Labels", "kind"))
+            HasMeshData = metrics.Any(static metric =>
+                metric.Number("Value") is > 0 && CountsMeshData(metric.Text("Name"), metric.Text("Labels", "kind"))
             ),
-            Start = StartOf(answers.ElementAtOrDefault(1)),
+            Start = ParseServerStart(responses.ElementAtOrDefault(1)),
         };
+
+        LeaderLog? FindLeaderLog()
+        {
+            // Without writes, the counter is missing. Consul 2.0.3 has no Raft metrics at all (hashicorp/consul#23813).
+            double? writes = FindMetric("raft.apply", "Sum");
+            bool hasLeaderMetrics = metrics.Any(static metric =>
+                metric.Text("Name").Contains(".raft.leader.", StringComparison.Ordinal)
+            );
+            if (writes is null && !hasLeaderMetrics)
+            {
+                return null;
+            }
+
+            double writesPerSecond = (writes ?? 0) / MetricsSeconds;
+            long trailingLogs = responses[1].Number("DebugConfig", "RaftTrailingLogs") ?? 0;
+            double oldestLogSeconds = (FindMetric("raft.leader.oldestLogAge") ?? 0) / 1000;
+            return new LeaderLog(
+                writesPerSecond,
+                trailingLogs > 0 ? trailingLogs : DefaultTrailingLogs,
+                ReadRaftIndex("last_log_index"),
+                ReadRaftIndex("last_snapshot_index"),
+                oldestLogSeconds
+            );
+        }
 
         static bool CountsMeshData(string name, string kind) =>
             name.EndsWith(".state.connect_instances", StringComparison.Ordinal)
@@ -75,27 +84,31 @@ internal sealed partial class ConsulClient
             );
 
         // There is one gauge for each kind or namespace, and some versions report each gauge under two names.
-        long? Count(string items) =>
+        long? CountItems(string items) =>
             metrics
-                .Where(one => one.Text("Name").EndsWith($".state.{items}", StringComparison.Ordinal))
-                .GroupBy(static one => one.Text("Name"))
-                .Max(static gauges => gauges.Sum(static one => one.Number("Value")));
+                .Where(metric => metric.Text("Name").EndsWith($".state.{items}", StringComparison.Ordinal))
+                .GroupBy(static metric => metric.Text("Name"))
+                .Max(static gauges => gauges.Sum(static metric => metric.Number("Value")));
 
-        long Refused(string operation) =>
+        long CountRefused(string operation) =>
             metrics
-                .Where(static one => one.Text("Name").Contains(".rpc.rate_limit", StringComparison.Ordinal))
-                .Where(one => one.Text("Labels", "mode") == "enforcing" && one.Text("Labels", "op") == operation)
-                .Sum(static one => one.Number("Count") ?? 0);
+                .Where(static metric => metric.Text("Name").Contains(".rpc.rate_limit", StringComparison.Ordinal))
+                .Where(metric =>
+                    metric.Text("Labels", "mode") == "enforcing" && metric.Text("Labels", "op") == operation
+                )
+                .Sum(static metric => metric.Number("Count") ?? 0);
 
         // A name starts with a prefix that the user can change, and that of a gauge can contain the host name.
-        double? Metric(string name, string field = "Value") =>
-            Array.Find(metrics, one => one.Text("Name").EndsWith($".{name}", StringComparison.Ordinal)).Find(field)
-                is { ValueKind: JsonValueKind.Number } value
-                ? value.GetDouble()
-                : null;
+        double? FindMetric(string name, string field = "Value")
+        {
+            JsonElement match = Array.Find(metrics, metric =>
+                metric.Text("Name").EndsWith($".{name}", StringComparison.Ordinal)
+            );
+            return match.Find(field) is { ValueKind: JsonValueKind.Number } value ? value.GetDouble() : null;
+        }
 
-        long Index(string name) =>
-            long.TryParse(answers[1].Text("Stats", "raft", name), CultureInfo.InvariantCulture, out long index)
+        long ReadRaftIndex(string name) =>
+            long.TryParse(responses[1].Text("Stats", "raft", name), CultureInfo.InvariantCulture, out long index)
                 ? index
                 : 0;
     }
@@ -110,23 +123,20 @@ internal sealed partial class ConsulClient
 
         // A token without agent:read learns only here that the mesh is off.
         ConsulResponse response = await agent.SendAsync(HttpMethod.Get, "v1/connect/ca/roots", null, cancellationToken);
-        if (
-            response.Status == 404
-            || (
-                response.Status != 200
-                && Text(response).Contains("Connect must be enabled", StringComparison.OrdinalIgnoreCase)
-            )
-        )
+        bool isMeshDisabled =
+            response.Status != 200
+            && GetText(response).Contains("Connect must be enabled", StringComparison.OrdinalIgnoreCase);
+        if (response.Status == 404 || isMeshDisabled)
         {
             return null;
         }
 
-        JsonElement active = Json(Checked(response, "none"))
+        JsonElement activeRoot = ParseJson(EnsureSuccess(response, "none"))
             .Items("Roots")
             .FirstOrDefault(static root => root.Is("Active"));
         return new ObservedMeshCA(
-            Parse(active.Text("RootCert")),
-            [.. active.Texts("IntermediateCerts").Select(Parse).OfType<MeshCertificate>()]
+            Parse(activeRoot.Text("RootCert")),
+            [.. activeRoot.Texts("IntermediateCerts").Select(Parse).OfType<MeshCertificate>()]
         );
 
         static MeshCertificate? Parse(string pem)
@@ -153,31 +163,38 @@ internal sealed partial class ConsulClient
     /// </summary>
     public async Task<ObservedVault?> VaultAsync(CancellationToken cancellationToken)
     {
-        if (
-            await IsMeshOffAsync(cancellationToken)
-            || await TryGetAsync("v1/connect/ca/configuration", "operator:write", cancellationToken) is not { } answer
-            || answer.Text("Provider") != "vault"
-        )
+        if (await IsMeshOffAsync(cancellationToken))
         {
             return null;
         }
 
-        JsonElement settings = Setting(answer, "Config");
-        JsonElement login = Setting(settings, "AuthMethod");
+        JsonElement configuration = await TryGetAsync(
+            "v1/connect/ca/configuration",
+            "operator:write",
+            cancellationToken
+        ) ?? default;
+        if (configuration.Text("Provider") != "vault")
+        {
+            return null;
+        }
+
+        JsonElement settings = GetSetting(configuration, "Config");
+        JsonElement login = GetSetting(settings, "AuthMethod");
+        string[] fileSettings = ["CAFile", "CAPath", "CertFile", "KeyFile"];
+        IEnumerable<string> files = fileSettings
+            .Select(name => GetSetting(settings, name).TextOrNull())
+            .OfType<string>();
+        IEnumerable<string> loginParameters = GetFields(GetSetting(login, "Params")).Select(static field => field.Name);
         return new ObservedVault(
-            Setting(settings, "Address").Text(),
-            [
-                .. ((string[])["CAFile", "CAPath", "CertFile", "KeyFile"])
-                    .Select(name => Setting(settings, name).TextOrNull())
-                    .OfType<string>(),
-            ],
-            Setting(login, "Type").Text(),
-            [.. Fields(Setting(login, "Params")).Select(static field => field.Name)]
+            GetSetting(settings, "Address").Text(),
+            [.. files],
+            GetSetting(login, "Type").Text(),
+            [.. loginParameters]
         );
 
         // Consul returns the names as they were written, for example AuthMethod or auth_method.
-        static JsonElement Setting(JsonElement parent, string name) =>
-            Fields(parent)
+        static JsonElement GetSetting(JsonElement parent, string name) =>
+            GetFields(parent)
                 .FirstOrDefault(field =>
                     name.Equals(
                         field.Name.Replace("_", string.Empty, StringComparison.Ordinal),
@@ -186,46 +203,63 @@ internal sealed partial class ConsulClient
                 )
                 .Value;
 
-        static IEnumerable<JsonProperty> Fields(JsonElement item) =>
+        static IEnumerable<JsonProperty> GetFields(JsonElement item) =>
             item.ValueKind == JsonValueKind.Object ? item.EnumerateObject() : [];
     }
 
-    private static ObservedWrites WritesIn(JsonElement[] samples)
+    private static ObservedWrites ParseWrites(JsonElement[] samples)
     {
-        // Some kinds are reported under two names. Raft's own metrics, and those of snapshots, are not a kind of entry.
-        (string? kind, int count) = (
-            from sample in samples
-            let parts = sample.Text("Name").Split(".fsm.")
-            where
-                parts is [_, not "persist"]
-                && !parts[0].EndsWith("raft", StringComparison.Ordinal)
-                && !parts[0].EndsWith("thread", StringComparison.Ordinal)
-            group sample.Count("Count") by (Prefix: parts[0], Kind: parts[1]) into same
-            orderby same.Sum() descending
-            select (same.Key.Kind, same.Sum())
-        ).FirstOrDefault();
-        return new()
+        // Some kinds are reported under two prefixes, which must not be added up.
+        var writeCounts = new Dictionary<(string Prefix, string Kind), int>();
+        foreach (JsonElement sample in samples)
         {
-            Commit = Mean("commitTime"),
-            Disk = Mean("leader.dispatchLog") ?? Mean("rpc.appendEntries.storeLogs"),
-            TopKind = kind,
-            TopPerSecond = count / MetricsSeconds,
+            if (sample.Text("Name").Split(".fsm.") is not [string prefix, string kind])
+            {
+                continue;
+            }
+
+            // Raft's own metrics, and those of snapshots, are not a kind of entry.
+            bool isRaftMetric =
+                prefix.EndsWith("raft", StringComparison.Ordinal)
+                || prefix.EndsWith("thread", StringComparison.Ordinal);
+            if (!isRaftMetric && kind != "persist")
+            {
+                writeCounts[(prefix, kind)] = writeCounts.GetValueOrDefault((prefix, kind)) + sample.Count("Count");
+            }
+        }
+
+        ((_, string? topKind), int topCount) = writeCounts
+            .OrderByDescending(static pair => pair.Value)
+            .FirstOrDefault();
+        return new ObservedWrites
+        {
+            Commit = MeanWithoutMaximum("commitTime"),
+            Disk = MeanWithoutMaximum("leader.dispatchLog") ?? MeanWithoutMaximum("rpc.appendEntries.storeLogs"),
+            TopKind = topKind,
+            TopPerSecond = topCount / MetricsSeconds,
         };
 
-        double? Mean(string name)
+        double? MeanWithoutMaximum(string name)
         {
-            JsonElement sample = Array.Find(samples, one =>
-                one.Text("Name").EndsWith($".raft.{name}", StringComparison.Ordinal)
+            JsonElement sample = Array.Find(samples, metric =>
+                metric.Text("Name").EndsWith($".raft.{name}", StringComparison.Ordinal)
             );
             double? sum = sample.Find("Sum")?.GetDouble();
-            return sample.Count("Count") > 1
-                ? (sum - sample.Find("Max")?.GetDouble()) / (sample.Count("Count") - 1)
-                : sum;
+            int sampleCount = sample.Count("Count");
+            if (sampleCount <= 1)
+            {
+                return sum;
+            }
+
+            double? maximum = sample.Find("Max")?.GetDouble();
+            return (sum - maximum) / (sampleCount - 1);
         }
     }
 
     // If the mesh is off, a request about its CA writes an error to the server's log.
-    private async Task<bool> IsMeshOffAsync(CancellationToken cancellationToken) =>
-        (await TryGetAsync("v1/agent/self", "agent:read", cancellationToken))?.Find("DebugConfig", "ConnectEnabled")
-            is { ValueKind: JsonValueKind.False };
+    private async Task<bool> IsMeshOffAsync(CancellationToken cancellationToken)
+    {
+        JsonElement? self = await TryGetAsync("v1/agent/self", "agent:read", cancellationToken);
+        return self?.Find("DebugConfig", "ConnectEnabled") is { ValueKind: JsonValueKind.False };
+    }
 }

@@ -5,92 +5,98 @@ namespace ConsulPets.Engine.Consul;
 
 internal sealed partial class ConsulClient
 {
-    public async Task<IReadOnlyList<CatalogNode>> CatalogNodesAsync(CancellationToken cancellationToken) =>
-        [
-            .. (await GetAsync("v1/catalog/nodes", "node:read", cancellationToken))
-                .EnumerateArray()
-                .Select(static node => new CatalogNode(
-                    node.Text("Node"),
-                    node.Text("ID"),
-                    node.Text("Datacenter"),
-                    node.Find("TaggedAddresses") is not null
-                )),
-        ];
+    public async Task<IReadOnlyList<CatalogNode>> CatalogNodesAsync(CancellationToken cancellationToken)
+    {
+        JsonElement nodes = await GetAsync("v1/catalog/nodes", "node:read", cancellationToken);
+        return [.. nodes.EnumerateArray().Select(ParseNode)];
 
-    public async Task<IReadOnlyList<ObservedSession>> SessionsAsync(CancellationToken cancellationToken) =>
-        [
-            .. (await GetAsync("v1/session/list?stale", "session:read", cancellationToken))
-                .Items()
-                .Select(static one => new ObservedSession(
-                    one.Text("ID"),
-                    one.Text("Name"),
-                    one.Text("Node"),
-                    one.Texts("NodeChecks").Any()
-                )
-                {
-                    EndsByItself =
-                        one.Text("TTL") is not ("" or "0s")
-                        || one.Items("ServiceChecks").Any()
-                        || one.Texts("NodeChecks").Any(static check => check != "serfHealth"),
-                }),
-        ];
+        static CatalogNode ParseNode(JsonElement node) =>
+            new(node.Text("Node"), node.Text("ID"), node.Text("Datacenter"), node.Find("TaggedAddresses") is not null);
+    }
+
+    public async Task<IReadOnlyList<ObservedSession>> SessionsAsync(CancellationToken cancellationToken)
+    {
+        JsonElement sessions = await GetAsync("v1/session/list?stale", "session:read", cancellationToken);
+        return [.. sessions.Items().Select(ParseSession)];
+    }
+
+    private static ObservedSession ParseSession(JsonElement session)
+    {
+        string[] nodeChecks = [.. session.Texts("NodeChecks")];
+        bool hasTtl = session.Text("TTL") is not ("" or "0s");
+        bool hasCustomChecks =
+            session.Items("ServiceChecks").Any() || nodeChecks.Any(static check => check != "serfHealth");
+        return new ObservedSession(
+            session.Text("ID"),
+            session.Text("Name"),
+            session.Text("Node"),
+            nodeChecks.Length > 0
+        )
+        {
+            EndsByItself = hasTtl || hasCustomChecks,
+        };
+    }
 
     /// <summary>Returns the health checks of services that are critical.</summary>
-    public async Task<IReadOnlyList<JsonElement>> CriticalChecksAsync(CancellationToken cancellationToken) =>
-        [
-            .. (await GetAsync("v1/health/state/critical?stale", "service:read", cancellationToken))
-                .Items()
-                .Where(static one => one.Text("ServiceName").Length > 0),
-        ];
+    public async Task<IReadOnlyList<JsonElement>> CriticalChecksAsync(CancellationToken cancellationToken)
+    {
+        JsonElement checks = await GetAsync("v1/health/state/critical?stale", "service:read", cancellationToken);
+        return [.. checks.Items().Where(static check => check.Text("ServiceName").Length > 0)];
+    }
 
-    public async Task<bool> HasHealthyInstanceAsync(string service, CancellationToken cancellationToken) =>
-        (await GetAsync($"v1/health/service/{Uri.EscapeDataString(service)}?stale", "service:read", cancellationToken))
+    public async Task<bool> HasHealthyInstanceAsync(string service, CancellationToken cancellationToken)
+    {
+        string path = $"v1/health/service/{Uri.EscapeDataString(service)}?stale";
+        JsonElement instances = await GetAsync(path, "service:read", cancellationToken);
+        return instances
             .Items()
             .Any(static instance => instance.Items("Checks").All(static check => check.Text("Status") != "critical"));
+    }
 
     /// <summary>
     /// Returns the output of a check that this agent runs. The catalog gets it minutes later, unless the status
     /// changes.
     /// </summary>
-    public async Task<string> CheckOutputAsync(string check, CancellationToken cancellationToken) =>
-        (await GetAsync("v1/agent/checks", "service:read", cancellationToken)).Text(check, "Output");
+    public async Task<string> CheckOutputAsync(string check, CancellationToken cancellationToken)
+    {
+        JsonElement checks = await GetAsync("v1/agent/checks", "service:read", cancellationToken);
+        return checks.Text(check, "Output");
+    }
 
     /// <summary>Returns the names of the services that applications have registered on a node.</summary>
-    public async Task<IReadOnlyList<string>> ServicesOfNodeAsync(string node, CancellationToken cancellationToken) =>
-        [
-            .. (
-                await GetAsync(
-                    $"v1/catalog/node-services/{Uri.EscapeDataString(node)}?stale",
-                    "service:read",
-                    cancellationToken
-                )
-            )
-                .Items("Services")
-                .Select(static service => service.Text("Service"))
-                .Except(["consul"]),
-        ];
+    public async Task<IReadOnlyList<string>> ServicesOfNodeAsync(string node, CancellationToken cancellationToken)
+    {
+        string path = $"v1/catalog/node-services/{Uri.EscapeDataString(node)}?stale";
+        JsonElement response = await GetAsync(path, "service:read", cancellationToken);
+        return [.. response.Items("Services").Select(static service => service.Text("Service")).Except(["consul"])];
+    }
 
     /// <param name="stale">True to read this server's own copy.</param>
-    public async Task<IReadOnlyList<Registration>> RegistrationsAsync(
-        bool stale,
-        CancellationToken cancellationToken
-    ) =>
+    public async Task<IReadOnlyList<Registration>> RegistrationsAsync(bool stale, CancellationToken cancellationToken)
+    {
+        JsonElement entries = await GetAsync(
+            WithStale("v1/catalog/service/consul", stale),
+            "service:read",
+            cancellationToken
+        );
+        return
         [
-            .. (await GetAsync(Stale("v1/catalog/service/consul", stale), "service:read", cancellationToken))
+            .. entries
                 .Items()
                 .Select(static entry => new Registration(entry.Text("Node"), entry.Number("CreateIndex") ?? 0)),
         ];
+    }
 
     /// <summary>
     /// Replaces the outdated entry of a running server in one transaction, so that DNS always returns the server. The
     /// leader and the agent add details later.
     /// </summary>
-    public Task ReplaceNodeAsync(CatalogNode outdated, ObservedMember server, CancellationToken cancellationToken)
+    public Task ReplaceNodeAsync(CatalogNode outdatedNode, ObservedMember server, CancellationToken cancellationToken)
     {
         int port = int.Parse(server.Tags["port"], CultureInfo.InvariantCulture);
         object[] changes =
         [
-            new { Node = new { Verb = "delete", Node = new { Node = outdated.Name } } },
+            new { Node = new { Verb = "delete", Node = new { Node = outdatedNode.Name } } },
             new
             {
                 Node = new

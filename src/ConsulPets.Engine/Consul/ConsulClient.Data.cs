@@ -21,8 +21,8 @@ internal sealed partial class ConsulClient
     /// </summary>
     public async Task<(long Index, bool IsBusy)> AppliedAsync(CancellationToken cancellationToken)
     {
-        JsonElement raft = (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Find("Stats", "raft")
-            ?? default;
+        JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);
+        JsonElement raft = self.Find("Stats", "raft") ?? default;
         _ = long.TryParse(raft.Text("applied_index"), CultureInfo.InvariantCulture, out long index);
         return (index, raft.Text("fsm_pending") is not ("" or "0"));
     }
@@ -33,14 +33,14 @@ internal sealed partial class ConsulClient
     /// </summary>
     public async Task<long?> LastMeshChangeAsync(CancellationToken cancellationToken)
     {
-        string[] lists =
+        string[] paths =
         [
             "v1/catalog/services?node-meta=consulpets:none&stale",
             "v1/health/state/unknown?stale",
             "v1/config/proxy-defaults?stale",
         ];
         ConsulResponse[] responses = await Task.WhenAll(
-            lists.Select(path => SendAsync(HttpMethod.Get, path, "service:read", cancellationToken))
+            paths.Select(path => SendAsync(HttpMethod.Get, path, "service:read", cancellationToken))
         );
         return responses.Max(static response => response.Index);
     }
@@ -55,17 +55,15 @@ internal sealed partial class ConsulClient
         );
         JsonElement settings = self.Find("DebugConfig") ?? default;
         bool hasAcls = settings.Is("ACLsEnabled");
-        bool isPrimary =
-            settings.Text("PrimaryDatacenter") is var primary
-            && (primary.Length == 0 || primary == settings.Text("Datacenter"));
-        long largestValue = Math.Clamp(settings.Number("KVMaxValueSize") ?? 0, KeyEntry.TransactionBytes, int.MaxValue);
-        return new(
-            index,
-            hasAcls,
-            hasAcls && (isPrimary || settings.Is("ACLTokenReplication")),
-            settings.Is("ConnectEnabled"),
-            largestValue
+        string primaryDatacenter = settings.Text("PrimaryDatacenter");
+        bool isPrimary = primaryDatacenter.Length == 0 || primaryDatacenter == settings.Text("Datacenter");
+        bool hasTokens = hasAcls && (isPrimary || settings.Is("ACLTokenReplication"));
+        long maxValueBytes = Math.Clamp(
+            settings.Number("KVMaxValueSize") ?? 0,
+            KeyEntry.TransactionBytes,
+            int.MaxValue
         );
+        return new ServerStore(index, hasAcls, hasTokens, settings.Is("ConnectEnabled"), maxValueBytes);
     }
 
     /// <summary>Reads a list from the server's own copy, item by item.</summary>
@@ -80,8 +78,16 @@ internal sealed partial class ConsulClient
         CancellationToken cancellationToken
     )
     {
-        string? namespaceName = list.Namespace is { } name ? $"&ns={Uri.EscapeDataString(name)}" : null;
-        string path = Stale(list.Path, stale: true) + (namespaceName ?? (inAllNamespaces ? "&ns=*" : null));
+        string path = WithStale(list.Path, stale: true);
+        if (list.Namespace is not null)
+        {
+            path += $"&ns={Uri.EscapeDataString(list.Namespace)}";
+        }
+        else if (inAllNamespaces)
+        {
+            path += "&ns=*";
+        }
+
         using var request = new HttpRequestMessage(HttpMethod.Get, path);
 
         // Otherwise, the API server asks for compression, which takes Consul much longer than the list itself.
@@ -89,11 +95,11 @@ internal sealed partial class ConsulClient
         using HttpResponseMessage response = await agent.SendAsync(
             request,
             HttpCompletionOption.ResponseHeadersRead,
-            LongestList,
+            ListTimeout,
             cancellationToken
         );
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(LongestList);
+        deadline.CancelAfter(ListTimeout);
         try
         {
             if (
@@ -112,21 +118,18 @@ internal sealed partial class ConsulClient
             if (response.IsSuccessStatusCode)
             {
                 using Stream body = await response.Content.ReadAsStreamAsync(deadline.Token);
-                Interlocked.Add(ref received, await JsonList.ReadAsync(body, onItem, deadline.Token));
+                long byteCount = await JsonList.ReadAsync(body, onItem, deadline.Token);
+                Interlocked.Add(ref receivedBytes, byteCount);
                 return (ConsulResponse.IndexOf(response), false);
             }
 
-            var failure = new ConsulResponse(
-                (int)response.StatusCode,
-                await response.Content.ReadAsByteArrayAsync(deadline.Token),
-                IsFiltered: false
-            );
+            ConsulResponse failure = await ReadResponseAsync(response, deadline.Token);
             if (list.NamesKey && RejectsName(failure))
             {
                 return (null, true);
             }
 
-            CheckList(response, failure, list.Permission);
+            ThrowUnlessEmptyList(response, failure, list.Permission);
             return (ConsulResponse.IndexOf(response), false);
         }
         catch (Exception exception)
@@ -142,17 +145,17 @@ internal sealed partial class ConsulClient
         }
     }
 
-    private void CheckList(HttpResponseMessage response, ConsulResponse failure, string permission)
+    private void ThrowUnlessEmptyList(HttpResponseMessage response, ConsulResponse failure, string permission)
     {
         if (response.StatusCode == HttpStatusCode.Forbidden)
         {
-            agent.CheckToken(Text(failure));
+            agent.CheckToken(GetText(failure));
         }
 
         // An empty list of keys has the status 404, and an index like any other list.
         if (response.StatusCode != HttpStatusCode.NotFound || ConsulResponse.IndexOf(response) is null)
         {
-            Checked(failure, permission);
+            EnsureSuccess(failure, permission);
         }
     }
 }

@@ -20,15 +20,15 @@ internal sealed partial class ConsulClient
         ];
 
     public async Task<JsonElement> HealthReportAsync(CancellationToken cancellationToken) =>
-        Json(await AutopilotHealthAsync(cancellationToken));
+        ParseJson(await RequestAutopilotHealthAsync(cancellationToken));
 
     /// <summary>Returns the dates of the license of Consul Enterprise. Null if the agent has none.</summary>
     public async Task<(DateTimeOffset Expires, DateTimeOffset? Terminates)?> LicenseAsync(
         CancellationToken cancellationToken
     )
     {
-        JsonElement license = (await GetAsync("v1/operator/license?stale", "none", cancellationToken)).Find("License")
-            ?? default;
+        JsonElement response = await GetAsync("v1/operator/license?stale", "none", cancellationToken);
+        JsonElement license = response.Find("License") ?? default;
 
         // Go's zero time means never.
         DateTimeOffset? terminates =
@@ -61,14 +61,8 @@ internal sealed partial class ConsulClient
         );
         if (!response.IsSuccessStatusCode)
         {
-            Checked(
-                new ConsulResponse(
-                    (int)response.StatusCode,
-                    await response.Content.ReadAsByteArrayAsync(cancellationToken),
-                    false
-                ),
-                "agent:read"
-            );
+            ConsulResponse failure = await ReadResponseAsync(response, cancellationToken);
+            EnsureSuccess(failure, "agent:read");
         }
 
         using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(cancellationToken));

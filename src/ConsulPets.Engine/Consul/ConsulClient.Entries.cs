@@ -9,8 +9,8 @@ internal sealed partial class ConsulClient
     private const string EntryPermission =
         "mesh:write (operator:write before Consul 1.11), service:write, and intentions:write";
 
-    // Consul reports status 500 for an invalid entry, and also for these problems, which pass.
-    private static readonly string[] PassingProblems =
+    // Consul reports status 500 for an invalid entry, and also for these transient problems.
+    private static readonly string[] TransientProblems =
     [
         "No cluster leader",
         "leadership",
@@ -41,19 +41,17 @@ internal sealed partial class ConsulClient
     /// </summary>
     public async Task<bool> AllowsByDefaultAsync(CancellationToken cancellationToken)
     {
-        JsonElement settings = (await TryGetAsync("v1/agent/self", "agent:read", cancellationToken))?.Find(
-            "DebugConfig"
-        ) ?? default;
+        JsonElement? self = await TryGetAsync("v1/agent/self", "agent:read", cancellationToken);
+        JsonElement settings = self?.Find("DebugConfig") ?? default;
         if (settings.TextOrNull("DefaultIntentionPolicy") is [_, ..] policy)
         {
             return policy == "allow";
         }
 
-        return settings.Find("ACLsEnabled") is { ValueKind: JsonValueKind.False }
-            || (
-                settings.TextOrNull("ACLResolverSettings", "ACLDefaultPolicy")
-                ?? settings.TextOrNull("ACLDefaultPolicy")
-            ) == "allow";
+        bool areAclsOff = settings.Find("ACLsEnabled") is { ValueKind: JsonValueKind.False };
+        string? aclPolicy = settings.TextOrNull("ACLResolverSettings", "ACLDefaultPolicy")
+            ?? settings.TextOrNull("ACLDefaultPolicy");
+        return areAclsOff || aclPolicy == "allow";
     }
 
     /// <summary>
@@ -66,26 +64,27 @@ internal sealed partial class ConsulClient
         CancellationToken cancellationToken
     )
     {
-        string path = $"v1/config/{Uri.EscapeDataString(kind)}?{(stale ? "stale" : "consistent")}{QueryOf(scope)}";
-        ConsulResponse response = await agent.GetAsync(path, LongestList, cancellationToken);
-        bool isUnknown =
+        string consistency = stale ? "stale" : "consistent";
+        string path = $"v1/config/{Uri.EscapeDataString(kind)}?{consistency}{FormatScopeQuery(scope)}";
+        ConsulResponse response = await agent.GetAsync(path, ListTimeout, cancellationToken);
+        bool isUnknownKind =
             response.Status is 400 or 500
-            && Text(response).Contains("invalid config entry kind", StringComparison.Ordinal);
-        return (isUnknown ? null : Objects(Checked(response, EntryPermission)), response.IsFiltered);
+            && GetText(response).Contains("invalid config entry kind", StringComparison.Ordinal);
+        return (isUnknownKind ? null : ParseObjects(EnsureSuccess(response, EntryPermission)), response.IsFiltered);
     }
 
     public async Task<JsonObject[]> IntentionsAsync(CancellationToken cancellationToken) =>
-        Objects(await ListAsync("v1/connect/intentions?consistent", EntryPermission, cancellationToken));
+        ParseObjects(await ListAsync("v1/connect/intentions?consistent", EntryPermission, cancellationToken));
 
     /// <returns>Null if no intention has the ID.</returns>
     public async Task<JsonObject?> IntentionAsync(string id, CancellationToken cancellationToken)
     {
         ConsulResponse response = await agent.GetAsync(
             $"v1/connect/intentions/{Uri.EscapeDataString(id)}?consistent",
-            LongestList,
+            ListTimeout,
             cancellationToken
         );
-        return response.Status == 404 ? null : JsonObject.Create(Json(Checked(response, EntryPermission)));
+        return response.Status == 404 ? null : JsonObject.Create(ParseJson(EnsureSuccess(response, EntryPermission)));
     }
 
     /// <param name="index">The index that the entry must have, or 0 if it must not exist.</param>
@@ -97,7 +96,7 @@ internal sealed partial class ConsulClient
     ) =>
         WriteEntryAsync(
             HttpMethod.Put,
-            FormattableString.Invariant($"v1/config?cas={index}{QueryOf(scope)}"),
+            FormattableString.Invariant($"v1/config?cas={index}{FormatScopeQuery(scope)}"),
             entry,
             cancellationToken
         );
@@ -127,28 +126,26 @@ internal sealed partial class ConsulClient
     )
     {
         ConsulResponse response = await agent.SendAsync(method, path, body.ToJsonString(), cancellationToken);
-        string text = Text(response).Replace("rpc error making call: ", null, StringComparison.Ordinal);
+        string text = GetText(response).Replace("rpc error making call: ", null, StringComparison.Ordinal);
 
         // Consul quotes the names and values of an entry, which can contain any word.
-        string own = text.Split('"', '\'')[0];
-        if (
-            response.Status is 400 or 413
-            || (
-                response.Status == 500
-                && !PassingProblems.Any(problem => own.Contains(problem, StringComparison.Ordinal))
-            )
-        )
+        string textBeforeQuotes = text.Split('"', '\'')[0];
+        bool isTransient = TransientProblems.Any(problem =>
+            textBeforeQuotes.Contains(problem, StringComparison.Ordinal)
+        );
+        if (response.Status is 400 or 413 || (response.Status == 500 && !isTransient))
         {
-            return new(IsWritten: false, text, IsUndecodable: response.Status == 400);
+            return new EntryAnswer(IsWritten: false, text, IsUndecodable: response.Status == 400);
         }
 
-        return new(Json(Checked(response, EntryPermission)).ValueKind != JsonValueKind.False);
+        JsonElement result = ParseJson(EnsureSuccess(response, EntryPermission));
+        return new EntryAnswer(IsWritten: result.ValueKind != JsonValueKind.False);
     }
 
-    private JsonObject[] Objects(ConsulResponse response) =>
-        [.. Json(response).Items().Select(static item => JsonObject.Create(item)!)];
+    private JsonObject[] ParseObjects(ConsulResponse response) =>
+        [.. ParseJson(response).Items().Select(static item => JsonObject.Create(item)!)];
 
-    private static string? QueryOf(KeyScope? scope) =>
+    private static string? FormatScopeQuery(KeyScope? scope) =>
         scope is null
             ? null
             : $"&ns={Uri.EscapeDataString(scope.Namespace)}&partition={Uri.EscapeDataString(scope.Partition)}";

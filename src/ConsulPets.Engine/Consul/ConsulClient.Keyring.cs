@@ -6,7 +6,7 @@ namespace ConsulPets.Engine.Consul;
 /// <content>Gossip keys. Requests contain them in the body, which is not logged.</content>
 internal sealed partial class ConsulClient
 {
-    private const string Keyring = "v1/operator/keyring";
+    private const string KeyringPath = "v1/operator/keyring";
 
     /// <summary>Returns the pools of this datacenter and of those that it is joined with.</summary>
     /// <param name="isLocal">True for the LAN pool only, which does not depend on other datacenters.</param>
@@ -15,47 +15,51 @@ internal sealed partial class ConsulClient
         bool isLocal = false
     )
     {
-        GossipPool[] pools =
-        [
-            .. (await GetAsync(isLocal ? $"{Keyring}?local-only=true" : Keyring, "keyring:read", cancellationToken))
-                .EnumerateArray()
-                .Select(static pool => new GossipPool(
-                    pool.Is("WAN"),
-                    pool.Text("Datacenter"),
-                    pool.Count("NumNodes"),
-                    Counts(pool, "Keys") ?? [],
-                    Counts(pool, "PrimaryKeys"),
-                    pool.Map("Messages").Keys.FirstOrDefault() is { } member ? $"{member} does not respond" : null
-                )
-                {
-                    Partition = pool.Text("Partition") is not "default" and var partition ? partition : string.Empty,
-                    Segment = pool.Text("Segment"),
-                }),
-        ];
+        string path = isLocal ? $"{KeyringPath}?local-only=true" : KeyringPath;
+        JsonElement response = await GetAsync(path, "keyring:read", cancellationToken);
+        GossipPool[] pools = [.. response.EnumerateArray().Select(ParseGossipPool)];
 
         // Only a rotation needs the members, and it refuses a key that other datacenters share.
-        return isLocal || pools.Any(pool => pool.Datacenter != pools[0].Datacenter)
-            ? pools
-            : await Task.WhenAll(pools.Select(WithMembersAsync));
+        if (isLocal || pools.Any(pool => pool.Datacenter != pools[0].Datacenter))
+        {
+            return pools;
+        }
+
+        return await Task.WhenAll(pools.Select(WithMembersAsync));
 
         async Task<GossipPool> WithMembersAsync(GossipPool pool)
         {
+            if (!pool.IsSeparate)
+            {
+                return pool;
+            }
+
             string query =
                 pool.Segment.Length > 0
                     ? $"segment={Uri.EscapeDataString(pool.Segment)}"
                     : $"partition={Uri.EscapeDataString(pool.Partition)}";
-            return pool.IsSeparate
-                ? pool with
-                {
-                    Members =
-                    [
-                        .. ConsulJson.Members(
-                            await GetAsync($"v1/agent/members?{query}", "node:read", cancellationToken)
-                        ),
-                    ],
-                }
-                : pool;
+            JsonElement members = await GetAsync($"v1/agent/members?{query}", "node:read", cancellationToken);
+            return pool with { Members = [.. ConsulJson.Members(members)] };
         }
+    }
+
+    private static GossipPool ParseGossipPool(JsonElement pool)
+    {
+        string? failedMember = pool.Map("Messages").Keys.FirstOrDefault();
+        string? problem = failedMember is null ? null : $"{failedMember} does not respond";
+        string partition = pool.Text("Partition");
+        return new GossipPool(
+            pool.Is("WAN"),
+            pool.Text("Datacenter"),
+            pool.Count("NumNodes"),
+            ParseKeyCounts(pool, "Keys") ?? [],
+            ParseKeyCounts(pool, "PrimaryKeys"),
+            problem
+        )
+        {
+            Partition = partition == "default" ? string.Empty : partition,
+            Segment = pool.Text("Segment"),
+        };
     }
 
     /// <summary>Adds a key to the keyring of every member.</summary>
@@ -71,9 +75,15 @@ internal sealed partial class ConsulClient
         SendKeyAsync(HttpMethod.Delete, key, cancellationToken);
 
     private Task<ConsulResponse> SendKeyAsync(HttpMethod method, string key, CancellationToken cancellationToken) =>
-        SendAsync(method, Keyring, "keyring:write", cancellationToken, new JsonObject { ["Key"] = key }.ToJsonString());
+        SendAsync(
+            method,
+            KeyringPath,
+            "keyring:write",
+            cancellationToken,
+            new JsonObject { ["Key"] = key }.ToJsonString()
+        );
 
-    private static Dictionary<string, int>? Counts(JsonElement pool, string property) =>
+    private static Dictionary<string, int>? ParseKeyCounts(JsonElement pool, string property) =>
         pool.Find(property) is { ValueKind: JsonValueKind.Object } counts
             ? counts
                 .EnumerateObject()

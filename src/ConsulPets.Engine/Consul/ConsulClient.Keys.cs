@@ -19,7 +19,7 @@ internal sealed partial class ConsulClient
             return null;
         }
 
-        JsonElement entry = Json(Checked(response, "key:read"))[0];
+        JsonElement entry = ParseJson(EnsureSuccess(response, "key:read"))[0];
         return (
             Encoding.UTF8.GetString(entry.GetProperty("Value").GetBytesFromBase64()),
             entry.Number("ModifyIndex")!.Value
@@ -33,16 +33,14 @@ internal sealed partial class ConsulClient
     public async Task<bool> ReplaceKeyAsync(string key, string value, long index, CancellationToken cancellationToken)
     {
         string path = FormattableString.Invariant($"v1/kv/{key}?cas={index}");
-        return Json(await SendAsync(HttpMethod.Put, path, "key:write", cancellationToken, value)).ValueKind
-            == JsonValueKind.True;
+        ConsulResponse response = await SendAsync(HttpMethod.Put, path, "key:write", cancellationToken, value);
+        return ParseJson(response).ValueKind == JsonValueKind.True;
     }
 
     /// <param name="index">The index that the key must have to be deleted; null for any.</param>
-    public Task DeleteKeyAsync(string key, long? index, CancellationToken cancellationToken) =>
-        SendAsync(
-            HttpMethod.Delete,
-            FormattableString.Invariant($"v1/kv/{key}{(index is null ? null : $"?cas={index}")}"),
-            "key:write",
-            cancellationToken
-        );
+    public Task DeleteKeyAsync(string key, long? index, CancellationToken cancellationToken)
+    {
+        string query = index is null ? string.Empty : FormattableString.Invariant($"?cas={index}");
+        return SendAsync(HttpMethod.Delete, $"v1/kv/{key}{query}", "key:write", cancellationToken);
+    }
 }

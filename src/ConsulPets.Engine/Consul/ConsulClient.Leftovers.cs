@@ -10,7 +10,7 @@ internal sealed partial class ConsulClient
 {
     private const string AnonymousAccessor = "00000000-0000-0000-0000-000000000002";
 
-    private static readonly TimeSpan LongestList = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ListTimeout = TimeSpan.FromMinutes(2);
 
     public async Task<(JsonElement Nodes, bool IsFiltered)> VirtualNodesAsync(
         bool stale,
@@ -18,11 +18,11 @@ internal sealed partial class ConsulClient
     )
     {
         ConsulResponse response = await ListAsync(
-            Stale("v1/catalog/nodes?node-meta=synthetic-node:true", stale),
+            WithStale("v1/catalog/nodes?node-meta=synthetic-node:true", stale),
             "node:read",
             cancellationToken
         );
-        return (Json(response), response.IsFiltered);
+        return (ParseJson(response), response.IsFiltered);
     }
 
     public async Task<(JsonElement List, bool IsFiltered)> NodeServicesAsync(
@@ -32,9 +32,14 @@ internal sealed partial class ConsulClient
         CancellationToken cancellationToken
     )
     {
-        string path = $"v1/catalog/node-services/{Uri.EscapeDataString(node)}{(inAllNamespaces ? "?ns=*" : null)}";
-        ConsulResponse response = await ListAsync(Stale(path, stale), "node:read and service:read", cancellationToken);
-        return (Json(response), response.IsFiltered);
+        string query = inAllNamespaces ? "?ns=*" : string.Empty;
+        string path = $"v1/catalog/node-services/{Uri.EscapeDataString(node)}{query}";
+        ConsulResponse response = await ListAsync(
+            WithStale(path, stale),
+            "node:read and service:read",
+            cancellationToken
+        );
+        return (ParseJson(response), response.IsFiltered);
     }
 
     /// <summary>
@@ -50,21 +55,27 @@ internal sealed partial class ConsulClient
             cancellationToken
         );
 
-        // An error of the server says nothing about the token.
-        JsonElement token =
-            response.Status is 200 or >= 500 && !AclsAreOff(response) ? Json(Checked(response, "none")) : default;
-        return AclsAreOff(response)
-            || (
-                token.Items("Policies").All(static policy => policy.Text("ID") == ManagementPolicy)
-                && token.Items("Policies").Any()
-                && !token.Items("Roles").Any()
-            )
-            || (
-                token.TextOrNull("AccessorID") is not (null or AnonymousAccessor)
-                && members.All(static member =>
-                    !member.IsServer || ConsulBuild.Parse(member.Build)?.Number >= new Version(1, 11)
-                )
-            );
+        if (AclsAreOff(response))
+        {
+            return true;
+        }
+
+        // An error of the server says nothing about the token, so it is thrown.
+        JsonElement token = response.Status is 200 or >= 500 ? ParseJson(EnsureSuccess(response, "none")) : default;
+        bool isManagementToken =
+            token.Items("Policies").Any()
+            && token.Items("Policies").All(static policy => policy.Text("ID") == ManagementPolicy)
+            && !token.Items("Roles").Any();
+        if (isManagementToken)
+        {
+            return true;
+        }
+
+        bool isAnonymous = token.TextOrNull("AccessorID") is null or AnonymousAccessor;
+        return !isAnonymous && members.Where(static member => member.IsServer).All(MarksFilteredLists);
+
+        static bool MarksFilteredLists(ObservedMember server) =>
+            ConsulBuild.Parse(server.Build)?.Number is { } version && version >= new Version(1, 11);
     }
 
     /// <summary>Returns the token of this connection. Null if it has none.</summary>
@@ -78,20 +89,17 @@ internal sealed partial class ConsulClient
     public async Task<IReadOnlyList<JsonElement>> KubernetesAuthMethodsAsync(CancellationToken cancellationToken)
     {
         ConsulResponse response = await agent.SendAsync(HttpMethod.Get, "v1/acl/auth-methods", null, cancellationToken);
-        var methods = new List<JsonElement>();
-        foreach (
-            JsonElement method in AclsAreOff(response)
-                ? []
-                : Json(Checked(response, "acl:read")).Items().Where(static one => one.Text("Type") == "kubernetes")
-        )
+        if (AclsAreOff(response))
         {
-            methods.Add(
-                await GetAsync(
-                    $"v1/acl/auth-method/{Uri.EscapeDataString(method.Text("Name"))}",
-                    "acl:read",
-                    cancellationToken
-                )
-            );
+            return [];
+        }
+
+        JsonElement summaries = ParseJson(EnsureSuccess(response, "acl:read"));
+        var methods = new List<JsonElement>();
+        foreach (JsonElement summary in summaries.Items().Where(static item => item.Text("Type") == "kubernetes"))
+        {
+            string path = $"v1/acl/auth-method/{Uri.EscapeDataString(summary.Text("Name"))}";
+            methods.Add(await GetAsync(path, "acl:read", cancellationToken));
         }
 
         return methods;
@@ -107,40 +115,32 @@ internal sealed partial class ConsulClient
         // This list has no pages. As a stream, it needs little memory, and no buffer holds all secrets.
         using var request = new HttpRequestMessage(
             HttpMethod.Get,
-            Stale($"v1/acl/tokens?authmethod={Uri.EscapeDataString(method)}", stale)
+            WithStale($"v1/acl/tokens?authmethod={Uri.EscapeDataString(method)}", stale)
         );
         using HttpResponseMessage response = await agent.SendAsync(
             request,
             HttpCompletionOption.ResponseHeadersRead,
-            LongestList,
+            ListTimeout,
             cancellationToken
         );
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(LongestList);
+        deadline.CancelAfter(ListTimeout);
         try
         {
             if (!response.IsSuccessStatusCode)
             {
-                Checked(
-                    new ConsulResponse(
-                        (int)response.StatusCode,
-                        await response.Content.ReadAsByteArrayAsync(deadline.Token),
-                        false
-                    ),
-                    "acl:read"
-                );
+                ConsulResponse failure = await ReadResponseAsync(response, deadline.Token);
+                EnsureSuccess(failure, "acl:read");
             }
 
             using Stream body = await response.Content.ReadAsStreamAsync(deadline.Token);
             var tokens = new List<TokenEntry>();
-            Interlocked.Add(
-                ref received,
-                await JsonList.ReadAsync(
-                    body,
-                    json => tokens.Add(JsonSerializer.Deserialize<TokenEntry>(json.Span)!),
-                    deadline.Token
-                )
+            long byteCount = await JsonList.ReadAsync(
+                body,
+                json => tokens.Add(JsonSerializer.Deserialize<TokenEntry>(json.Span)!),
+                deadline.Token
             );
+            Interlocked.Add(ref receivedBytes, byteCount);
             return (tokens, response.Headers.Date ?? DateTimeOffset.UtcNow);
         }
         catch (Exception exception)
@@ -165,9 +165,9 @@ internal sealed partial class ConsulClient
             null,
             cancellationToken
         );
-        if (!Text(response).Contains("Cannot find token", StringComparison.OrdinalIgnoreCase))
+        if (!GetText(response).Contains("Cannot find token", StringComparison.OrdinalIgnoreCase))
         {
-            Checked(response, "acl:write");
+            EnsureSuccess(response, "acl:write");
         }
     }
 
@@ -181,12 +181,12 @@ internal sealed partial class ConsulClient
             JsonSerializer.Serialize(operations, WithoutNulls),
             cancellationToken
         );
-        return FailedOperations(response, "index is stale", "node:write and service:write").Count == 0;
+        return FindFailedOperations(response, "index is stale", "node:write and service:write").Count == 0;
     }
 
     private static bool AclsAreOff(ConsulResponse response) =>
-        response.Status == 401 && Text(response).Contains("ACL support disabled", StringComparison.Ordinal);
+        response.Status == 401 && GetText(response).Contains("ACL support disabled", StringComparison.Ordinal);
 
     private async Task<ConsulResponse> ListAsync(string path, string permission, CancellationToken cancellationToken) =>
-        Checked(await agent.GetAsync(path, LongestList, cancellationToken), permission);
+        EnsureSuccess(await agent.GetAsync(path, ListTimeout, cancellationToken), permission);
 }

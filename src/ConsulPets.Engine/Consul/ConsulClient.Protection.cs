@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.RegularExpressions;
 
 namespace ConsulPets.Engine.Consul;
@@ -24,24 +25,21 @@ internal sealed partial class ConsulClient
             TimeSpan.FromSeconds(5),
             cancellationToken
         );
-        var content = new ConsulResponse(
-            (int)response.StatusCode,
-            await response.Content.ReadAsByteArrayAsync(cancellationToken),
-            IsFiltered: false
-        );
+        ConsulResponse content = await ReadResponseAsync(response, cancellationToken);
         return content.Status switch
         {
-            200 => Json(content).Text("AccessorID"),
+            200 => ParseJson(content).Text("AccessorID"),
             403 => string.Empty,
             _ => null,
         };
     }
 
     /// <summary>Returns the accessor IDs of the tokens that have the policy with all permissions.</summary>
-    public async Task<IEnumerable<string>> ManagementAccessorsAsync(CancellationToken cancellationToken) =>
-        (await GetAsync($"v1/acl/tokens?policy={ManagementPolicy}", "acl:read", cancellationToken))
-            .Items()
-            .Select(static token => token.Text("AccessorID"));
+    public async Task<IEnumerable<string>> ManagementAccessorsAsync(CancellationToken cancellationToken)
+    {
+        JsonElement tokens = await GetAsync($"v1/acl/tokens?policy={ManagementPolicy}", "acl:read", cancellationToken);
+        return tokens.Items().Select(static token => token.Text("AccessorID"));
+    }
 
     /// <summary>
     /// Uses up the request that gives anybody a management token. Consul 1.8 still allows it if the first leader with
@@ -51,47 +49,46 @@ internal sealed partial class ConsulClient
     public async Task<bool> EndAclBootstrapAsync(CancellationToken cancellationToken)
     {
         ConsulResponse response = await agent.SendAsync(HttpMethod.Put, "v1/acl/bootstrap", null, cancellationToken);
-        if (Text(response).Contains("no longer allowed", StringComparison.Ordinal))
+        if (GetText(response).Contains("no longer allowed", StringComparison.Ordinal))
         {
             return false;
         }
 
-        await SendAsync(
-            HttpMethod.Delete,
-            $"v1/acl/token/{Json(Checked(response, "none")).Text("AccessorID")}",
-            "acl:write",
-            cancellationToken
-        );
+        string accessor = ParseJson(EnsureSuccess(response, "none")).Text("AccessorID");
+        await SendAsync(HttpMethod.Delete, $"v1/acl/token/{accessor}", "acl:write", cancellationToken);
         return true;
     }
 
     /// <summary>Returns whether the server requires a certificate from agents. Consul 1.12 moved the setting.</summary>
-    public async Task<bool> VerifiesAgentsAsync(CancellationToken cancellationToken) =>
-        (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Find("DebugConfig") is { } settings
-        && (
-            settings.Is("TLS", "InternalRPC", "VerifyIncoming")
+    public async Task<bool> VerifiesAgentsAsync(CancellationToken cancellationToken)
+    {
+        JsonElement settings = await ReadDebugConfigAsync(cancellationToken);
+        return settings.Is("TLS", "InternalRPC", "VerifyIncoming")
             || settings.Is("VerifyIncomingRPC")
-            || settings.Is("VerifyIncoming")
-        );
+            || settings.Is("VerifyIncoming");
+    }
 
     /// <summary>Returns the running members that have no gossip key. Consul names them only in an error.</summary>
     public async Task<IEnumerable<string>> MembersWithoutKeyAsync(CancellationToken cancellationToken)
     {
         ConsulResponse response = await agent.SendAsync(
             HttpMethod.Get,
-            $"{Keyring}?local-only=true",
+            $"{KeyringPath}?local-only=true",
             null,
             cancellationToken
         );
-        string[] members = [.. EmptyKeyring().Matches(Text(response)).Select(static match => match.Groups[1].Value)];
+        string[] members =
+        [
+            .. EmptyKeyringRegex().Matches(GetText(response)).Select(static match => match.Groups[1].Value),
+        ];
         if (members.Length == 0)
         {
-            Checked(response, "keyring:read");
+            EnsureSuccess(response, "keyring:read");
         }
 
         return members;
     }
 
     [GeneratedRegex(@"(\S+): Keyring is empty", RegexOptions.CultureInvariant)]
-    private static partial Regex EmptyKeyring();
+    private static partial Regex EmptyKeyringRegex();
 }

@@ -10,61 +10,59 @@ internal sealed partial class ConsulClient
     /// <summary>Returns what the server reports about itself. Parts that the token cannot read are null.</summary>
     public async Task<ObservedServer> ServerAsync(CancellationToken cancellationToken)
     {
-        Task<string?> leader = LeaderAddressAsync(cancellationToken);
-        Task<IReadOnlyList<string>> peers = RaftAddressesAsync(cancellationToken);
-        Task<JsonElement?> self = TryGetAsync("v1/agent/self", "agent:read", cancellationToken);
-        Task<JsonElement?> members = TryGetAsync("v1/agent/members", "node:read", cancellationToken);
-        await Task.WhenAll(leader, peers, self, members);
-        JsonElement agent = await self ?? default;
-        ObservedMember[] known = [.. ConsulJson.Members(await members ?? default)];
-        string[] alive =
+        Task<string?> leaderTask = LeaderAddressAsync(cancellationToken);
+        Task<IReadOnlyList<string>> peersTask = RaftAddressesAsync(cancellationToken);
+        Task<JsonElement?> selfTask = TryGetAsync("v1/agent/self", "agent:read", cancellationToken);
+        Task<JsonElement?> membersTask = TryGetAsync("v1/agent/members", "node:read", cancellationToken);
+        await Task.WhenAll(leaderTask, peersTask, selfTask, membersTask);
+        JsonElement agent = await selfTask ?? default;
+        ObservedMember[] gossipMembers = [.. ConsulJson.Members(await membersTask ?? default)];
+        string[] aliveNodeIds =
         [
-            .. known
+            .. gossipMembers
                 .Where(static member => member.Status == ConsulMemberStatus.Alive)
                 .Select(static member => member.NodeId)
                 .OfType<string>(),
         ];
+        string lastContact = agent.Text("Stats", "raft", "last_contact");
         return new ObservedServer
         {
             Pod = Name,
-            Leader = await leader,
-            Peers = (await peers).Count,
+            Leader = await leaderTask,
+            Peers = (await peersTask).Count,
             Member = agent.Find("Member") is { } member ? ConsulJson.Member(member) : null,
 
             // A server that has read a peers.json has no log until it is elected, but a snapshot of all its data.
-            Log = new[] { End("last_log"), End("last_snapshot") }.Max(),
+            Log = new[] { FindLogPosition("last_log"), FindLogPosition("last_snapshot") }.Max(),
             Voters =
             [
-                .. Voter()
+                .. VoterRegex()
                     .Matches(agent.Text("Stats", "raft", "latest_configuration"))
                     .Select(static match => match.Groups[1].Value),
             ],
 
             Joins = [.. agent.Texts("DebugConfig", "RetryJoinLAN")],
-            Members = known,
+            Members = gossipMembers,
             EncryptsGossip = bool.TryParse(agent.Text("Stats", "serf_lan", "encrypted"), out bool encrypts)
                 ? encrypts
                 : null,
-            Start = StartOf(agent),
-            SinceLeader =
-                agent.Text("Stats", "raft", "last_contact") is var contact && contact == "never"
-                    ? TimeSpan.MaxValue
-                    : ConsulDuration.Parse(contact),
-            SnapshotIndex = Number("last_snapshot_index"),
-            Settings = Settings(agent.Find("DebugConfig") ?? default, string.Empty)
+            Start = ParseServerStart(agent),
+            SinceLeader = lastContact == "never" ? TimeSpan.MaxValue : ConsulDuration.Parse(lastContact),
+            SnapshotIndex = FindRaftStatistic("last_snapshot_index"),
+            Settings = FlattenSettings(agent.Find("DebugConfig") ?? default, string.Empty)
                 .DistinctBy(static setting => setting.Key)
                 .ToDictionary(),
 
-            // An agent is always a member, so ACLs hide an empty list.
-            Alive = alive.Length > 0 ? alive : null,
+            // An agent is always a member, so an empty list means that ACLs hide the members.
+            Alive = aliveNodeIds.Length > 0 ? aliveNodeIds : null,
         };
 
-        RaftLog? End(string name) =>
-            Number($"{name}_term") is { } term && Number($"{name}_index") is { } index
+        RaftLog? FindLogPosition(string name) =>
+            FindRaftStatistic($"{name}_term") is { } term && FindRaftStatistic($"{name}_index") is { } index
                 ? new RaftLog(term, index)
                 : null;
 
-        long? Number(string name) =>
+        long? FindRaftStatistic(string name) =>
             long.TryParse(
                 agent.Text("Stats", "raft", name),
                 NumberStyles.None,
@@ -83,21 +81,23 @@ internal sealed partial class ConsulClient
         SendAsync(HttpMethod.Put, "v1/agent/leave", "agent:write", cancellationToken);
 
     public async Task<ServerStart> StartAsync(CancellationToken cancellationToken) =>
-        StartOf(await GetAsync("v1/agent/self", "agent:read", cancellationToken));
+        ParseServerStart(await GetAsync("v1/agent/self", "agent:read", cancellationToken));
 
-    private static ServerStart StartOf(JsonElement self) =>
+    private static ServerStart ParseServerStart(JsonElement self) =>
         ServerStart.Of(
             self.Text("DebugConfig", "HTTPResponseHeaders", ServerStart.Header),
             self.Text("DebugConfig", "BindAddr"),
             ConsulBuild.Parse(self.Text("Config", "Version"))?.Number
         );
 
-    private static IEnumerable<KeyValuePair<string, string>> Settings(JsonElement value, string path) =>
+    private static IEnumerable<KeyValuePair<string, string>> FlattenSettings(JsonElement value, string path) =>
         value.ValueKind switch
         {
             JsonValueKind.Object => value
                 .EnumerateObject()
-                .SelectMany(field => Settings(field.Value, path.Length == 0 ? field.Name : $"{path}.{field.Name}")),
+                .SelectMany(field =>
+                    FlattenSettings(field.Value, path.Length == 0 ? field.Name : $"{path}.{field.Name}")
+                ),
             JsonValueKind.Undefined => [],
             JsonValueKind.String => [new(path, value.GetString()!)],
             _ => [new(path, value.GetRawText())],
@@ -118,5 +118,5 @@ internal sealed partial class ConsulClient
 
     // [{Suffrage:Voter ID:778fa88c-72d5-2c39-c862-2275412f9315 Address:10.1.0.7:8300} ...]
     [GeneratedRegex("Suffrage:Voter ID:([^ ]+)", RegexOptions.CultureInvariant)]
-    private static partial Regex Voter();
+    private static partial Regex VoterRegex();
 }

@@ -20,13 +20,13 @@ internal sealed partial class ConsulClient
     {
         ConsulResponse response = await agent.SendAsync(
             HttpMethod.Get,
-            Stale($"v1/{path}", stale: true),
+            WithStale($"v1/{path}", stale: true),
             null,
             cancellationToken
         );
         return response.Status == 404 || AclsAreOff(response)
             ? default
-            : (Json(Checked(response, permission)), response.Index);
+            : (ParseJson(EnsureSuccess(response, permission)), response.Index);
     }
 
     /// <summary>
@@ -40,7 +40,7 @@ internal sealed partial class ConsulClient
             $"v1/acl/token/{Uri.EscapeDataString(accessor)}?stale",
             null
         );
-        return await IfAllowedAsync(request, cancellationToken);
+        return await ReadIfAllowedAsync(request, cancellationToken);
     }
 
     /// <param name="ofMesh">True for the proxies of the service.</param>
@@ -52,9 +52,10 @@ internal sealed partial class ConsulClient
         CancellationToken cancellationToken
     )
     {
-        string path = $"v1/health/{(ofMesh ? "connect" : "service")}/{Uri.EscapeDataString(service)}?stale{options}";
+        string endpoint = ofMesh ? "connect" : "service";
+        string path = $"v1/health/{endpoint}/{Uri.EscapeDataString(service)}?stale{options}";
         ConsulResponse response = await ListAsync(path, "service:read and node:read", cancellationToken);
-        return (Json(response), response.IsFiltered);
+        return (ParseJson(response), response.IsFiltered);
     }
 
     /// <summary>Returns the instances on one node that a request without a token finds.</summary>
@@ -67,23 +68,20 @@ internal sealed partial class ConsulClient
         string filter = Uri.EscapeDataString($"Node == `{node}`");
         string path = $"v1/catalog/service/{Uri.EscapeDataString(service)}?stale&filter={filter}";
         using HttpRequestMessage request = AgentConnection.Request(HttpMethod.Get, path, string.Empty);
-        return [.. (await IfAllowedAsync(request, cancellationToken)).Items()];
+        JsonElement instances = await ReadIfAllowedAsync(request, cancellationToken);
+        return [.. instances.Items()];
     }
 
-    private async Task<JsonElement> IfAllowedAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    private async Task<JsonElement> ReadIfAllowedAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         using HttpResponseMessage response = await agent.SendAsync(
             request,
             HttpCompletionOption.ResponseContentRead,
-            LongestList,
+            ListTimeout,
             cancellationToken
         );
-        var whole = new ConsulResponse(
-            (int)response.StatusCode,
-            await response.Content.ReadAsByteArrayAsync(cancellationToken),
-            false
-        );
-        return whole.Status is 403 or 404 ? default : Json(Checked(whole, "none"));
+        ConsulResponse content = await ReadResponseAsync(response, cancellationToken);
+        return content.Status is 403 or 404 ? default : ParseJson(EnsureSuccess(content, "none"));
     }
 
     /// <param name="cached">
@@ -96,6 +94,6 @@ internal sealed partial class ConsulClient
             cached ? "v1/agent/connect/ca/roots" : "v1/connect/ca/roots",
             cancellationToken
         );
-        return response.Status == 200 ? Json(response).TextOrNull("TrustDomain") : null;
+        return response.Status == 200 ? ParseJson(response).TextOrNull("TrustDomain") : null;
     }
 }

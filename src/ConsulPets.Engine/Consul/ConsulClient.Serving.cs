@@ -3,7 +3,7 @@ namespace ConsulPets.Engine.Consul;
 internal sealed partial class ConsulClient
 {
     // Their answers are short. ACLs filter these lists instead of denying them, so the server logs no error.
-    private static readonly (string Endpoint, string Path)[] OrdinaryReads =
+    private static readonly (string Endpoint, string Path)[] ReadProbes =
     [
         ("/v1/health", "v1/health/service/consul?"),
         ("/v1/catalog", "v1/catalog/service/consul?"),
@@ -16,41 +16,38 @@ internal sealed partial class ConsulClient
     /// <param name="stale">True to read this server's own copy, which also works without a leader.</param>
     public async Task<ObservedReads> OrdinaryReadsAsync(bool stale, CancellationToken cancellationToken)
     {
-        ObservedReads?[] results = await Task.WhenAll(
-            OrdinaryReads.Select(read =>
-                OrdinaryReadAsync(stale ? $"{read.Path}stale" : read.Path[..^1], cancellationToken)
-            )
-        );
-        string[] blocked =
+        IEnumerable<string> paths = ReadProbes.Select(read => stale ? $"{read.Path}stale" : read.Path[..^1]);
+        ObservedReads?[] results = await Task.WhenAll(paths.Select(path => ProbeReadAsync(path, cancellationToken)));
+        string[] blockedEndpoints =
         [
-            .. OrdinaryReads.Where((_, index) => results[index] is null).Select(static read => read.Endpoint),
+            .. ReadProbes.Where((_, index) => results[index] is null).Select(static read => read.Endpoint),
         ];
 
         // The server can block the endpoint that has not responded, so another answer is not enough.
-        bool isComplete = !results.Any(static reads => reads?.Result == ReadResult.Silent);
-        ObservedReads best = results
+        bool haveAllResponded = !results.Any(static reads => reads?.Result == ReadResult.Silent);
+        ObservedReads bestResult = results
             .OfType<ObservedReads>()
-            .Where(reads => isComplete || reads.Result != ReadResult.Answered)
+            .Where(reads => haveAllResponded || reads.Result != ReadResult.Answered)
             .MinBy(static reads => reads.Result)
             ?? new(ReadResult.Answered) { BlocksAll = true };
-        return best with { Blocked = blocked };
+        return bestResult with { Blocked = blockedEndpoints };
     }
 
     /// <returns>Null if the server blocks the endpoint.</returns>
-    private async Task<ObservedReads?> OrdinaryReadAsync(string path, CancellationToken cancellationToken)
+    private async Task<ObservedReads?> ProbeReadAsync(string path, CancellationToken cancellationToken)
     {
         ConsulResponse? response = null;
         try
         {
             response = await agent.SendAsync(HttpMethod.Get, path, null, cancellationToken);
-            if (response.Status == 403 && AgentConnection.IsEndpointBlocked(Text(response)))
+            if (response.Status == 403 && AgentConnection.IsEndpointBlocked(GetText(response)))
             {
                 return null;
             }
 
             if (response.Status is 429 or >= 500)
             {
-                Checked(response, "none");
+                EnsureSuccess(response, "none");
             }
 
             return new(ReadResult.Answered) { ClockOffset = response.ClockOffset };
@@ -66,7 +63,7 @@ internal sealed partial class ConsulClient
             };
             string message = response is null
                 ? exception.Message
-                : FormattableString.Invariant($"status {response.Status}, {Text(response).Split('\n')[0]}");
+                : FormattableString.Invariant($"status {response.Status}, {GetText(response).Split('\n')[0]}");
             return new(result, message.Trim().TrimEnd('.'));
         }
     }

@@ -12,12 +12,11 @@ internal sealed partial class ConsulClient
     private static readonly TimeSpan SnapshotTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>Returns the setting <c>raft_logstore.backend</c>. Empty before Consul 1.15.</summary>
-    public async Task<string> ConfiguredLogStoreAsync(CancellationToken cancellationToken) =>
-        (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Text(
-            "DebugConfig",
-            "RaftLogStoreConfig",
-            "Backend"
-        );
+    public async Task<string> ConfiguredLogStoreAsync(CancellationToken cancellationToken)
+    {
+        JsonElement settings = await ReadDebugConfigAsync(cancellationToken);
+        return settings.Text("RaftLogStoreConfig", "Backend");
+    }
 
     /// <summary>Returns whether this server leads, and the index of the newest change in its data.</summary>
     public async Task<(bool IsLeader, long Index)> RaftStateAsync(CancellationToken cancellationToken)
@@ -35,12 +34,12 @@ internal sealed partial class ConsulClient
     {
         try
         {
-            JsonElement anonymous = await GetAsync(
-                Stale("v1/acl/token/00000000-0000-0000-0000-000000000002", stale),
+            JsonElement anonymousToken = await GetAsync(
+                WithStale("v1/acl/token/00000000-0000-0000-0000-000000000002", stale),
                 "acl:write",
                 cancellationToken
             );
-            return anonymous.Text("SecretID") != "<hidden>";
+            return anonymousToken.Text("SecretID") != "<hidden>";
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
@@ -105,7 +104,7 @@ internal sealed partial class ConsulClient
             SnapshotTimeout,
             cancellationToken
         );
-        await CheckAsync(response, cancellationToken);
+        await EnsureSnapshotSuccessAsync(response, cancellationToken);
     }
 
     private async Task<long?> ReceiveSnapshotAsync(
@@ -115,7 +114,7 @@ internal sealed partial class ConsulClient
         CancellationToken cancellationToken
     )
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, Stale("v1/snapshot", stale));
+        using var request = new HttpRequestMessage(HttpMethod.Get, WithStale("v1/snapshot", stale));
 
         // Otherwise, Consul compresses the snapshot a second time.
         request.Headers.AcceptEncoding.Add(new StringWithQualityHeaderValue("gzip", 0));
@@ -125,7 +124,7 @@ internal sealed partial class ConsulClient
             SnapshotTimeout,
             cancellationToken
         );
-        await CheckAsync(response, cancellationToken);
+        await EnsureSnapshotSuccessAsync(response, cancellationToken);
         if (target is not null)
         {
             await agent.ReceiveAsync(response, target, onReceived, cancellationToken);
@@ -134,7 +133,7 @@ internal sealed partial class ConsulClient
         return ConsulResponse.IndexOf(response);
     }
 
-    private async Task CheckAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    private async Task EnsureSnapshotSuccessAsync(HttpResponseMessage response, CancellationToken cancellationToken)
     {
         if (response.IsSuccessStatusCode)
         {
@@ -158,17 +157,19 @@ internal sealed partial class ConsulClient
             );
         }
 
-        const string NoFile = "failed to create snapshot file: ";
-        if (text.IndexOf(NoFile, StringComparison.Ordinal) is >= 0 and var start)
+        const string FileErrorPrefix = "failed to create snapshot file: ";
+        int start = text.IndexOf(FileErrorPrefix, StringComparison.Ordinal);
+        if (start >= 0)
         {
+            string reason = text[(start + FileErrorPrefix.Length)..];
             throw new ConsulPetsException(
                 ErrorId.SnapshotUnwritable,
-                $"Consul on '{Name}' cannot write to its temporary folder: {text[(start + NoFile.Length)..]}.",
+                $"Consul on '{Name}' cannot write to its temporary folder: {reason}.",
                 "Mount a writable volume at /tmp in the containers of the servers.",
                 Name
             );
         }
 
-        Checked(new ConsulResponse((int)response.StatusCode, body, IsFiltered: false), "acl:write");
+        EnsureSuccess(new ConsulResponse((int)response.StatusCode, body, IsFiltered: false), "acl:write");
     }
 }

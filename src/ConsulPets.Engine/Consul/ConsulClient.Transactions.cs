@@ -22,12 +22,12 @@ internal sealed partial class ConsulClient
         CancellationToken cancellationToken
     )
     {
-        string[] wanted = [.. names.Distinct()];
-        while (wanted.Length > 0)
+        string[] remainingNames = [.. names.Distinct()];
+        while (remainingNames.Length > 0)
         {
             ConsulResponse response = await TransactAsync(
                 "get",
-                wanted.Select(static name => new KeyEntry(name, [])),
+                remainingNames.Select(static name => new KeyEntry(name, [])),
                 scope,
                 cancellationToken
             );
@@ -37,22 +37,29 @@ internal sealed partial class ConsulClient
             }
 
             // A missing key fails the transaction, and old versions lack the verb get-or-empty.
-            if (FailedOperations(response, "doesn't exist", "key:read") is { Count: > 0 } missing)
+            if (FindFailedOperations(response, "doesn't exist", "key:read") is { Count: > 0 } missingIndexes)
             {
-                wanted = [.. wanted.Where((_, position) => !missing.Contains(position))];
+                remainingNames = [.. remainingNames.Where((_, index) => !missingIndexes.Contains(index))];
                 continue;
             }
 
-            var found = Json(response)
+            var keysByName = ParseJson(response)
                 .Items("Results")
-                .Select(static result => KeyOf(result.GetProperty("KV")))
+                .Select(static result => ParseKey(result.GetProperty("KV")))
                 .ToDictionary(static key => key.Name);
-            if (found.Count < wanted.Length)
+            if (keysByName.Count < remainingNames.Length)
             {
-                Checked(response with { Status = 403, Body = "ACLs hide some of the keys"u8.ToArray() }, "key:read");
+                EnsureSuccess(
+                    response with
+                    {
+                        Status = 403,
+                        Body = "ACLs hide some of the keys"u8.ToArray(),
+                    },
+                    "key:read"
+                );
             }
 
-            return found;
+            return keysByName;
         }
 
         return [];
@@ -72,23 +79,30 @@ internal sealed partial class ConsulClient
         if (keys is not [{ EncodedSize: > KeyEntry.TransactionBytes, FitsUrl: true } key])
         {
             response = await TransactAsync("cas", keys, scope, cancellationToken);
-            return RejectsName(response) ? null : FailedOperations(response, "index is stale", "key:write").Count == 0;
+            return RejectsName(response)
+                ? null
+                : FindFailedOperations(response, "index is stale", "key:write").Count == 0;
         }
 
         string name = string.Join('/', key.Name.Split('/').Select(Uri.EscapeDataString));
-        string path = FormattableString.Invariant($"v1/kv/{name}?cas={key.Index}&flags={key.Flags}{QueryOf(scope)}");
+        string path = FormattableString.Invariant(
+            $"v1/kv/{name}?cas={key.Index}&flags={key.Flags}{FormatScopeQuery(scope)}"
+        );
         response = await PutKeysAsync(path, key.Value, cancellationToken);
-        return RejectsName(response) ? null : Json(Checked(response, "key:write")).ValueKind == JsonValueKind.True;
+        return RejectsName(response)
+            ? null
+            : ParseJson(EnsureSuccess(response, "key:write")).ValueKind == JsonValueKind.True;
     }
 
     // Consul 1.21.5 reports status 500. A URL with unprintable characters gets no text.
     private static bool RejectsName(ConsulResponse response) =>
         response is { Status: 400, Body: [] }
         || (
-            response.Status is 400 or 500 && Text(response).Contains("invalid key", StringComparison.OrdinalIgnoreCase)
+            response.Status is 400 or 500
+            && GetText(response).Contains("invalid key", StringComparison.OrdinalIgnoreCase)
         );
 
-    private static KeyEntry KeyOf(JsonElement key) =>
+    private static KeyEntry ParseKey(JsonElement key) =>
         new(
             key.Text("Key"),
             key.Find("Value") is { ValueKind: JsonValueKind.String } value ? value.GetBytesFromBase64() : []
@@ -129,27 +143,23 @@ internal sealed partial class ConsulClient
     private async Task<ConsulResponse> PutKeysAsync(string path, byte[] body, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Put, path) { Content = new ByteArrayContent(body) };
-        using HttpResponseMessage sent = await agent.SendAsync(
+        using HttpResponseMessage httpResponse = await agent.SendAsync(
             request,
             HttpCompletionOption.ResponseContentRead,
             TimeSpan.FromMinutes(1),
             cancellationToken
         );
-        var response = new ConsulResponse(
-            (int)sent.StatusCode,
-            await sent.Content.ReadAsByteArrayAsync(cancellationToken),
-            IsFiltered: false
-        );
+        ConsulResponse response = await ReadResponseAsync(httpResponse, cancellationToken);
         if (response.Status == 403)
         {
-            agent.CheckToken(Text(response));
+            agent.CheckToken(GetText(response));
         }
 
         // The same request would fail again.
         if (response.Status == 400 && !RejectsName(response))
         {
             string message =
-                $"Consul on '{Name}' rejects the request as invalid: {Text(response).Trim().TrimEnd('.')}.";
+                $"Consul on '{Name}' rejects the request as invalid: {GetText(response).Trim().TrimEnd('.')}.";
             throw new ConsulPetsException(
                 ErrorId.SnapshotKeyNotRestored,
                 message,
@@ -158,36 +168,49 @@ internal sealed partial class ConsulClient
             );
         }
 
-        return response.Status != 413
-            ? response
-            : throw new ConsulPetsException(
-                ErrorId.SnapshotKeyNotRestored,
-                FormattableString.Invariant(
-                    $"Consul on '{Name}' rejects a request of {body.Length} bytes as too large."
-                ),
-                "Raise the setting 'limits.kv_max_value_size' of the servers, then run the command again.",
-                Name
-            );
+        if (response.Status != 413)
+        {
+            return response;
+        }
+
+        throw new ConsulPetsException(
+            ErrorId.SnapshotKeyNotRestored,
+            FormattableString.Invariant($"Consul on '{Name}' rejects a request of {body.Length} bytes as too large."),
+            "Raise the setting 'limits.kv_max_value_size' of the servers, then run the command again.",
+            Name
+        );
     }
 
     // Returns the positions of the operations that failed for the expected reason. Status 409 also reports missing
     // permissions.
-    private HashSet<int> FailedOperations(ConsulResponse response, string expected, string permission)
+    private HashSet<int> FindFailedOperations(ConsulResponse response, string expectedReason, string permission)
     {
         if (response.Status != 409)
         {
-            Checked(response, permission);
+            EnsureSuccess(response, permission);
             return [];
         }
 
-        JsonElement[] errors = [.. Json(response).Items("Errors")];
+        JsonElement[] errors = [.. ParseJson(response).Items("Errors")];
         IEnumerable<string> reasons = errors
             .Select(static error => error.Text("What"))
             .DefaultIfEmpty("the transaction failed");
-        if (reasons.FirstOrDefault(reason => !reason.EndsWith(expected, StringComparison.Ordinal)) is { } other)
+        if (
+            reasons.FirstOrDefault(reason => !reason.EndsWith(expectedReason, StringComparison.Ordinal)) is
+            { } unexpectedReason
+        )
         {
-            int status = other.StartsWith("Permission denied", StringComparison.Ordinal) ? 403 : response.Status;
-            Checked(response with { Status = status, Body = Encoding.UTF8.GetBytes(other) }, permission);
+            int status = unexpectedReason.StartsWith("Permission denied", StringComparison.Ordinal)
+                ? 403
+                : response.Status;
+            EnsureSuccess(
+                response with
+                {
+                    Status = status,
+                    Body = Encoding.UTF8.GetBytes(unexpectedReason),
+                },
+                permission
+            );
         }
 
         return [.. errors.Select(static error => error.Count("OpIndex"))];

@@ -9,12 +9,13 @@ internal sealed partial class ConsulClient
     public async Task<ObservedWan> WanAsync(string datacenter, CancellationToken cancellationToken)
     {
         JsonElement self = await TryGetAsync("v1/agent/self", "agent:read", cancellationToken) ?? default;
-        string? primary = self.TextOrNull("DebugConfig", "PrimaryDatacenter");
+        string? primaryDatacenter = self.TextOrNull("DebugConfig", "PrimaryDatacenter");
+        (IReadOnlyList<ObservedMember> members, _) = await MembersAsync(wan: true, cancellationToken);
         return new ObservedWan(
             datacenter,
-            primary is "" ? datacenter : primary,
+            primaryDatacenter is "" ? datacenter : primaryDatacenter,
             [.. self.Texts("DebugConfig", "RetryJoinWAN")],
-            (await MembersAsync(wan: true, cancellationToken)).Members
+            members
         );
     }
 
@@ -22,13 +23,15 @@ internal sealed partial class ConsulClient
     public async Task<ObservedReplication?> ReplicationAsync(CancellationToken cancellationToken)
     {
         JsonElement status = await GetAsync("v1/acl/replication", "none", cancellationToken);
-        bool hasFailed = status.Time("LastError") > (status.Time("LastSuccess") ?? default(DateTimeOffset));
-        return status.Is("Enabled")
-            ? new(
-                status.Text("SourceDatacenter"),
-                hasFailed ? SecretPatterns.Hide(status.Text("LastErrorMessage")) : null
-            )
-            : null;
+        if (!status.Is("Enabled"))
+        {
+            return null;
+        }
+
+        DateTimeOffset lastError = status.Time("LastError") ?? DateTimeOffset.MinValue;
+        DateTimeOffset lastSuccess = status.Time("LastSuccess") ?? DateTimeOffset.MinValue;
+        string? error = lastError > lastSuccess ? SecretPatterns.Hide(status.Text("LastErrorMessage")) : null;
+        return new ObservedReplication(status.Text("SourceDatacenter"), error);
     }
 
     /// <summary>
@@ -36,17 +39,20 @@ internal sealed partial class ConsulClient
     /// </summary>
     public async Task<ObservedWan> TryDatacentersAsync(ObservedWan wan, CancellationToken cancellationToken)
     {
-        string[] alive = [.. wan.Others.Where(name => wan.StatusOf(name) is WanStatus.Connected or WanStatus.Degraded)];
-        string?[] errors = await Task.WhenAll(alive.Select(ErrorAsync));
+        string[] aliveDatacenters =
+        [
+            .. wan.Others.Where(name => wan.StatusOf(name) is WanStatus.Connected or WanStatus.Degraded),
+        ];
+        string?[] errors = await Task.WhenAll(aliveDatacenters.Select(FindErrorAsync));
         return wan with
         {
-            Failures = alive
+            Failures = aliveDatacenters
                 .Zip(errors)
-                .Where(static one => one.Second is not null)
-                .ToDictionary(static one => one.First, static one => one.Second!),
+                .Where(static pair => pair.Second is not null)
+                .ToDictionary(static pair => pair.First, static pair => pair.Second!),
         };
 
-        async Task<string?> ErrorAsync(string name)
+        async Task<string?> FindErrorAsync(string name)
         {
             try
             {
@@ -78,14 +84,19 @@ internal sealed partial class ConsulClient
             "operator:read",
             cancellationToken
         );
+        IReadOnlyList<ObservedServerHealth>? health = null;
+        if (leader is not null)
+        {
+            ConsulResponse report = await RequestAutopilotHealthAsync(cancellationToken, query);
+            health = [.. ConsulJson.Health(ParseJson(report))];
+        }
+
         return new ObservedConsul
         {
             AnsweredBy = Name,
             Members = members,
             Peers = RaftConfiguration.Complete([.. ConsulJson.Peers(raft)], members, leader),
-            Health = leader is null
-                ? null
-                : [.. ConsulJson.Health(Json(await AutopilotHealthAsync(cancellationToken, query)))],
+            Health = health,
         };
     }
 }

@@ -6,14 +6,14 @@ namespace ConsulPets.Engine.Consul;
 internal sealed partial class ConsulClient
 {
     private const long ImpossibleIndex = long.MaxValue;
-    private const int TrialValueBytes = 128;
+    private const int ProbeValueBytes = 128;
     private const string BlockedMessage = "the setting 'http_config.block_endpoints' blocks them";
 
     // A follower retries a write for 7 s before it reports the error.
-    private static readonly TimeSpan TrialTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(10);
 
     // These writes have no form without an effect, so the server's settings decide.
-    private static readonly string[] UntriedEndpoints =
+    private static readonly string[] UnprobedEndpoints =
     [
         "/v1/session/create",
         "/v1/catalog/register",
@@ -26,7 +26,7 @@ internal sealed partial class ConsulClient
     /// </summary>
     public async Task<WriteTrial> TryWritesAsync(CancellationToken cancellationToken)
     {
-        byte[] value = Encoding.ASCII.GetBytes(new string('x', TrialValueBytes));
+        byte[] value = Encoding.ASCII.GetBytes(new string('x', ProbeValueBytes));
         var operation = new
         {
             Verb = "cas",
@@ -36,17 +36,17 @@ internal sealed partial class ConsulClient
         };
         byte[] transaction = JsonSerializer.SerializeToUtf8Bytes(new[] { new { KV = operation } });
         string keyPath = FormattableString.Invariant($"v1/kv/{WriteTrial.Key}?cas={ImpossibleIndex}");
-        TrialResponse[] responses = await Task.WhenAll(
-            SendTrialAsync(HttpMethod.Put, keyPath, value, cancellationToken),
-            SendTrialAsync(HttpMethod.Put, "v1/txn", transaction, cancellationToken),
-            SendTrialAsync(HttpMethod.Get, "v1/agent/self", null, cancellationToken)
+        ProbeResponse[] responses = await Task.WhenAll(
+            SendProbeAsync(HttpMethod.Put, keyPath, value, cancellationToken),
+            SendProbeAsync(HttpMethod.Put, "v1/txn", transaction, cancellationToken),
+            SendProbeAsync(HttpMethod.Get, "v1/agent/self", null, cancellationToken)
         );
 
-        JsonElement? settings = SettingsIn(responses[2]);
+        JsonElement? settings = FindDebugConfig(responses[2]);
         List<TriedWrite> writes =
         [
-            ResultOf("/v1/kv", responses[0], settings),
-            ResultOf("/v1/txn", responses[1], settings),
+            EvaluateProbe("/v1/kv", responses[0], settings),
+            EvaluateProbe("/v1/txn", responses[1], settings),
         ];
         bool hasZeroRate = settings is not null && HasZeroRate(settings.Value);
         string? lockout = responses
@@ -55,10 +55,10 @@ internal sealed partial class ConsulClient
             .FirstOrDefault();
         if (settings is not null && !hasZeroRate && lockout is null)
         {
-            writes.AddRange(UntriedEndpoints.Select(endpoint => ResultBySettings(endpoint, settings.Value)));
+            writes.AddRange(UnprobedEndpoints.Select(endpoint => EvaluateSettings(endpoint, settings.Value)));
         }
 
-        return new(writes)
+        return new WriteTrial(writes)
         {
             HasZeroRate = hasZeroRate,
             LacksSettings = settings is null,
@@ -67,7 +67,7 @@ internal sealed partial class ConsulClient
     }
 
     // A denial is expected here, so it must not raise doubts about the token as it does in other requests.
-    private async Task<TrialResponse> SendTrialAsync(
+    private async Task<ProbeResponse> SendProbeAsync(
         HttpMethod method,
         string path,
         byte[]? body,
@@ -82,10 +82,11 @@ internal sealed partial class ConsulClient
             using HttpResponseMessage response = await agent.SendAsync(
                 request,
                 WholeBody,
-                TrialTimeout,
+                ProbeTimeout,
                 cancellationToken
             );
-            return new((int)response.StatusCode, await response.Content.ReadAsStringAsync(cancellationToken));
+            string text = await response.Content.ReadAsStringAsync(cancellationToken);
+            return new ProbeResponse((int)response.StatusCode, text);
         }
         catch (ConsulPetsException exception)
             when (!exception.EndsCommand || exception.ErrorId == ErrorId.KubernetesForbidden)
@@ -94,18 +95,18 @@ internal sealed partial class ConsulClient
         }
     }
 
-    private JsonElement? SettingsIn(TrialResponse self)
+    private JsonElement? FindDebugConfig(ProbeResponse self)
     {
         if (self.Status != 200)
         {
             return null;
         }
 
-        return Json(new ConsulResponse(self.Status, Encoding.UTF8.GetBytes(self.Text), IsFiltered: false))
+        return ParseJson(new ConsulResponse(self.Status, Encoding.UTF8.GetBytes(self.Text), IsFiltered: false))
             .Find("DebugConfig");
     }
 
-    private static TriedWrite ResultOf(string endpoint, TrialResponse response, JsonElement? settings)
+    private static TriedWrite EvaluateProbe(string endpoint, ProbeResponse response, JsonElement? settings)
     {
         if (response.Restriction is { RefusesBothRoutes: true } restriction)
         {
@@ -151,7 +152,7 @@ internal sealed partial class ConsulClient
         };
     }
 
-    private static TriedWrite ResultBySettings(string endpoint, JsonElement settings) =>
+    private static TriedWrite EvaluateSettings(string endpoint, JsonElement settings) =>
         settings.Texts("HTTPBlockEndpoints").Any(prefix => endpoint.StartsWith(prefix, StringComparison.Ordinal))
             ? new(endpoint, WriteResult.Refused, BlockedMessage)
             : new(endpoint, WriteResult.Works);
@@ -163,7 +164,7 @@ internal sealed partial class ConsulClient
         && rate.GetDouble() < 1;
 
     /// <param name="Error">Null if the request has reached Consul's handler.</param>
-    private sealed record TrialResponse(int Status, string Text, ConsulPetsException? Error = null)
+    private sealed record ProbeResponse(int Status, string Text, ConsulPetsException? Error = null)
     {
         public RestrictedWriteException? Restriction => Error?.InnerException as RestrictedWriteException;
     }

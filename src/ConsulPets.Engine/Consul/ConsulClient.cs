@@ -9,13 +9,13 @@ namespace ConsulPets.Engine.Consul;
 /// </summary>
 internal sealed partial class ConsulClient(AgentConnection agent)
 {
-    private long received;
+    private long receivedBytes;
 
     /// <summary>The agent's Pod or address.</summary>
     public string Name => agent.Name;
 
     /// <summary>The bytes of JSON that this client has read.</summary>
-    public long Received => received;
+    public long Received => receivedBytes;
 
     public async Task<(IReadOnlyList<ObservedMember> Members, bool IsFiltered)> MembersAsync(
         bool wan,
@@ -28,7 +28,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
             "node:read",
             cancellationToken
         );
-        ObservedMember[] members = [.. ConsulJson.Members(Json(response))];
+        ObservedMember[] members = [.. ConsulJson.Members(ParseJson(response))];
 
         // Consul does not always report that ACLs hide members. But an agent is always a member of its own LAN pool.
         return (members, response.IsFiltered || (!wan && members.Length == 0));
@@ -57,52 +57,60 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     public async Task<IReadOnlyList<ObservedPeer>> RaftConfigurationAsync(
         bool stale,
         CancellationToken cancellationToken
-    ) =>
-        [
-            .. ConsulJson.Peers(
-                await GetAsync(Stale("v1/operator/raft/configuration", stale), "operator:read", cancellationToken)
-            ),
-        ];
+    )
+    {
+        string path = WithStale("v1/operator/raft/configuration", stale);
+        JsonElement configuration = await GetAsync(path, "operator:read", cancellationToken);
+        return [.. ConsulJson.Peers(configuration)];
+    }
 
     /// <summary>Returns the servers' health, with times of this machine's clock.</summary>
     public async Task<IReadOnlyList<ObservedServerHealth>> HealthAsync(CancellationToken cancellationToken)
     {
-        ConsulResponse response = await AutopilotHealthAsync(cancellationToken);
+        ConsulResponse response = await RequestAutopilotHealthAsync(cancellationToken);
 
-        // Go's zero time means never.
-        return
-        [
-            .. ConsulJson
-                .Health(Json(response))
-                .Select(server =>
-                    server.StableSince is { Year: > 1 } since
-                        ? server with
-                        {
-                            StableSince = since - response.ClockOffset,
-                        }
-                        : server
-                ),
-        ];
+        return [.. ConsulJson.Health(ParseJson(response)).Select(ToLocalClock)];
+
+        ObservedServerHealth ToLocalClock(ObservedServerHealth server)
+        {
+            // Go's zero time means never.
+            if (server.StableSince is not { Year: > 1 } stableSince)
+            {
+                return server;
+            }
+
+            return server with
+            {
+                StableSince = stableSince - response.ClockOffset,
+            };
+        }
     }
 
     /// <summary>Returns the IDs of the servers in each redundancy zone (Consul Enterprise 1.9 and later).</summary>
-    public async Task<IReadOnlyList<IReadOnlyList<string>>> ZonesAsync(CancellationToken cancellationToken) =>
-        (await GetAsync("v1/operator/autopilot/state", "operator:read", cancellationToken)).Find("RedundancyZones")
-            is { ValueKind: JsonValueKind.Object } zones
-            ? [.. zones.EnumerateObject().Select(static zone => zone.Value.Texts("Servers").ToArray())]
-            : [];
+    public async Task<IReadOnlyList<IReadOnlyList<string>>> ZonesAsync(CancellationToken cancellationToken)
+    {
+        JsonElement state = await GetAsync("v1/operator/autopilot/state", "operator:read", cancellationToken);
+        if (state.Find("RedundancyZones") is not { ValueKind: JsonValueKind.Object } zones)
+        {
+            return [];
+        }
+
+        return [.. zones.EnumerateObject().Select(static zone => zone.Value.Texts("Servers").ToArray())];
+    }
 
     public async Task<AutopilotVerdict> AutopilotVerdictAsync(CancellationToken cancellationToken) =>
-        ConsulJson.Verdict(Json(await AutopilotHealthAsync(cancellationToken)));
+        ConsulJson.Verdict(ParseJson(await RequestAutopilotHealthAsync(cancellationToken)));
 
     /// <param name="stale">True to read this server's own copy, which also works without a leader.</param>
     public async Task<AutopilotConfiguration> AutopilotConfigurationAsync(
         bool stale,
         CancellationToken cancellationToken
-    ) =>
-        ConsulJson.Settings(
-            await GetAsync(Stale("v1/operator/autopilot/configuration", stale), "operator:read", cancellationToken)
-        );
+    )
+    {
+        string path = WithStale("v1/operator/autopilot/configuration", stale);
+        JsonElement configuration = await GetAsync(path, "operator:read", cancellationToken);
+        return ConsulJson.Settings(configuration);
+    }
 
     /// <param name="settings">The new settings, with the index and the document that were read.</param>
     /// <returns>False if the configuration has changed since it was read. Then nothing was written.</returns>
@@ -119,7 +127,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
             cancellationToken,
             ConsulJson.Body(settings)
         );
-        return Json(response).ValueKind == JsonValueKind.True;
+        return ParseJson(response).ValueKind == JsonValueKind.True;
     }
 
     /// <summary>Transfers leadership to another server. The caller must check who leads afterwards.</summary>
@@ -141,7 +149,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
             );
         }
 
-        if (!Json(Checked(response, "operator:write")).Is("Success"))
+        if (!ParseJson(EnsureSuccess(response, "operator:write")).Is("Success"))
         {
             throw new ConsulPetsException(
                 ErrorId.ConsulRequestFailed,
@@ -155,8 +163,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     /// <summary>Returns what the agent reports for <c>leave_on_terminate</c> and <c>auto_reload_config</c>.</summary>
     public async Task<(bool? Leaves, bool Reloads)> LeavingAndReloadingAsync(CancellationToken cancellationToken)
     {
-        JsonElement settings = (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Find("DebugConfig")
-            ?? default;
+        JsonElement settings = await ReadDebugConfigAsync(cancellationToken);
         return (
             settings.Find("LeaveOnTerm") is null ? null : settings.Is("LeaveOnTerm"),
             settings.Is("AutoReloadConfig")
@@ -178,9 +185,7 @@ internal sealed partial class ConsulClient(AgentConnection agent)
 
     /// <summary>Returns whether ACLs are on, and deny requests without a token by default.</summary>
     public async Task<bool> DeniesByDefaultAsync(CancellationToken cancellationToken) =>
-        DeniesByDefault(
-            (await GetAsync("v1/agent/self", "agent:read", cancellationToken)).Find("DebugConfig") ?? default
-        );
+        DeniesByDefault(await ReadDebugConfigAsync(cancellationToken));
 
     public static bool DeniesByDefault(JsonElement settings) =>
         settings.Is("ACLsEnabled")
@@ -209,17 +214,18 @@ internal sealed partial class ConsulClient(AgentConnection agent)
     /// <returns>False if the agent does not know the member.</returns>
     public async Task<bool> ForceLeaveAsync(string member, bool prune, CancellationToken cancellationToken)
     {
-        string path = $"v1/agent/force-leave/{Uri.EscapeDataString(member)}{(prune ? "?prune" : string.Empty)}";
+        string query = prune ? "?prune" : string.Empty;
+        string path = $"v1/agent/force-leave/{Uri.EscapeDataString(member)}{query}";
         ConsulResponse response = await agent.SendAsync(HttpMethod.Put, path, null, cancellationToken);
         if (
             response.Status is 500 or 404
-            && Text(response).Contains("No node found", StringComparison.OrdinalIgnoreCase)
+            && GetText(response).Contains("No node found", StringComparison.OrdinalIgnoreCase)
         )
         {
             return false;
         }
 
-        Checked(response, "operator:write");
+        EnsureSuccess(response, "operator:write");
         return true;
     }
 
@@ -234,19 +240,22 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         );
         if (
             response.Status == 500
-            && Text(response).Contains("was not found in the Raft configuration", StringComparison.Ordinal)
+            && GetText(response).Contains("was not found in the Raft configuration", StringComparison.Ordinal)
         )
         {
             return false;
         }
 
-        Checked(response, "operator:write");
+        EnsureSuccess(response, "operator:write");
         return true;
     }
 
     // Status 429 has two meanings: an unhealthy cluster, with the whole report in the body, or too many requests,
     // without a report.
-    private async Task<ConsulResponse> AutopilotHealthAsync(CancellationToken cancellationToken, string query = "")
+    private async Task<ConsulResponse> RequestAutopilotHealthAsync(
+        CancellationToken cancellationToken,
+        string query = ""
+    )
     {
         ConsulResponse response = await agent.SendAsync(
             HttpMethod.Get,
@@ -255,14 +264,32 @@ internal sealed partial class ConsulClient(AgentConnection agent)
             cancellationToken
         );
         bool isReport = response.Status == 429 && response.Body.Length > 0 && response.Body[0] == (byte)'{';
-        return isReport ? response : Checked(response, "operator:read");
+        return isReport ? response : EnsureSuccess(response, "operator:read");
     }
 
-    private static string Stale(string path, bool stale) =>
-        stale ? $"{path}{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}stale" : path;
+    private static string WithStale(string path, bool stale)
+    {
+        char separator = path.Contains('?', StringComparison.Ordinal) ? '&' : '?';
+        return stale ? $"{path}{separator}stale" : path;
+    }
+
+    private static async Task<ConsulResponse> ReadResponseAsync(
+        HttpResponseMessage response,
+        CancellationToken cancellationToken
+    )
+    {
+        byte[] body = await response.Content.ReadAsByteArrayAsync(cancellationToken);
+        return new ConsulResponse((int)response.StatusCode, body, IsFiltered: false);
+    }
+
+    private async Task<JsonElement> ReadDebugConfigAsync(CancellationToken cancellationToken)
+    {
+        JsonElement self = await GetAsync("v1/agent/self", "agent:read", cancellationToken);
+        return self.Find("DebugConfig") ?? default;
+    }
 
     private async Task<JsonElement> GetAsync(string path, string permission, CancellationToken cancellationToken) =>
-        Json(await SendAsync(HttpMethod.Get, path, permission, cancellationToken));
+        ParseJson(await SendAsync(HttpMethod.Get, path, permission, cancellationToken));
 
     private async Task<ConsulResponse> SendAsync(
         HttpMethod method,
@@ -270,16 +297,16 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         string permission,
         CancellationToken cancellationToken,
         string? body = null
-    ) => Checked(await agent.SendAsync(method, path, body, cancellationToken), permission);
+    ) => EnsureSuccess(await agent.SendAsync(method, path, body, cancellationToken), permission);
 
-    private ConsulResponse Checked(ConsulResponse response, string permission)
+    private ConsulResponse EnsureSuccess(ConsulResponse response, string permission)
     {
         if (response.Status is >= 200 and < 300)
         {
             return response;
         }
 
-        string text = Text(response).Trim().TrimEnd('.');
+        string text = GetText(response).Trim().TrimEnd('.');
 
         // Older versions deny a request for the keyring with status 500.
         if (response.Status == 403 || text.EndsWith("keyring denied by ACLs", StringComparison.Ordinal))
@@ -287,9 +314,14 @@ internal sealed partial class ConsulClient(AgentConnection agent)
             // Newer versions report a sentence: "Permission denied: anonymous token lacks permission 'operator:read'.
             // The anonymous token is used ..."
             string reason = text.Split("Permission denied: ")[^1].Split(". ")[0];
+            if (reason.Length == 0)
+            {
+                reason = "permission denied";
+            }
+
             throw new ConsulPetsException(
                 ErrorId.ConsulPermissionDenied,
-                $"Consul on '{Name}' denied the request: {(reason.Length > 0 ? reason : "permission denied")}.",
+                $"Consul on '{Name}' denied the request: {reason}.",
                 AgentConnection.IsEndpointBlocked(text)
                     ? "Remove the endpoint from the setting 'http_config.block_endpoints'."
                     : $"Use -Token to specify an ACL token with the permission {permission}.",
@@ -309,26 +341,28 @@ internal sealed partial class ConsulClient(AgentConnection agent)
 
         // If only the leader can answer and it has reached its limit, the status is 503 (hashicorp/consul,
         // agent/consul/rate/handler.go, ErrRetryLater).
-        throw response.Status == 429 || text.Contains("rate limit exceeded", StringComparison.Ordinal)
-            ? new ConsulPetsException(
+        if (response.Status == 429 || text.Contains("rate limit exceeded", StringComparison.Ordinal))
+        {
+            throw new ConsulPetsException(
                 ErrorId.ConsulBusy,
                 $"Consul on '{Name}' is throttling requests.",
                 "Retry in a minute.",
                 Name
-            )
-            : new ConsulPetsException(
-                ErrorId.ConsulRequestFailed,
-                FormattableString.Invariant(
-                    $"Consul on '{Name}' returned status {response.Status}: {(text.Length > 300 ? text[..300] : text)}."
-                ),
-                "Check the server's log.",
-                Name
             );
+        }
+
+        string excerpt = text.Length > 300 ? text[..300] : text;
+        throw new ConsulPetsException(
+            ErrorId.ConsulRequestFailed,
+            FormattableString.Invariant($"Consul on '{Name}' returned status {response.Status}: {excerpt}."),
+            "Check the server's log.",
+            Name
+        );
     }
 
-    private JsonElement Json(ConsulResponse response)
+    private JsonElement ParseJson(ConsulResponse response)
     {
-        Interlocked.Add(ref received, response.Body.Length);
+        Interlocked.Add(ref receivedBytes, response.Body.Length);
         try
         {
             using var document = JsonDocument.Parse(response.Body);
@@ -350,5 +384,5 @@ internal sealed partial class ConsulClient(AgentConnection agent)
         text.Contains("No cluster leader", StringComparison.OrdinalIgnoreCase)
         || text.Contains("leader not found", StringComparison.OrdinalIgnoreCase);
 
-    private static string Text(ConsulResponse response) => Encoding.UTF8.GetString(response.Body);
+    private static string GetText(ConsulResponse response) => Encoding.UTF8.GetString(response.Body);
 }

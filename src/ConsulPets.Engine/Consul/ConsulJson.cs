@@ -28,7 +28,7 @@ internal static class ConsulJson
                 server.Is("Leader"),
                 server.Is("Voter"),
                 server.Text("ProtocolVersion"),
-                server.Number("LastIndex") is > 0 and var index ? index : null
+                FindLastIndex(server)
             ));
 
     public static IEnumerable<ObservedServerHealth> Health(JsonElement response) =>
@@ -39,47 +39,57 @@ internal static class ConsulJson
                 server.Is("Healthy"),
                 server.Is("Voter"),
                 server.Time("StableSince"),
-                server.Number("LastIndex") is > 0 and var index ? index : null
+                FindLastIndex(server)
             ));
 
     public static AutopilotVerdict Verdict(JsonElement response) =>
         new(
             response.Is("Healthy"),
             response.Count("FailureTolerance"),
-            [
-                .. response
-                    .Items("Servers")
-                    .Select(static server => new ConsulAutopilotServer
-                    {
-                        Name = server.Text("Name"),
-                        NodeId = server.Text("ID"),
-                        Address = server.Text("Address"),
-                        MemberStatus = (
-                            Enum.TryParse(server.Text("SerfStatus"), ignoreCase: true, out ConsulMemberStatus status)
-                                ? status
-                                : default
-                        ).ToString(),
-                        Version = server.Text("Version"),
-                        IsLeader = server.Is("Leader"),
-                        IsVoter = server.Is("Voter"),
-                        Healthy = server.Is("Healthy"),
-                        LastContact = server.Text("LastContact").StartsWith('-') ? null : Time(server, "LastContact"), // -1ns means never
-                        LastIndex = server.Number("LastIndex") is > 0 and var index ? index : null,
-                        StableSince = server.Time("StableSince") is { Year: > 1 } since ? since.LocalDateTime : null, // Go's zero time means never
-                    }),
-            ]
+            [.. response.Items("Servers").Select(ParseAutopilotServer)]
         );
+
+    private static ConsulAutopilotServer ParseAutopilotServer(JsonElement server)
+    {
+        _ = Enum.TryParse(server.Text("SerfStatus"), ignoreCase: true, out ConsulMemberStatus status);
+
+        // Both -1ns and Go's zero time mean never.
+        TimeSpan? lastContact = server.Text("LastContact").StartsWith('-')
+            ? null
+            : ParseDuration(server, "LastContact");
+        DateTime? stableSince = server.Time("StableSince") is { Year: > 1 } time ? time.LocalDateTime : null;
+        return new ConsulAutopilotServer
+        {
+            Name = server.Text("Name"),
+            NodeId = server.Text("ID"),
+            Address = server.Text("Address"),
+            MemberStatus = status.ToString(),
+            Version = server.Text("Version"),
+            IsLeader = server.Is("Leader"),
+            IsVoter = server.Is("Voter"),
+            Healthy = server.Is("Healthy"),
+            LastContact = lastContact,
+            LastIndex = FindLastIndex(server),
+            StableSince = stableSince,
+        };
+    }
+
+    private static long? FindLastIndex(JsonElement server)
+    {
+        long index = server.Number("LastIndex") ?? 0;
+        return index > 0 ? index : null;
+    }
 
     public static AutopilotConfiguration Settings(JsonElement response) =>
         new()
         {
             CleanupDeadServers = response.Is("CleanupDeadServers"),
             DisableUpgradeMigration = response.Is("DisableUpgradeMigration"),
-            LastContactThreshold = Time(response, "LastContactThreshold") ?? TimeSpan.Zero,
+            LastContactThreshold = ParseDuration(response, "LastContactThreshold") ?? TimeSpan.Zero,
             MaxTrailingLogs = response.Number("MaxTrailingLogs") ?? 0,
             MinQuorum = response.Count("MinQuorum"),
             HasMinQuorum = response.TryGetProperty("MinQuorum", out _),
-            ServerStabilizationTime = Time(response, "ServerStabilizationTime") ?? TimeSpan.Zero,
+            ServerStabilizationTime = ParseDuration(response, "ServerStabilizationTime") ?? TimeSpan.Zero,
             ModifyIndex = response.Number("ModifyIndex") ?? 0,
             Document = response.GetRawText(),
         };
@@ -100,7 +110,7 @@ internal static class ConsulJson
     }
 
     // Go writes a duration as text ("200ms") or as a number of nanoseconds.
-    private static TimeSpan? Time(JsonElement element, string name) =>
+    private static TimeSpan? ParseDuration(JsonElement element, string name) =>
         element.Number(name) is { } nanoseconds
             ? TimeSpan.FromTicks(nanoseconds / 100)
             : ConsulDuration.Parse(element.Text(name));

@@ -40,7 +40,7 @@ internal sealed record ConsulTls
             CertificateFile = UserFile.FromVariable("CONSUL_CLIENT_CERT"),
             KeyFile = UserFile.FromVariable("CONSUL_CLIENT_KEY"),
             ServerName = ConsulEnvironment.Text("CONSUL_TLS_SERVER_NAME"),
-            SkipVerification = ConsulEnvironment.Flag("CONSUL_HTTP_SSL_VERIFY") == false,
+            SkipVerification = ConsulEnvironment.Flag("CONSUL_HTTP_SSL_VERIFY") is false,
         };
 
     public SslClientAuthenticationOptions Options()
@@ -49,13 +49,15 @@ internal sealed record ConsulTls
         string file = CAFile ?? CAFolder ?? CertificateFile ?? string.Empty;
         try
         {
-            CertificateValidation.Set(options, TrustedCertificates(), SkipVerification);
+            CertificateValidation.Set(options, LoadTrustedCertificates(), SkipVerification);
             if (CertificateFile is not null)
             {
                 file = CertificateFile;
-                new ClientCertificate(PemText.Read(CertificateFile), PemText.Read(KeyFile ?? CertificateFile)).AddTo(
-                    options
+                var certificate = new ClientCertificate(
+                    PemText.Read(CertificateFile),
+                    PemText.Read(KeyFile ?? CertificateFile)
                 );
+                certificate.AddTo(options);
             }
         }
         catch (Exception exception)
@@ -88,7 +90,7 @@ internal sealed record ConsulTls
             cause
         );
 
-    private X509Certificate2Collection TrustedCertificates()
+    private X509Certificate2Collection LoadTrustedCertificates()
     {
         var certificates = new X509Certificate2Collection();
         if (CAFile is not null)
@@ -108,8 +110,11 @@ internal sealed record ConsulTls
         }
 
         // An empty collection would mean the system's CAs, which the user did not choose.
-        return certificates.Count > 0 || !HasCA
-            ? certificates
-            : throw new CryptographicException("the file contains no certificate in PEM or DER format");
+        if (HasCA && certificates.Count == 0)
+        {
+            throw new CryptographicException("the file contains no certificate in PEM or DER format");
+        }
+
+        return certificates;
     }
 }

@@ -32,22 +32,31 @@ internal sealed record DataList(
     /// </summary>
     public DataList Cached()
     {
-        var known = new Dictionary<string, (DataItem, DataVersion)[]>();
-        return this with { Items = ItemsOf };
+        var itemsByHash = new Dictionary<string, (DataItem, DataVersion)[]>();
+        return this with { Items = ParseOnce };
 
-        (DataItem, DataVersion)[] ItemsOf(ReadOnlyMemory<byte> json)
+        (DataItem, DataVersion)[] ParseOnce(ReadOnlyMemory<byte> json)
         {
             string hash = Convert.ToHexString(SHA256.HashData(json.Span));
-            return known[hash] = known.GetValueOrDefault(hash) ?? Items(json);
+            if (!itemsByHash.TryGetValue(hash, out (DataItem, DataVersion)[]? items))
+            {
+                items = Items(json);
+                itemsByHash[hash] = items;
+            }
+
+            return items;
         }
     }
 
     /// <summary>Returns the list of the items that match all filters.</summary>
-    public DataList Where(params string[] filters) =>
-        filters.Length == 0
-            ? this
-            : this with
-            {
-                Path = $"{Path}?filter={Uri.EscapeDataString(string.Join(" and ", filters))}",
-            };
+    public DataList Where(params string[] filters)
+    {
+        if (filters.Length == 0)
+        {
+            return this;
+        }
+
+        string filter = Uri.EscapeDataString(string.Join(" and ", filters));
+        return this with { Path = $"{Path}?filter={filter}" };
+    }
 }

@@ -7,59 +7,62 @@ namespace ConsulPets.Engine.Consul;
 internal sealed partial class PodRoute
 {
     private const int SmallBodyBytes = 16 * 1024;
-    private const string AllowLoopback =
+    private const string LoopbackAdvice =
         "Add 127.0.0.0/8 to that setting, for example with Update-ConsulPetSet -ServerConfig.";
 
     // Null until Consul has refused a write on the route of the reads.
-    private bool? forwardsWrites;
-    private long? acceptedWrite;
+    private bool? writesUsePortForward;
+    private long? lastAcceptedWriteAt;
 
     /// <summary>Returns whether a request takes the port-forward first.</summary>
-    public bool ForwardsRequest(HttpMethod method) => method == HttpMethod.Get ? Forwards : forwardsWrites ?? Forwards;
+    public bool ForwardsRequest(HttpMethod method) =>
+        method == HttpMethod.Get ? UsesPortForward : writesUsePortForward ?? UsesPortForward;
 
     private async Task<HttpResponseMessage> WriteAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        // A write that can have had an effect is not repeated, so the choice comes first.
-        if (!IsProven)
+        // A write that can have had an effect is not repeated, so the route is chosen first.
+        if (!HasRecentResponse)
         {
-            await ChooseAsync().WaitAsync(cancellationToken);
+            await SelectRouteAsync().WaitAsync(cancellationToken);
         }
 
         // Consul closes the connection of a large request that it refuses, and its response gets lost.
-        bool isWriteProven = acceptedWrite is { } time && Stopwatch.GetElapsedTime(time) < Proof;
-        if (!isWriteProven && request.Content is { Headers.ContentLength: null or > SmallBodyBytes })
+        bool hasRecentWrite = lastAcceptedWriteAt is { } time && Stopwatch.GetElapsedTime(time) < Proof;
+        if (!hasRecentWrite && request.Content is { Headers.ContentLength: null or > SmallBodyBytes })
         {
             await SendEmptyTransactionAsync(cancellationToken);
         }
 
-        bool forward = ForwardsRequest(request.Method);
-        if (await TryWriteAsync(forward, request, cancellationToken) is { } response)
+        bool usePortForward = ForwardsRequest(request.Method);
+        if (await TryWriteAsync(usePortForward, request, cancellationToken) is { } response)
         {
             return response;
         }
 
-        if (await ProblemAsync(!forward, AgentHttpClient.ConnectTimeout).WaitAsync(cancellationToken) is { } problem)
+        string? problem = await FindProblemAsync(!usePortForward, AgentHttpClient.ConnectTimeout)
+            .WaitAsync(cancellationToken);
+        if (problem is not null)
         {
-            throw OtherRouteFails(forward, problem.TrimEnd('.'));
+            throw CreateNoWriteRouteError(usePortForward, problem.TrimEnd('.'));
         }
 
-        forwardsWrites = !forward;
+        writesUsePortForward = !usePortForward;
         if (request.Content is { Headers.ContentLength: null })
         {
             const string Action = "Run the command again. It then uses another connection.";
             throw new RestrictedWriteException("the address of this connection").ToError(podName, Action);
         }
 
-        if (await TryWriteAsync(!forward, request, cancellationToken) is { } repeated)
+        if (await TryWriteAsync(!usePortForward, request, cancellationToken) is { } retryResponse)
         {
-            return repeated;
+            return retryResponse;
         }
 
         var cause = new RestrictedWriteException("the API server or a port-forward (127.0.0.1)")
         {
             RefusesBothRoutes = true,
         };
-        throw cause.ToError(podName, AllowLoopback);
+        throw cause.ToError(podName, LoopbackAdvice);
     }
 
     // Consul checks its address as that of a write, and then treats it as a read.
@@ -72,40 +75,40 @@ internal sealed partial class PodRoute
 
     /// <returns>Null if Consul refuses the address of this route.</returns>
     private async Task<HttpResponseMessage?> TryWriteAsync(
-        bool forward,
+        bool usePortForward,
         HttpRequestMessage request,
         CancellationToken cancellationToken
     )
     {
-        acceptedWrite = null;
+        lastAcceptedWriteAt = null;
         HttpResponseMessage response;
         try
         {
-            response = await SendAsync(forward, request, cancellationToken);
+            response = await SendAsync(usePortForward, request, cancellationToken);
         }
         catch
         {
-            forwardsWrites = null;
+            writesUsePortForward = null;
             throw;
         }
 
         if (!await RestrictedWriteException.IsInAsync(response, cancellationToken))
         {
-            acceptedWrite = Stopwatch.GetTimestamp();
+            lastAcceptedWriteAt = Stopwatch.GetTimestamp();
             return response;
         }
 
         response.Dispose();
-        forwardsWrites = null;
+        writesUsePortForward = null;
         return null;
     }
 
-    private ConsulPetsException OtherRouteFails(bool refusesPortForward, string problem)
+    private ConsulPetsException CreateNoWriteRouteError(bool refusesPortForward, string problem)
     {
         if (refusesPortForward)
         {
             string source = $"a port-forward (127.0.0.1), and the Pod proxy does not work ({problem})";
-            return new RestrictedWriteException(source).ToError(podName, AllowLoopback);
+            return new RestrictedWriteException(source).ToError(podName, LoopbackAdvice);
         }
 
         const string Action =

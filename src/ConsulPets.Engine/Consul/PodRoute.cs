@@ -15,26 +15,31 @@ internal sealed partial class PodRoute : HttpMessageHandler
     /// <summary>How long a response proves that the connection works.</summary>
     public static readonly TimeSpan Proof = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan RequestPatience = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan ProbePatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SlowRequestTime = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
     private static readonly ConditionalWeakTable<
         KubernetesConnection,
         ConcurrentDictionary<string, NamespaceRoutes>
-    > Known = [];
+    > RoutesByConnection = [];
 
-    private readonly NamespaceRoutes neighbors;
+    private readonly NamespaceRoutes namespaceRoutes;
     private readonly string podName;
     private readonly (string Uid, ConsulPort Port) identity;
     private readonly HttpClient proxy;
     private readonly Lazy<HttpClient> portForward;
-    private readonly object gate = new();
-    private Task choosing = Task.CompletedTask;
-    private bool? forwards;
-    private long? answered;
+    private readonly object selectionLock = new();
+    private Task routeSelection = Task.CompletedTask;
+    private bool? usesPortForward;
+    private long? lastResponseAt;
 
-    private PodRoute(KubernetesConnection connection, string namespaceName, ObservedPod pod, NamespaceRoutes neighbors)
+    private PodRoute(
+        KubernetesConnection connection,
+        string namespaceName,
+        ObservedPod pod,
+        NamespaceRoutes namespaceRoutes
+    )
     {
-        this.neighbors = neighbors;
+        this.namespaceRoutes = namespaceRoutes;
         podName = pod.Name;
         identity = (pod.Uid, pod.ConsulPort);
         proxy = AgentHttpClient.ThroughApiServer(connection, namespaceName, pod.Name, pod.ConsulPort);
@@ -50,12 +55,12 @@ internal sealed partial class PodRoute : HttpMessageHandler
 
     public HttpClient Client { get; }
 
-    private bool Forwards => forwards ?? neighbors.Forward;
+    private bool UsesPortForward => usesPortForward ?? namespaceRoutes.Forward;
 
     /// <summary>The root of Consul's API behind the Pod proxy.</summary>
     public Uri ProxyAddress => proxy.BaseAddress!;
 
-    private bool IsProven => answered is { } time && Stopwatch.GetElapsedTime(time) < Proof;
+    private bool HasRecentResponse => lastResponseAt is { } time && Stopwatch.GetElapsedTime(time) < Proof;
 
     /// <summary>
     /// Returns the route to a Pod. It lasts as long as the connection and the Pod, and starts with what worked last in
@@ -63,11 +68,13 @@ internal sealed partial class PodRoute : HttpMessageHandler
     /// </summary>
     public static PodRoute To(KubernetesConnection connection, string namespaceName, ObservedPod pod)
     {
-        NamespaceRoutes routes = Known.GetOrCreateValue(connection).GetOrAdd(namespaceName, static _ => new());
+        NamespaceRoutes routes = RoutesByConnection
+            .GetOrCreateValue(connection)
+            .GetOrAdd(namespaceName, static _ => new());
         return routes.Pods.AddOrUpdate(
             pod.Name,
             _ => Create(),
-            (_, known) => known.identity == (pod.Uid, pod.ConsulPort) ? known : Create()
+            (_, existingRoute) => existingRoute.identity == (pod.Uid, pod.ConsulPort) ? existingRoute : Create()
         );
 
         PodRoute Create() => new(connection, namespaceName, pod, routes);
@@ -78,15 +85,15 @@ internal sealed partial class PodRoute : HttpMessageHandler
         CancellationToken cancellationToken
     )
     {
-        HttpResponseMessage response = await SendByChoiceAsync(request, cancellationToken);
-        if (LimitOfIngress(request, response) is not { } limit)
+        HttpResponseMessage response = await SendOnWorkingRouteAsync(request, cancellationToken);
+        if (FindIngressLimit(request, response) is not { } limit)
         {
             return response;
         }
 
         // An ingress does not see the requests inside a port-forward.
         response.Dispose();
-        if (!await RespondsAsync(forward: true, AgentHttpClient.ConnectTimeout).WaitAsync(cancellationToken))
+        if (!await RespondsAsync(usePortForward: true, AgentHttpClient.ConnectTimeout).WaitAsync(cancellationToken))
         {
             throw new ConsulPetsException(
                 ErrorId.ConsulRequestFailed,
@@ -96,13 +103,13 @@ internal sealed partial class PodRoute : HttpMessageHandler
             );
         }
 
-        forwards = true;
-        return await SendAsync(forward: true, request, cancellationToken);
+        usesPortForward = true;
+        return await SendAsync(usePortForward: true, request, cancellationToken);
     }
 
     // Consul and the API server do not report errors in HTML. After a timeout, a write can have had an effect, so it is
     // not repeated.
-    private static string? LimitOfIngress(HttpRequestMessage request, HttpResponseMessage response) =>
+    private static string? FindIngressLimit(HttpRequestMessage request, HttpResponseMessage response) =>
         response.StatusCode switch
         {
             _ when response.Content.Headers.ContentType?.MediaType != "text/html" => null,
@@ -115,7 +122,7 @@ internal sealed partial class PodRoute : HttpMessageHandler
             _ => null,
         };
 
-    private async Task<HttpResponseMessage> SendByChoiceAsync(
+    private async Task<HttpResponseMessage> SendOnWorkingRouteAsync(
         HttpRequestMessage request,
         CancellationToken cancellationToken
     )
@@ -125,36 +132,40 @@ internal sealed partial class PodRoute : HttpMessageHandler
             return await WriteAsync(request, cancellationToken);
         }
 
-        bool used = Forwards;
-        using var first = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        Task<HttpResponseMessage> sending = SendAsync(used, request, first.Token);
-        await ((Task)sending)
-            .WaitAsync(RequestPatience, cancellationToken)
+        bool usedPortForward = UsesPortForward;
+        using var firstAttemptCancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        Task<HttpResponseMessage> sendTask = SendAsync(usedPortForward, request, firstAttemptCancellation.Token);
+        await ((Task)sendTask)
+            .WaitAsync(SlowRequestTime, cancellationToken)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // A server that answered a moment ago and refuses now is restarting.
-        if (!cancellationToken.IsCancellationRequested && (!sending.IsCompleted || (IsBlocked(sending) && !IsProven)))
+        bool shouldProbe = !sendTask.IsCompleted || (IsBlocked(sendTask) && !HasRecentResponse);
+        if (shouldProbe && !cancellationToken.IsCancellationRequested)
         {
-            Task choice = ChooseAsync();
-            await Task.WhenAny(sending, choice);
-            await (IsBlocked(sending) ? choice.WaitAsync(cancellationToken) : Task.CompletedTask);
+            Task selectionTask = SelectRouteAsync();
+            await Task.WhenAny(sendTask, selectionTask);
+            if (IsBlocked(sendTask))
+            {
+                await selectionTask.WaitAsync(cancellationToken);
+            }
         }
 
-        if (Forwards == used || (sending.IsCompleted && !IsBlocked(sending)))
+        if (UsesPortForward == usedPortForward || (sendTask.IsCompleted && !IsBlocked(sendTask)))
         {
-            return await sending;
+            return await sendTask;
         }
 
-        await first.CancelAsync();
-        return await SendAsync(!used, request, cancellationToken);
+        await firstAttemptCancellation.CancelAsync();
+        return await SendAsync(!usedPortForward, request, cancellationToken);
     }
 
-    private static bool IsBlocked(Task sending) => sending.Exception?.InnerException is HttpRequestException;
+    private static bool IsBlocked(Task sendTask) => sendTask.Exception?.InnerException is HttpRequestException;
 
-    private HttpClient ClientFor(bool forward) => forward ? portForward.Value : proxy;
+    private HttpClient GetClient(bool usePortForward) => usePortForward ? portForward.Value : proxy;
 
     private async Task<HttpResponseMessage> SendAsync(
-        bool forward,
+        bool usePortForward,
         HttpRequestMessage request,
         CancellationToken cancellationToken
     )
@@ -164,53 +175,71 @@ internal sealed partial class PodRoute : HttpMessageHandler
 
         // A large transfer is faster with a connection of its own.
         bool isLarge = request.Content is StreamContent || path.StartsWith("v1/snapshot", StringComparison.Ordinal);
-        copy.Version = forward || isLarge ? HttpVersion.Version11 : HttpVersion.Version20;
-        HttpResponseMessage response = await ClientFor(forward)
+        copy.Version = usePortForward || isLarge ? HttpVersion.Version11 : HttpVersion.Version20;
+        HttpResponseMessage response = await GetClient(usePortForward)
             .SendAsync(copy, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
-        answered = Stopwatch.GetTimestamp();
+        lastResponseAt = Stopwatch.GetTimestamp();
         return response;
     }
 
-    private Task ChooseAsync()
+    private Task SelectRouteAsync()
     {
-        lock (gate)
+        lock (selectionLock)
         {
-            return choosing = choosing.IsCompleted ? ProbeAsync(Forwards) : choosing;
+            if (routeSelection.IsCompleted)
+            {
+                routeSelection = ProbeAsync(UsesPortForward);
+            }
+
+            return routeSelection;
         }
     }
 
     // A slow response says nothing about the connection, because Consul holds some requests.
-    private async Task ProbeAsync(bool used)
+    private async Task ProbeAsync(bool usedPortForward)
     {
-        Task<bool> usual = RespondsAsync(used, AgentHttpClient.ConnectTimeout);
-        if (await Task.WhenAny(usual, Task.Delay(ProbePatience)) == usual && await usual)
+        Task<bool> currentRouteProbe = RespondsAsync(usedPortForward, AgentHttpClient.ConnectTimeout);
+        if (await SucceedsFirstAsync(currentRouteProbe, Task.Delay(ProbeTimeout)))
         {
             return;
         }
 
-        Task<bool> other = RespondsAsync(!used, AgentHttpClient.ConnectTimeout);
-        if ((await Task.WhenAny(usual, other) == usual && await usual) || !await other)
+        Task<bool> otherRouteProbe = RespondsAsync(!usedPortForward, AgentHttpClient.ConnectTimeout);
+        if (await SucceedsFirstAsync(currentRouteProbe, otherRouteProbe) || !await otherRouteProbe)
         {
             return;
         }
 
         // The server can have started between the two probes.
-        if (!usual.IsCompleted || !(await usual || await RespondsAsync(used, ProbePatience)))
+        if (currentRouteProbe.IsCompleted)
         {
-            forwards = neighbors.Forward = !used;
+            bool currentRouteWorks = await currentRouteProbe || await RespondsAsync(usedPortForward, ProbeTimeout);
+            if (currentRouteWorks)
+            {
+                return;
+            }
         }
+
+        namespaceRoutes.Forward = !usedPortForward;
+        usesPortForward = !usedPortForward;
     }
 
-    private async Task<bool> RespondsAsync(bool forward, TimeSpan timeout) =>
-        await ProblemAsync(forward, timeout) is null;
+    private static async Task<bool> SucceedsFirstAsync(Task<bool> probe, Task otherTask)
+    {
+        Task firstTask = await Task.WhenAny(probe, otherTask);
+        return firstTask == probe && await probe;
+    }
 
-    private async Task<string?> ProblemAsync(bool forward, TimeSpan timeout)
+    private async Task<bool> RespondsAsync(bool usePortForward, TimeSpan timeout) =>
+        await FindProblemAsync(usePortForward, timeout) is null;
+
+    private async Task<string?> FindProblemAsync(bool usePortForward, TimeSpan timeout)
     {
         using var timeoutSource = new CancellationTokenSource(timeout);
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(Client.BaseAddress!, "v1/status/leader"));
         try
         {
-            (await SendAsync(forward, request, timeoutSource.Token)).Dispose();
+            using HttpResponseMessage response = await SendAsync(usePortForward, request, timeoutSource.Token);
             return null;
         }
         catch (Exception exception)
