@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs features of the tier "all", and keeps the result of each case, so that the next run does only what has not passed. CONTRIBUTING.md has the details.
+# Runs features of the tier "all", and keeps the result of each case, so that the next run does only what has not passed. tests/README.md has the details.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 

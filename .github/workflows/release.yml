@@ -1,4 +1,4 @@
-# Releases the version of a tag. The logic is in build.ps1, and CONTRIBUTING.md describes the setup.
+# Releases the version of a tag. The logic is in build.ps1, and .github/RELEASING.md describes the setup.
 name: Release
 
 on:

@@ -1,6 +1,6 @@
 namespace ConsulPets.Cluster.Tests;
 
-/// <summary>Scripts end as they did with each release. CONTRIBUTING.md describes how to record them.</summary>
+/// <summary>Scripts end as they did with each release. To record them, see tests/released/README.md.</summary>
 public sealed class ReleasedScriptScenario
 {
     private static readonly string? Recording = Environment.GetEnvironmentVariable("CONSULPETS_WRITE_RESULTS")

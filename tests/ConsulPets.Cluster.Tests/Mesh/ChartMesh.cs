@@ -38,7 +38,7 @@ internal sealed partial class ChartMesh : IDisposable
 
     public static string? SkipReason =>
         string.IsNullOrEmpty(Chart) || string.IsNullOrEmpty(Image)
-            ? "needs consul-k8s: see CONSULPETS_TEST_CHART in CONTRIBUTING.md"
+            ? "needs consul-k8s: see CONSULPETS_TEST_CHART in tests/README.md"
             : Helm.SkipReason;
 
     public Shell Shell { get; }

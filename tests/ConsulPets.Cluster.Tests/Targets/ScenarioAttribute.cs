@@ -130,7 +130,7 @@ public sealed class ScenarioDiscoverer(IMessageSink messages) : IXunitTestCaseDi
                 ?? (
                     factAttribute.GetNamedArgument<bool>(nameof(ScenarioAttribute.NeedsModernImages))
                     && TestCluster.ModernImages is null
-                        ? "needs two modern versions of Consul: see CONSULPETS_TEST_MODERN_IMAGES in CONTRIBUTING.md"
+                        ? "needs two modern versions of Consul: see CONSULPETS_TEST_MODERN_IMAGES in tests/README.md"
                         : null
                 );
             yield return reason is null

@@ -19,6 +19,13 @@ public sealed partial class DocumentTests
                 "SECURITY.md",
                 "tests/benchmarks/README.md",
                 "tests/cluster/README.md",
+                "tests/README.md",
+                "tests/released/README.md",
+                ".github/RELEASING.md",
+                "src/ConsulPets/README.md",
+                "src/ConsulPets.Model/README.md",
+                "src/ConsulPets.Model/Diagnostics/README.md",
+                "src/ConsulPets.Model/Operations/README.md",
             };
             foreach (
                 string page in Directory
@@ -84,6 +91,15 @@ public sealed partial class DocumentTests
                 .Select(static row => row.Groups[1].Value)
                 .Order()
         );
+
+    // Details belong in a README next to their subject.
+    [Fact]
+    public void Guide_for_contributors_has_at_most_1500_words()
+    {
+        string guide = File.ReadAllText(Repository.PathOf("CONTRIBUTING.md"));
+        string[] words = guide.Split([' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
+        Assert.InRange(words.Length, 1, 1500);
+    }
 
     // build.ps1 cuts longer release notes.
     [Fact]
