@@ -17,6 +17,17 @@ public sealed class RecordingTests
             )
         );
 
+    // Only the weekly matrix replays the older releases.
+    [Fact]
+    public void Each_release_has_a_recording_of_an_unfinished_update()
+    {
+        foreach (string version in Releases.All)
+        {
+            string recording = File.ReadAllText(Releases.PathOf(version, "update.json"));
+            Assert.Contains("\"consulpets.io/operation\"", recording, StringComparison.Ordinal);
+        }
+    }
+
     [Fact]
     public void Each_difference_is_real_and_a_later_release_announces_it() =>
         Assert.All(ScriptResults.Differences(), static difference =>

@@ -21,6 +21,9 @@ public sealed class ReleasedOperationScenario
         "reload",
     ];
 
+    // No command was killed in the first two. The rotations store their progress in Secrets.
+    private static readonly string[] NamesWithoutOperation = ["daemonset", "open", "certificate", "ca"];
+
     public static IEnumerable<object[]> Situations =>
         from version in (IEnumerable<string>)StoredSituation.Versions
         from name in Names
@@ -36,6 +39,10 @@ public sealed class ReleasedOperationScenario
         using Shell shell = ns.OperatorShell();
         var stored = new StoredSituation(version, name);
         stored.Load(ns);
+        if (!NamesWithoutOperation.Contains(name))
+        {
+            Assert.True(ns.HasOperation(), $"{version}/{name}.json has no unfinished operation");
+        }
 
         shell.Ok($"{(stored.Command is { Length: > 0 } command ? command : "New-ConsulPetSet consul")} @kube");
         if (name == "suspended")
