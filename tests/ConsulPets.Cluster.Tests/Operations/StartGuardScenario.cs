@@ -7,6 +7,43 @@ public sealed class StartGuardScenario
 {
     internal const string Guarded = "guard=127.0.0.1 ";
 
+    // Only Consul 1.22 and later ask for the bind address. The test asks in their place, so it works with any version.
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsKubectl = true)]
+    [Trait(Tier.Trait, Tier.CI)]
+    public void Guard_answers_at_the_address_that_a_starting_server_asks(ClusterKind cluster)
+    {
+        const string PidFile = "/consul/data/pid";
+        using var ns = new TestNamespace(cluster, "guardasked");
+        using Shell shell = ns.Shell();
+        shell.Bootstrap("consul", $"-Replicas 1 -ServerConfig @{{ pid_file = '{PidFile}' }}");
+
+        // A named pipe as PID file holds the next start after Raft has begun, and before the HTTP API listens.
+        string processId = ns.Api.Run("consul-0", "cat", PidFile);
+        Assert.NotEqual("1", processId);
+        RunScript($"rm {PidFile} && mkfifo {PidFile}");
+        RunScript($"(sleep 1; kill -KILL {processId}) > /dev/null 2>&1 &");
+        Wait.Until(() => ns.Restarts("consul-0") > 0, "the server does not start again");
+        var kubectl = new Kubectl(ns);
+        Wait.Until(
+            () => kubectl.Run("logs consul-0").Contains("cluster leadership acquired", StringComparison.Ordinal),
+            "the starting server does not become the leader"
+        );
+
+        // The command line finds its agent by the same variables as the server.
+        const string AskWithServerVariables = """
+            server=$(for id in $(pidof consul); do grep -qs X-Consulpets-Start /proc/$id/cmdline && echo $id; done)
+            variables=$(tr '\0' '\n' < /proc/$server/environ | grep ^CONSUL_HTTP_)
+            env -i $variables /bin/consul members 2>&1 || true
+            """;
+        Assert.Matches(@"\nguard +127\.0\.0\.1:\d+ +alive", RunScript(AskWithServerVariables));
+
+        RunScript($"cat {PidFile}");
+        shell.WaitUntilStable();
+        Assert.StartsWith(Guarded, ns.StartOf("consul-0"), StringComparison.Ordinal);
+
+        string RunScript(string script) => ns.Api.Run("consul-0", "sh", "-c", script);
+    }
+
     [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
     [Trait(Tier.Trait, Tier.CI)]
     public void Guard_ends_after_the_start_leaves_scripts_alone_and_reports_its_own_failure(ClusterKind cluster)
