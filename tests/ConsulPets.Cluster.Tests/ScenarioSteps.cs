@@ -23,8 +23,11 @@ public static class ScenarioSteps
     /// <summary>The same for servers with the WAN pool, for scenarios that are about members and keys.</summary>
     public const string QuickServersWithWan = $"-ServerConfig @{{ {Timers} }}";
 
-    /// <summary>Replaces the start guard with a script that only starts Consul.</summary>
-    public const string Unguarded =
+    /// <summary>
+    /// Replaces the start guard with a script that only starts Consul. The module sees a guard that has not worked.
+    /// For a set that has no guard, use <see cref="BootstrapWithoutGuard"/>.
+    /// </summary>
+    public const string FailedGuard =
         """-Annotation @{ 'consulpets.io/start-guard' = "#!/bin/sh`nexec /bin/consul `"`$@`"" }""";
 
     // The election timers keep their defaults. With shorter ones, a busy machine causes elections.
@@ -41,6 +44,22 @@ public static class ScenarioSteps
         SetMode.Connect(shell, name);
         return set;
     }
+
+    /// <summary>
+    /// Creates a set that has no start guard, like one from version 0.6. An update that replaces all Pods adds the
+    /// guard again, unless it has -StartGuard:$false.
+    /// </summary>
+    public static void BootstrapWithoutGuard(this TestNamespace ns, Shell shell, string parameters)
+    {
+        shell.Bootstrap("consul", parameters);
+        shell.Ok("Update-ConsulPetSet consul @kube -StartGuard:$false");
+        ns.AssertNoGuard();
+    }
+
+    public static void AssertNoGuard(this TestNamespace ns) =>
+        Assert.All(UserData.CurrentServers(ns), server =>
+            Assert.DoesNotContain("start-guard", ns.Api.Get("pods", server).GetRawText(), StringComparison.Ordinal)
+        );
 
     /// <summary>Runs a script that must return one object and no error.</summary>
     public static PSObject One(this Shell shell, string script) => Assert.Single(shell.Ok(script).Output);

@@ -21,7 +21,7 @@ public sealed class DifferentDataScenario(ITestOutputHelper output)
         shell.Bootstrap(
             "consul",
             QuickServersWithoutLeaving.Replace("leave_on_terminate", $"pid_file = '{Folder}/pid'; leave_on_terminate")
-                + $" {Unguarded}"
+                + $" {FailedGuard}"
         );
         var data = new UserData(ns);
         foreach (int[] keys in Enumerable.Range(0, Keys).Chunk(128))

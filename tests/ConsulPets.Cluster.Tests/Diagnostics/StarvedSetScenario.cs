@@ -68,7 +68,7 @@ public sealed class OutOfMemoryScenario
     public void Killed_servers_get_a_higher_limit_without_a_leader(ClusterKind cluster)
     {
         const string Small = "-Resources @{ requests = @{ memory = '100Mi' }; limits = @{ memory = '100Mi' } }";
-        using var set = new BrokenSet(TestCluster.Of(cluster), "memory", $"{Small} {Unguarded}");
+        using var set = new BrokenSet(TestCluster.Of(cluster), "memory", $"{Small} {FailedGuard}");
         string value = Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(200_000));
         int written = 0;
 

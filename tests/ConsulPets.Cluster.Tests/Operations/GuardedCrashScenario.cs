@@ -83,7 +83,7 @@ public sealed class SingleCrashScenario
     {
         using var ns = new TestNamespace(cluster, "noguard");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"{GuardedCrashScenario.Slow} {Unguarded}");
+        ns.BootstrapWithoutGuard(shell, GuardedCrashScenario.Slow);
         using var slow = new SlowStart(ns);
         var data = new UserData(ns);
         string follower = shell.LastFollower();

@@ -5,7 +5,7 @@ namespace ConsulPets.Cluster.Tests;
 
 /// <summary>
 /// From 1.22 on, Consul drops the intentions and proxies that it applies while it starts. These servers have no start
-/// guard, so the commands must protect them.
+/// guard, or a guard that has failed, so the commands must protect them.
 /// </summary>
 public sealed class SlowStartScenario(ITestOutputHelper output)
 {
@@ -21,7 +21,7 @@ public sealed class SlowStartScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "cure");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"{Slow} {Unguarded}");
+        ns.BootstrapWithoutGuard(shell, Slow);
         using var slow = new SlowStart(ns);
         using SteadyWriter writer = SteadyWriter.WithIntentions(ns, "consul-0", "consul-1", "consul-2");
 
@@ -35,7 +35,7 @@ public sealed class SlowStartScenario(ITestOutputHelper output)
     {
         using var ns = new TestNamespace(cluster, "slow");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure {Unguarded}");
+        shell.Bootstrap("consul", $"-Secure {FailedGuard}");
         using var slow = new SlowStart(ns);
         for (int update = 0; update < Updates; update++)
         {
@@ -56,24 +56,25 @@ public sealed class SlowColdStartScenario
 {
     private const string Slow = $"-ServerConfig @{{ {SlowStart.Setting} }}";
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
     public void Only_server_keeps_its_data_in_each_kind_of_restart(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "slowone");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"-Replicas 1 {Unguarded}");
+        ns.BootstrapWithoutGuard(shell, "-Replicas 1");
         using var slow = new SlowStart(ns);
         foreach (
             string command in (string[])
                 [
-                    $"Update-ConsulPetSet consul {Slow}",
+                    $"Update-ConsulPetSet consul {Slow} -StartGuard:$false",
                     "Restart-ConsulPetSet consul",
-                    "Update-ConsulPetSet consul -Image $other -ReplacePods",
+                    "Update-ConsulPetSet consul -Image $other -ReplacePods -StartGuard:$false",
                 ]
         )
         {
             var data = new UserData(ns);
             shell.Ok($"{command} @kube");
+            ns.AssertNoGuard();
             data.AssertOnEveryServer();
         }
     }
@@ -83,7 +84,7 @@ public sealed class SlowColdStartScenario
     {
         using var ns = new TestNamespace(cluster, "lostone");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"-Replicas 1 -Acl {Slow} {Unguarded}");
+        shell.Bootstrap("consul", $"-Replicas 1 -Acl {Slow} {FailedGuard}");
         shell.Set(
             "token",
             new System.Net.NetworkCredential(null, ns.Token("without-snapshots", DocumentedPolicy(1))).SecurePassword
@@ -96,16 +97,17 @@ public sealed class SlowColdStartScenario
         Assert.Equal("ServerDataDiffers", shell.Run(Restart).ErrorId);
     }
 
-    [Scenario(ClusterKind.Real, NeedsRealCluster = true)]
+    [Scenario(ClusterKind.Real, NeedsRealCluster = true, NeedsConsul = "1.22")]
     public void Servers_that_resume_together_keep_their_data(ClusterKind cluster)
     {
         using var ns = new TestNamespace(cluster, "slowall");
         using Shell shell = ns.Shell();
-        shell.Bootstrap("consul", $"{QuickServersWithoutLeaving} {Unguarded}");
+        ns.BootstrapWithoutGuard(shell, QuickServersWithoutLeaving);
         using var slow = new SlowStart(ns);
-        shell.Ok($"Update-ConsulPetSet consul @kube {Slow}");
+        shell.Ok($"Update-ConsulPetSet consul @kube {Slow} -StartGuard:$false");
         var data = new UserData(ns);
         shell.Ok("Suspend-ConsulPetSet consul @kube; Resume-ConsulPetSet consul @kube");
+        ns.AssertNoGuard();
         data.AssertOnEveryServer();
     }
 }

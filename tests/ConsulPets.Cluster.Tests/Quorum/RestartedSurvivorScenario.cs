@@ -11,7 +11,7 @@ public sealed class RestartedSurvivorScenario
     {
         using var ns = new TestNamespace(cluster, "survivor");
         using Shell shell = ns.OperatorShell();
-        shell.Bootstrap("consul", $"-Secure {QuickServersWithoutLeaving} {Unguarded}");
+        shell.Bootstrap("consul", $"-Secure {QuickServersWithoutLeaving} {FailedGuard}");
         LoseMajorityAndRepair(ns, shell, "consul");
     }
 

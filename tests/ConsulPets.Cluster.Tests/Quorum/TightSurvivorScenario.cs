@@ -34,7 +34,7 @@ public sealed class TightSurvivorScenario(ITestOutputHelper output)
         using Shell shell = ns.OperatorShell();
         using var folder = new SavedData();
         ns.EnforceRestricted();
-        shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Wait -TimeoutSeconds 300 {Unguarded} {parameters}");
+        shell.Ok($"New-ConsulPetSet consul @kube -Image $image -Wait -TimeoutSeconds 300 {FailedGuard} {parameters}");
         using var mesh = new ProductionData(ns.Api.Get("pods", Survivor).At("status.podIP").GetString()!);
         await mesh.AddMeshAsync(pods);
         var data = new UserData(ns);
