@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace ConsulPets.Tests.Formatting;
 
 /// <summary>The verdict, the short lists, and the exports.</summary>
@@ -28,10 +30,22 @@ public sealed class ShortAnswerTests : FakeShellTest
     }
 
     [Fact]
-    public void Script_that_prints_several_types_stays_short()
+    public void Script_that_prints_several_types_shows_each_result_once_with_only_its_main_properties()
     {
         string screen = Shell.Show("& { Get-ConsulPetSet @kube; Get-ConsulPet @kube; Test-ConsulPetSet @kube }");
-        Assert.InRange(screen.Split('\n').Length, 50, 280);
+        int checkCount = Shell.Ok("Test-ConsulPetSet @kube").Output.Count;
+        string[] expected =
+        [
+            .. Enumerable.Repeat("Name Ready Status Member Raft Version", 3),
+            .. Enumerable.Repeat("Name Result Detail Fix", checkCount),
+        ];
+
+        // PowerShell shows the first type as a table, and each later result as a list.
+        IEnumerable<string> lists = screen
+            .Split("\n\n")
+            .Select(ListedProperties)
+            .Where(static names => names.Length > 0);
+        Assert.Equal(expected, lists);
         Assert.Contains("Name   : Leader\nResult : Passed\nDetail : ", screen, StringComparison.Ordinal);
     }
 
@@ -83,6 +97,12 @@ public sealed class ShortAnswerTests : FakeShellTest
         );
         Shell.Run("1 | Restore-ConsulSnapshot consul @kube -WhatIf");
         Assert.Contains("specify: -PetSet consul", Shell.Host.Screen, StringComparison.Ordinal);
+    }
+
+    private static string ListedProperties(string paragraph)
+    {
+        MatchCollection labels = Regex.Matches(paragraph, @"^\w+(?= +:)", RegexOptions.Multiline);
+        return string.Join(' ', labels.Select(static label => label.Value));
     }
 
     private string[] Texts(string script) => [.. Shell.Ok(script).Output.Select(static item => item.ToString())];
