@@ -51,10 +51,12 @@ public sealed record ConsulPetLogEntry : ClusterObject
 
     /// <summary>Returns one line for a file or for Select-String.</summary>
     /// <returns>Time, server, level, component, and message.</returns>
-    public override string ToString() =>
-        string.Create(
+    public override string ToString()
+    {
+        string prefix = Component.Length > 0 ? $"{Component}: " : string.Empty;
+        return string.Create(
             CultureInfo.InvariantCulture,
-            $"{Time:yyyy-MM-dd'T'HH:mm:ss.fffK} {Pet} {Level} "
-                + $"{Component}{(Component.Length > 0 ? ": " : string.Empty)}{Message}"
+            $"{Time:yyyy-MM-dd'T'HH:mm:ss.fffK} {Pet} {Level} {prefix}{Message}"
         );
+    }
 }

@@ -7,16 +7,16 @@ namespace ConsulPets.Diagnostics;
 /// <summary>Reads Consul's log formats: text before 1.7, text since 1.7, and JSON.</summary>
 internal static partial class LogParser
 {
-    /// <param name="previous">The previous line. Stack traces and long values continue it.</param>
+    /// <param name="previousEntry">The previous line. Stack traces and long values continue it.</param>
     /// <param name="time">The time that the node recorded. Null to use the time in the line.</param>
-    public static ConsulPetLogEntry Parse(ConsulPetLogEntry previous, string line, DateTimeOffset? time)
+    public static ConsulPetLogEntry Parse(ConsulPetLogEntry previousEntry, string line, DateTimeOffset? time)
     {
-        line = Controls().Replace(line, string.Empty);
-        ConsulPetLogEntry entry = FromJson(previous, line) ?? FromText(previous, line);
+        line = ControlCharacterPattern().Replace(line, string.Empty);
+        ConsulPetLogEntry entry = FromJson(previousEntry, line) ?? FromText(previousEntry, line);
         return entry with
         {
             Time = time?.LocalDateTime ?? entry.Time,
-            Message = SecretPatterns.Hide(Controls().Replace(entry.Message, string.Empty)),
+            Message = SecretPatterns.Hide(ControlCharacterPattern().Replace(entry.Message, string.Empty)),
         };
     }
 
@@ -31,19 +31,22 @@ internal static partial class LogParser
         };
 
     /// <summary>Returns the time of a timestamp as in RFC 3339. Null for other text.</summary>
-    public static DateTimeOffset? TimeOf(string text) =>
-        text.Length > 19
-        && text[10] == 'T'
-        && DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out DateTimeOffset time)
-            ? time
-            : null;
-
-    private static ConsulPetLogEntry FromText(ConsulPetLogEntry previous, string line)
+    public static DateTimeOffset? TimeOf(string text)
     {
-        if (Text().Match(line) is { Success: true, Groups: var parts })
+        if (text.Length <= 19 || text[10] != 'T')
+        {
+            return null;
+        }
+
+        return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out DateTimeOffset time) ? time : null;
+    }
+
+    private static ConsulPetLogEntry FromText(ConsulPetLogEntry previousEntry, string line)
+    {
+        if (TextLinePattern().Match(line) is { Success: true, Groups: var parts })
         {
             return Create(
-                previous,
+                previousEntry,
                 parts["time"].Value,
                 parts["level"].Value,
                 parts["component"].Value,
@@ -53,15 +56,17 @@ internal static partial class LogParser
 
         // Consul prints its banner, and the reason why it cannot start, with the same arrow. The entry point of the
         // image runs chown and su-exec.
-        return Headline().Match(line) is { Success: true } headline
-            ? Create(previous, string.Empty, headline.Groups["banner"].Success ? "INFO" : "ERROR", string.Empty, line)
-            : previous with
-            {
-                Message = line,
-            };
+        Match headline = HeadlinePattern().Match(line);
+        if (!headline.Success)
+        {
+            return previousEntry with { Message = line };
+        }
+
+        string level = headline.Groups["banner"].Success ? "INFO" : "ERROR";
+        return Create(previousEntry, string.Empty, level, string.Empty, line);
     }
 
-    private static ConsulPetLogEntry? FromJson(ConsulPetLogEntry previous, string line)
+    private static ConsulPetLogEntry? FromJson(ConsulPetLogEntry previousEntry, string line)
     {
         if (!line.StartsWith('{') || !line.Contains("\"@message\"", StringComparison.Ordinal))
         {
@@ -72,19 +77,19 @@ internal static partial class LogParser
         {
             using var document = JsonDocument.Parse(line);
             JsonElement root = document.RootElement;
-            string field(string name) =>
+            string ReadField(string name) =>
                 root.TryGetProperty(name, out JsonElement value) ? value.ToString() : string.Empty;
             string fields = string.Concat(
                 root.EnumerateObject()
-                    .Where(static item => !item.Name.StartsWith('@'))
-                    .Select(static item => $" {item.Name}={item.Value.GetRawText()}")
+                    .Where(static property => !property.Name.StartsWith('@'))
+                    .Select(static property => $" {property.Name}={property.Value.GetRawText()}")
             );
             return Create(
-                previous,
-                field("@timestamp"),
-                field("@level"),
-                field("@module"),
-                field("@message") + (fields.Length > 0 ? $":{fields}" : null)
+                previousEntry,
+                ReadField("@timestamp"),
+                ReadField("@level"),
+                ReadField("@module"),
+                ReadField("@message") + (fields.Length > 0 ? $":{fields}" : null)
             );
         }
         catch (Exception exception) when (exception is JsonException or InvalidOperationException)
@@ -94,15 +99,15 @@ internal static partial class LogParser
     }
 
     private static ConsulPetLogEntry Create(
-        ConsulPetLogEntry previous,
+        ConsulPetLogEntry previousEntry,
         string time,
         string level,
         string component,
         string message
     ) =>
-        previous with
+        previousEntry with
         {
-            Time = TimeOf(time)?.LocalDateTime ?? previous.Time,
+            Time = TimeOf(time)?.LocalDateTime ?? previousEntry.Time,
             Severity = LevelOf(level),
             Component = component,
             Message = message,
@@ -111,15 +116,15 @@ internal static partial class LogParser
     [GeneratedRegex(
         @"^\s*(?<time>\d{4}[-/]\d\d[-/]\d\d[T ]\S+) \[(?<level>[A-Z]+)\] +(?:(?<component>[\w.-]+): )?(?<message>.*)"
     )]
-    private static partial Regex Text();
+    private static partial Regex TextLinePattern();
 
     [GeneratedRegex(
         "^(?:panic: |fatal error: |chown: |su-exec: |==> (?<banner>Starting|Consul agent running|Log "
             + "data|Joining|Found address|Newer|Caught|Gracefully)?)"
     )]
-    private static partial Regex Headline();
+    private static partial Regex HeadlinePattern();
 
     // A log must not control the terminal.
     [GeneratedRegex(@"\e\[[0-9;]*[A-Za-z]|[\p{Cc}-[\t\n]]")]
-    private static partial Regex Controls();
+    private static partial Regex ControlCharacterPattern();
 }

@@ -12,93 +12,101 @@ namespace ConsulPets.Diagnostics;
 internal sealed partial class SecretFilter
 {
     // Shorter values also occur as ordinary words. They are hidden only beside their names.
-    private const int ShortestSecret = 8;
+    private const int MinSecretLength = 8;
 
     // Replaces the name of a field whose value can be anything.
-    private const string Unknown = "\0";
+    private const string FreeTextField = "\0";
 
     private readonly HashSet<string> secrets = [];
-    private readonly HashSet<string> unknown = [];
+    private readonly HashSet<string> freeTextValues = [];
     private readonly HashSet<string> names = [];
     private readonly HashSet<string> identifiers = [];
-    private readonly Dictionary<string, int> numbers = [];
+    private readonly Dictionary<string, int> uuidNumbers = [];
 
     /// <summary>Adds a token, or an entry of a Secret, which can be a whole configuration file.</summary>
     public void AddSecret(string entry)
     {
-        Add(entry.Trim());
-        SecretPatterns.Hide(entry, Add);
+        AddWithEncodings(entry.Trim());
+        SecretPatterns.Hide(entry, AddWithEncodings);
 
         // In a log, a time separates the lines of a value. Those with spaces or quotation marks are settings.
-        foreach (
-            string line in entry
-                .Split('\n', StringSplitOptions.TrimEntries)
-                .Where(static line => !line.AsSpan().ContainsAny(' ', '"'))
-        )
+        foreach (string line in entry.Split('\n', StringSplitOptions.TrimEntries))
         {
-            Add(line);
+            if (!line.AsSpan().ContainsAny(' ', '"'))
+            {
+                AddWithEncodings(line);
+            }
         }
     }
 
     /// <summary>Remembers the secrets and the IDs in an object.</summary>
-    public void Learn(JsonNode? node) => Map(node, string.Empty, (name, value) =>
-        {
-            if (name is "uid" or "ID" or "id" or "NodeID")
-            {
-                identifiers.Add(value);
-            }
+    public void Learn(JsonNode? node) => Map(node, string.Empty, LearnField);
 
-            if (name is "name" or "namespace" or "nodeName" or "podIP" or "hostIP" or "image" or "Datacenter")
-            {
-                names.Add(value);
-            }
-
-            if (IsSecret(name, value))
-            {
-                Add(value.Trim());
-            }
-            else if (name == Unknown && value.Trim().Length >= ShortestSecret)
-            {
-                unknown.Add(HideByForm(value.Trim()));
-            }
-
-            return SecretPatterns.Hide(value, Add);
-        });
-
-    public JsonNode? Clean(JsonNode? node) =>
-        Map(node, string.Empty, (name, value) =>
-            IsSecret(name, value) || (name == Unknown && value is not ("" or "true" or "false"))
-                ? SecretPatterns.Hidden
-                : Clean(value)
-        );
-
-    // Unknown values come last, because one can be the word that shows a secret, such as "password".
-    public string Clean(string text)
+    private string LearnField(string name, string value)
     {
-        text = Hide(HideByForm(Hide(text, secrets)), unknown.Except(names).Except(identifiers));
-        return Uuid().Replace(text, match => identifiers.Contains(match.Value) ? match.Value : Number(match.Value));
+        if (name is "uid" or "ID" or "id" or "NodeID")
+        {
+            identifiers.Add(value);
+        }
+
+        if (name is "name" or "namespace" or "nodeName" or "podIP" or "hostIP" or "image" or "Datacenter")
+        {
+            names.Add(value);
+        }
+
+        if (IsSecret(name, value))
+        {
+            AddWithEncodings(value.Trim());
+        }
+        else if (name == FreeTextField && value.Trim().Length >= MinSecretLength)
+        {
+            freeTextValues.Add(HideByPattern(value.Trim()));
+        }
+
+        return SecretPatterns.Hide(value, AddWithEncodings);
     }
 
-    private static string Hide(string text, IEnumerable<string> values) =>
-        values
-            .Where(text.Contains)
-            .OrderByDescending(static value => value.Length)
-            .Aggregate(text, static (rest, value) =>
-                rest.Replace(value, SecretPatterns.Hidden, StringComparison.Ordinal)
-            );
+    public JsonNode? Clean(JsonNode? node) => Map(node, string.Empty, CleanField);
 
-    private static string HideByForm(string text) =>
-        Structure().Replace(SecretPatterns.Hide(text), $"${{keep}}{SecretPatterns.Hidden}");
+    private string CleanField(string name, string value)
+    {
+        bool canBeSecret = name == FreeTextField && value is not ("" or "true" or "false");
+        return IsSecret(name, value) || canBeSecret ? SecretPatterns.Hidden : Clean(value);
+    }
+
+    // Free-text values come last, because one can be the word that shows a secret, such as "password".
+    public string Clean(string text)
+    {
+        text = Hide(text, secrets);
+        text = HideByPattern(text);
+        text = Hide(text, freeTextValues.Except(names).Except(identifiers));
+        return UuidPattern()
+            .Replace(text, match => identifiers.Contains(match.Value) ? match.Value : GetUuidPlaceholder(match.Value));
+    }
+
+    private static string Hide(string text, IEnumerable<string> values)
+    {
+        string[] longestValuesFirst = [.. values.Where(text.Contains).OrderByDescending(static value => value.Length)];
+        foreach (string value in longestValuesFirst)
+        {
+            text = text.Replace(value, SecretPatterns.Hidden, StringComparison.Ordinal);
+        }
+
+        return text;
+    }
+
+    private static string HideByPattern(string text) =>
+        SensitiveSyntaxPattern().Replace(SecretPatterns.Hide(text), $"${{keep}}{SecretPatterns.Hidden}");
 
     // The name of a variable or header is in the field beside its value.
-    private static string NameOf(string parent, JsonObject map, string field)
+    private static string GetFieldName(string parent, JsonObject map, string field)
     {
         string name = field == "value" ? $"{map["name"]}" : field;
         bool isFreeText =
             parent is "annotations" or "data" or "Header" or "header"
             || (parent, field) is ("env" or "httpHeaders" or "AddHeaders", "value" or "Value");
-        return isFreeText && !KnownName().IsMatch($"{parent}:{name}") && !IsSecret(name, $"{map[field]}")
-            ? Unknown
+        return isFreeText && !KnownNamePattern().IsMatch($"{parent}:{name}") && !IsSecret(name, $"{map[field]}")
+            ? FreeTextField
             : name;
     }
 
@@ -108,25 +116,44 @@ internal sealed partial class SecretFilter
         && !SecretPatterns.IsHarmless(value)
         && !name.StartsWith("consulpets.io/", StringComparison.Ordinal);
 
-    // Copies an object, and changes each string. An option precedes its argument.
-    private static JsonNode? Map(JsonNode? node, string name, Func<string, string, string> change) =>
+    // Copies a JSON value, and transforms each string in it. The transformation gets the field's name and value.
+    private static JsonNode? Map(JsonNode? node, string name, Func<string, string, string> transform) =>
         node switch
         {
-            JsonObject map => new JsonObject(
-                map.Where(field => !IsOmitted(name, field.Key, field.Value))
-                    .Select(field =>
-                        KeyValuePair.Create(field.Key, Map(field.Value, NameOf(name, map, field.Key), change))
-                    )
-            ),
-            JsonArray list => new JsonArray([
-                .. list.Select(
-                    (item, index) =>
-                        Map(item, index > 0 && IsOption(list[index - 1]) ? $"{list[index - 1]}" : name, change)
-                ),
-            ]),
-            JsonValue value when value.TryGetValue(out string? text) => change(name, text),
+            JsonObject map => MapObject(map, name, transform),
+            JsonArray list => MapArray(list, name, transform),
+            JsonValue value when value.TryGetValue(out string? text) => transform(name, text),
             _ => node?.DeepClone(),
         };
+
+    private static JsonObject MapObject(JsonObject map, string name, Func<string, string, string> transform)
+    {
+        var copy = new JsonObject();
+        foreach ((string key, JsonNode? value) in map)
+        {
+            if (!IsOmitted(name, key, value))
+            {
+                copy.Add(key, Map(value, GetFieldName(name, map, key), transform));
+            }
+        }
+
+        return copy;
+    }
+
+    private static JsonArray MapArray(JsonArray list, string name, Func<string, string, string> transform)
+    {
+        var copy = new JsonArray();
+        JsonNode? previousItem = null;
+        foreach (JsonNode? item in list)
+        {
+            // In a command line, an option is the name of the argument after it.
+            string itemName = IsOption(previousItem) ? $"{previousItem}" : name;
+            copy.Add(Map(item, itemName, transform));
+            previousItem = item;
+        }
+
+        return copy;
+    }
 
     private static bool IsOption(JsonNode? item) =>
         item is JsonValue && item.ToString() is ['-', ..] text && !text.Contains('=', StringComparison.Ordinal);
@@ -135,11 +162,11 @@ internal sealed partial class SecretFilter
     // object no longer has.
     private static bool IsOmitted(string parent, string field, JsonNode? value) =>
         field is "managedFields" or "binaryData"
-        || (parent == "annotations" && ManifestCopy().IsMatch($"{field} {value}"));
+        || (parent == "annotations" && ManifestCopyPattern().IsMatch($"{field} {value}"));
 
-    private void Add(string secret)
+    private void AddWithEncodings(string secret)
     {
-        if (secret.Length >= ShortestSecret)
+        if (secret.Length >= MinSecretLength)
         {
             secrets.UnionWith([
                 secret,
@@ -149,31 +176,36 @@ internal sealed partial class SecretFilter
         }
     }
 
-    private string Number(string uuid)
+    private string GetUuidPlaceholder(string uuid)
     {
-        numbers.TryAdd(uuid, numbers.Count + 1);
-        return FormattableString.Invariant($"[uuid-{numbers[uuid]}]");
+        uuidNumbers.TryAdd(uuid, uuidNumbers.Count + 1);
+        return FormattableString.Invariant($"[uuid-{uuidNumbers[uuid]}]");
     }
 
     [GeneratedRegex("last-applied|\"(?:apiVersion|containers)\"")]
-    private static partial Regex ManifestCopy();
+    private static partial Regex ManifestCopyPattern();
 
     // The annotations, variables, and files that describe only the set. Their values are still searched for secrets.
     [GeneratedRegex(
-        @"^annotations:(consulpets\.io/|(meta\.)?helm\.sh/|(pv|volume|volume\.beta)\.kubernetes\.io/|kubectl\.kubernetes\.io/restartedAt$)"
-            + @"|^env:(CONSUL_(BIND_INTERFACE|CACERT|HTTP_ADDR|LOCAL_CONFIG|TLS_SERVER_NAME)|GOMAXPROCS|GOMEMLIMIT)$|^data:.*\.(hcl|json|sh)$"
+        @"^annotations:(consulpets\.io/|(meta\.)?helm\.sh/|(pv|volume|volume\.beta)\.kubernetes\.io/"
+            + @"|kubectl\.kubernetes\.io/restartedAt$)"
+            + @"|^env:(CONSUL_(BIND_INTERFACE|CACERT|HTTP_ADDR|LOCAL_CONFIG|TLS_SERVER_NAME)|GOMAXPROCS|GOMEMLIMIT)$"
+            + @"|^data:.*\.(hcl|json|sh)$"
     )]
-    private static partial Regex KnownName();
+    private static partial Regex KnownNamePattern();
 
     // Any part of these can be a secret: HTTP headers in JSON or HCL, the rest of a URL (except paths of Consul's API),
     // and a connection string.
     [GeneratedRegex(
-        """(?<keep>\b(?:add_headers|header)\\*"?[\s=:]{0,20})(?:\[(?>"[^"]*"|[^\]])*\]?|\{(?>"[^"]*"|[^}])*\}?)"""
-            + """|(?<keep>https?://(?>[^\s/?"'\\]+)(?>/v1/(?:acl|agent|catalog|health|operator|snapshot|status)\b[\w/.-]*|)[/?])[^\s"'\\]+"""
-            + @"|(?<![^\s;])(?<keep>(?>[^\s;=/]*)=)(?>[^\s;]*); ?(?>[A-Za-z][A-Za-z ]*)=[^\n]*|(?<keep>;(?>[A-Za-z]+)=)[^\n]+"
+        """(?<keep>\b(?:add_headers|header)\\*"?[\s=:]{0,20})"""
+            + """(?:\[(?>"[^"]*"|[^\]])*\]?|\{(?>"[^"]*"|[^}])*\}?)"""
+            + """|(?<keep>https?://(?>[^\s/?"'\\]+)"""
+            + """(?>/v1/(?:acl|agent|catalog|health|operator|snapshot|status)\b[\w/.-]*|)[/?])[^\s"'\\]+"""
+            + @"|(?<![^\s;])(?<keep>(?>[^\s;=/]*)=)(?>[^\s;]*); ?(?>[A-Za-z][A-Za-z ]*)=[^\n]*"
+            + @"|(?<keep>;(?>[A-Za-z]+)=)[^\n]+"
     )]
-    private static partial Regex Structure();
+    private static partial Regex SensitiveSyntaxPattern();
 
     [GeneratedRegex("[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}")]
-    private static partial Regex Uuid();
+    private static partial Regex UuidPattern();
 }

@@ -7,7 +7,7 @@ namespace ConsulPets.Diagnostics;
 /// <summary>Turns observations into <see cref="ConsulPetSetState"/>.</summary>
 internal static class StateProjection
 {
-    private const int KeptEvents = 50;
+    private const int MaxEvents = 50;
 
     /// <summary>Returns the state, without events. Backups and certificates are null if they cannot be read.</summary>
     public static ConsulPetSetState ToState(
@@ -17,18 +17,20 @@ internal static class StateProjection
     )
     {
         ConsulPetSet set = observation.ToPetSet();
-        ObservedCertificate? next = certificates?.MinBy(static certificate => certificate.NotAfter);
-        ConsulPetState[] servers = Servers(observation);
+        ObservedCertificate? nextToExpire = certificates?.MinBy(static certificate => certificate.NotAfter);
+        ConsulPetState[] servers = CreateServerStates(observation);
 
         // Autopilot calls a stopped server healthy for some seconds, which would promise a tolerance that is gone.
-        HashSet<string> unhealthy =
+        HashSet<string> unhealthyServers =
         [
-            .. servers.Where(static server => server.Healthy == false).Select(static server => server.Name),
+            .. servers.Where(static server => server.Healthy is false).Select(static server => server.Name),
         ];
-        int stopped = observation
+        int stoppedVoters = observation
             .ToRaftPeers()
             .Count(peer =>
-                peer.IsVoter && observation.Consul!.IsHealthy(peer.NodeId) && unhealthy.Contains(peer.Pod ?? peer.Name)
+                peer.IsVoter
+                && observation.Consul!.IsHealthy(peer.NodeId)
+                && unhealthyServers.Contains(peer.Pod ?? peer.Name)
             );
         return new ConsulPetSetState
         {
@@ -41,32 +43,15 @@ internal static class StateProjection
             Message = Printable(set.Message),
             Leader = set.Leader is null ? null : Printable(set.Leader),
             Voters = set.Voters,
-            HealthyVoters = set.HealthyVoters - stopped,
-            FailureTolerance = set.FailureTolerance is { } tolerance ? Math.Max(tolerance - stopped, 0) : null,
+            HealthyVoters = set.HealthyVoters - stoppedVoters,
+            FailureTolerance = set.FailureTolerance is { } tolerance ? Math.Max(tolerance - stoppedVoters, 0) : null,
             Operation = set.Operation is null ? null : Printable(set.Operation),
-            WaitingFor = set.Operation is not null && WaitingFor(observation) is { } reason ? Printable(reason) : null,
-            LastBackup = backups is [var scheduled, ..] ? scheduled.Newest?.Time : null,
-            Backup = backups switch
-            {
-                null => "unknown",
-                [] => "not scheduled",
-                [{ Schedule.IsDisabled: true } found, ..] => $"Disabled. {found.DescribeNewest(observation.Taken)}",
-                [{ Report.Problem: not null } found, ..] =>
-                    $"The last run failed. {found.DescribeNewest(observation.Taken)}",
-                [var found, ..] => found.DescribeNewest(observation.Taken),
-            },
-            CertificateExpires = next?.NotAfter.LocalDateTime,
-            Certificate =
-                next is null
-                    ? (
-                        certificates is null || observation.Pods.Any(static pod => pod.TlsPort is not null)
-                            ? "unknown"
-                            : "none"
-                    )
-                : next.NotAfter < observation.Taken ? Printable($"expired ({next.Owner})")
-                : Printable(
-                    $"expires in {Phrases.Count((next.NotAfter - observation.Taken).Days, "day")} ({next.Owner})"
-                ),
+            WaitingFor =
+                set.Operation is not null && DescribeWait(observation) is { } reason ? Printable(reason) : null,
+            LastBackup = backups is [var backup, ..] ? backup.Newest?.Time : null,
+            Backup = DescribeBackups(backups, observation.Taken),
+            CertificateExpires = nextToExpire?.NotAfter.LocalDateTime,
+            Certificate = DescribeCertificate(observation, nextToExpire, isReadable: certificates is not null),
             Servers = servers,
         };
     }
@@ -76,87 +61,121 @@ internal static class StateProjection
     /// </summary>
     public static ConsulPetSetState After(
         this ConsulPetSetState state,
-        ConsulPetSetState? previous,
-        IReadOnlyList<ConsulPetSetEvent> recorded
+        ConsulPetSetState? previousState,
+        IReadOnlyList<ConsulPetSetEvent> kubernetesEvents
     )
     {
         // A controller repeats its complaint every few seconds, which would push everything else off the screen.
-        HashSet<string> repeated = [.. recorded.Select(static item => Printable(item.Message))];
-        IReadOnlyList<ConsulPetSetEvent> known = previous?.Events ?? [];
-        ConsulPetSetEvent[] added =
+        HashSet<string> repeatedMessages = [.. kubernetesEvents.Select(static setEvent => Printable(setEvent.Message))];
+        IReadOnlyList<ConsulPetSetEvent> previousEvents = previousState?.Events ?? [];
+        IEnumerable<ConsulPetSetEvent> changes = previousState is null ? [] : DescribeChanges(previousState, state);
+        ConsulPetSetEvent[] newEvents =
         [
-            .. recorded
-                .Concat(previous is null ? [] : Changes(previous, state))
-                .Select(static item => item with { Message = Printable(item.Message) }),
+            .. kubernetesEvents
+                .Concat(changes)
+                .Select(static setEvent => setEvent with { Message = Printable(setEvent.Message) }),
         ];
-        return state with
-        {
-            Events =
-            [
-                .. known
-                    .Where(item => !repeated.Contains(item.Message))
-                    .Concat(added)
-                    .OrderBy(static item => item.Time)
-                    .TakeLast(KeptEvents),
-            ],
-            NewEvents = added,
-        };
+        IEnumerable<ConsulPetSetEvent> history = previousEvents
+            .Where(setEvent => !repeatedMessages.Contains(setEvent.Message))
+            .Concat(newEvents)
+            .OrderBy(static setEvent => setEvent.Time)
+            .TakeLast(MaxEvents);
+        return state with { Events = [.. history], NewEvents = newEvents };
     }
 
     /// <summary>Returns whether a state is worth reporting. The time and the log lag always change.</summary>
-    public static bool DiffersFrom(this ConsulPetSetState state, ConsulPetSetState? previous) =>
-        previous is null
-        || state.NewEvents.Count > 0
-        || previous
-            != state with
-            {
-                Time = previous.Time,
-                Backup = previous.Backup,
-                Servers = previous.Servers,
-                Events = previous.Events,
-                NewEvents = previous.NewEvents,
-            }
-        || !state.Servers.Select(WithoutLag).SequenceEqual(previous.Servers.Select(WithoutLag));
+    public static bool DiffersFrom(this ConsulPetSetState state, ConsulPetSetState? previousState)
+    {
+        if (previousState is null || state.NewEvents.Count > 0)
+        {
+            return true;
+        }
+
+        ConsulPetSetState comparableState = state with
+        {
+            Time = previousState.Time,
+            Backup = previousState.Backup,
+            Servers = previousState.Servers,
+            Events = previousState.Events,
+            NewEvents = previousState.NewEvents,
+        };
+        bool hasSameServers = state.Servers.Select(WithoutLag).SequenceEqual(previousState.Servers.Select(WithoutLag));
+        return comparableState != previousState || !hasSameServers;
+    }
 
     public static ConsulPetState WithoutLag(ConsulPetState server) => server with { LogLag = null };
 
     /// <summary>Returns text as one line that cannot control a terminal.</summary>
     public static string Printable(string text) =>
-        string.Concat(
-            text.Select(static one =>
-                char.IsControl(one) || char.IsSeparator(one) || char.GetUnicodeCategory(one) == UnicodeCategory.Format
-                    ? ' '
-                    : one
-            )
-        );
+        string.Concat(text.Select(static character => IsInvisible(character) ? ' ' : character));
 
-    private static IEnumerable<ConsulPetSetEvent> Changes(ConsulPetSetState previous, ConsulPetSetState state)
+    private static bool IsInvisible(char character) =>
+        char.IsControl(character)
+        || char.IsSeparator(character)
+        || char.GetUnicodeCategory(character) == UnicodeCategory.Format;
+
+    private static string DescribeBackups(IReadOnlyList<ObservedBackups>? backups, DateTimeOffset now) =>
+        backups switch
+        {
+            null => "unknown",
+            [] => "not scheduled",
+            [{ Schedule.IsDisabled: true } backup, ..] => $"Disabled. {backup.DescribeNewest(now)}",
+            [{ Report.Problem: not null } backup, ..] => $"The last run failed. {backup.DescribeNewest(now)}",
+            [var backup, ..] => backup.DescribeNewest(now),
+        };
+
+    private static string DescribeCertificate(
+        PetSetObservation observation,
+        ObservedCertificate? certificate,
+        bool isReadable
+    )
+    {
+        if (certificate is null)
+        {
+            bool usesTls = observation.Pods.Any(static pod => pod.TlsPort is not null);
+            return !isReadable || usesTls ? "unknown" : "none";
+        }
+
+        if (certificate.NotAfter < observation.Taken)
+        {
+            return Printable($"expired ({certificate.Owner})");
+        }
+
+        int remainingDays = (certificate.NotAfter - observation.Taken).Days;
+        return Printable($"expires in {Phrases.Count(remainingDays, "day")} ({certificate.Owner})");
+    }
+
+    private static IEnumerable<ConsulPetSetEvent> DescribeChanges(
+        ConsulPetSetState previousState,
+        ConsulPetSetState state
+    )
     {
         foreach (ConsulPetState server in state.Servers)
         {
-            if (
-                server.Healthy is { } healthy
-                && healthy != previous.Servers.FirstOrDefault(other => other.Name == server.Name)?.Healthy
-            )
+            bool? wasHealthy = previousState
+                .Servers.FirstOrDefault(candidate => candidate.Name == server.Name)
+                ?.Healthy;
+            if (server.Healthy is { } isHealthy && (wasHealthy is null || wasHealthy.Value != isHealthy))
             {
-                yield return Event(
-                    healthy ? $"{server.Name} is healthy" : $"{server.Name} is not healthy: {server.Reason}",
-                    !healthy
+                yield return CreateEvent(
+                    isHealthy ? $"{server.Name} is healthy" : $"{server.Name} is not healthy: {server.Reason}",
+                    !isHealthy
                 );
             }
         }
 
-        if (state.Leader != previous.Leader)
+        if (state.Leader != previousState.Leader)
         {
-            string lost = state.Status == PetSetStatus.NoLeader ? "There is no leader" : "The leader is unknown";
-            string before = previous.Leader is null ? string.Empty : $" (was {previous.Leader})";
-            yield return Event(
-                (state.Leader is null ? lost : $"{state.Leader} is the leader") + before,
+            string noLeaderMessage =
+                state.Status == PetSetStatus.NoLeader ? "There is no leader" : "The leader is unknown";
+            string previousLeaderNote = previousState.Leader is null ? string.Empty : $" (was {previousState.Leader})";
+            yield return CreateEvent(
+                (state.Leader is null ? noLeaderMessage : $"{state.Leader} is the leader") + previousLeaderNote,
                 state.Leader is null
             );
         }
 
-        ConsulPetSetEvent Event(string message, bool isWarning) =>
+        ConsulPetSetEvent CreateEvent(string message, bool isWarning) =>
             new()
             {
                 Time = state.Time,
@@ -165,15 +184,16 @@ internal static class StateProjection
             };
     }
 
-    private static ConsulPetState[] Servers(PetSetObservation observation)
+    private static ConsulPetState[] CreateServerStates(PetSetObservation observation)
     {
         var matcher = new ServerMatcher(observation);
-        IReadOnlyList<ConsulPet> pets = observation.ToPets();
+        IReadOnlyList<ConsulPet> serverInfos = observation.ToPets();
 
         // The leader can belong to another set.
-        long? longest = observation.Consul?.Health?.Max(static health => health.LastIndex) ?? pets.Max(IndexOf);
-        IEnumerable<ConsulPetState> missing = observation
-            .Workload.WantedOrdinals.Where(ordinal => pets.All(pet => pet.Ordinal != ordinal))
+        long? highestIndex = observation.Consul?.Health?.Max(static health => health.LastIndex)
+            ?? serverInfos.Max(FindLastIndex);
+        IEnumerable<ConsulPetState> serversWithoutPod = observation
+            .Workload.WantedOrdinals.Where(ordinal => serverInfos.All(serverInfo => serverInfo.Ordinal != ordinal))
             .Select(ordinal => new ConsulPetState
             {
                 Name = Invariant($"{observation.Workload.Name}-{ordinal}"),
@@ -183,49 +203,75 @@ internal static class StateProjection
         return
         [
             .. observation
-                .Pods.Zip(pets, Server)
-                .Concat(missing)
+                .Pods.Zip(serverInfos, CreateServerState)
+                .Concat(serversWithoutPod)
                 .OrderBy(static server => server.Name, PetNameOrder.Instance),
         ];
 
-        long? IndexOf(ConsulPet pet) =>
-            matcher.Health(pet.NodeId)?.LastIndex
-            ?? observation.Servers.FirstOrDefault(server => server.Pod == pet.Name)?.Log?.Index;
+        long? FindLastIndex(ConsulPet serverInfo) =>
+            matcher.Health(serverInfo.NodeId)?.LastIndex
+            ?? observation.Servers.FirstOrDefault(server => server.Pod == serverInfo.Name)?.Log?.Index;
 
-        ConsulPetState Server(ObservedPod pod, ConsulPet pet)
+        ConsulPetState CreateServerState(ObservedPod pod, ConsulPet serverInfo)
         {
-            bool runs = pod is { Running: true, Deleting: false };
-            bool? healthy =
-                !runs ? false
-                : observation.Consul is { Health: not null, FilteredByAcls: false }
-                    ? matcher.Health(pet.NodeId)?.Healthy == true
-                : null;
+            bool isRunning = pod is { Running: true, Deleting: false };
+            bool? isHealthy = null;
+            if (!isRunning)
+            {
+                isHealthy = false;
+            }
+            else if (observation.Consul is { Health: not null, FilteredByAcls: false })
+            {
+                isHealthy = matcher.Health(serverInfo.NodeId) is { Healthy: true };
+            }
             return new ConsulPetState
             {
-                Name = pet.Name,
-                RaftRole = observation.Consul?.Peers is null ? null : pet.RaftRole,
-                LogLag = runs && longest - IndexOf(pet) is { } lag ? Math.Max(lag, 0) : null,
-                Healthy = healthy,
-                Ready = pet.Ready,
-                Reason = (pod, matcher.Member(pod)?.Status) switch
-                {
-                    ({ Ready: false, PhaseDetail: { } detail }, _) => Printable($"{pod.Phase}: {detail}"),
-                    _ when !runs => Printable(pod.Phase),
-                    (_, { } status and not ConsulMemberStatus.Alive) => $"{status} in gossip",
-                    ({ Ready: false }, _) => "readiness probe has not passed",
-                    (_, null) when healthy == false => "not in gossip",
-                    _ => healthy == false ? "unhealthy for Autopilot" : null,
-                },
-                Node = pet.Node,
-                Version = pet.Version is null ? null : Printable(pet.Version),
-                Restarts = pet.Restarts,
-                Image = Printable(pet.Image),
-                Volume = pet.Volume,
+                Name = serverInfo.Name,
+                RaftRole = observation.Consul?.Peers is null ? null : serverInfo.RaftRole,
+                LogLag = isRunning && highestIndex - FindLastIndex(serverInfo) is { } lag ? Math.Max(lag, 0) : null,
+                Healthy = isHealthy,
+                Ready = serverInfo.Ready,
+                Reason = DescribeProblem(pod, matcher.Member(pod), isUnhealthy: isHealthy is false),
+                Node = serverInfo.Node,
+                Version = serverInfo.Version is null ? null : Printable(serverInfo.Version),
+                Restarts = serverInfo.Restarts,
+                Image = Printable(serverInfo.Image),
+                Volume = serverInfo.Volume,
             };
         }
     }
 
-    private static string? WaitingFor(PetSetObservation observation)
+    private static string? DescribeProblem(ObservedPod pod, ObservedMember? member, bool isUnhealthy)
+    {
+        if (pod is { Ready: false, PhaseDetail: { } detail })
+        {
+            return Printable($"{pod.Phase}: {detail}");
+        }
+
+        if (!pod.Running || pod.Deleting)
+        {
+            return Printable(pod.Phase);
+        }
+
+        if (member is { Status: not ConsulMemberStatus.Alive })
+        {
+            return $"{member.Status} in gossip";
+        }
+
+        if (!pod.Ready)
+        {
+            return "readiness probe has not passed";
+        }
+
+        if (!isUnhealthy)
+        {
+            return null;
+        }
+
+        return member is null ? "not in gossip" : "unhealthy for Autopilot";
+    }
+
+    private static string? DescribeWait(PetSetObservation observation)
     {
         if (observation.Workload.Operation?.PausedAfter is { } canary)
         {

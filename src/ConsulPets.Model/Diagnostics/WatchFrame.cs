@@ -23,8 +23,7 @@ internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> Recent, strin
 {
     private const int ReasonWidth = 24;
 
-    // Each column has the smallest window that shows it.
-    private static readonly (string Heading, int From, Func<ConsulPetState, object?> Value)[] Columns =
+    private static readonly (string Heading, int MinWindowWidth, Func<ConsulPetState, object?> Value)[] Columns =
     [
         ("Name", 0, static server => server.Name),
         ("RaftRole", 0, static server => server.RaftRole),
@@ -44,22 +43,16 @@ internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> Recent, strin
     /// </summary>
     public IReadOnlyList<FrameLine> Lines(int width, int height)
     {
-        FrameLine[] table = [.. Table(width)];
-        List<FrameLine> lines =
-        [
-            .. Summary().SelectMany(line => Wrap(line, width)).Take(Math.Max(2, height - table.Length)),
-            .. table,
-            new(string.Empty),
-        ];
-        foreach (ConsulPetSetEvent item in State.Events.Reverse().Take(12))
+        FrameLine[] table = [.. RenderTable(width)];
+        int maxSummaryLines = Math.Max(2, height - table.Length);
+        IEnumerable<FrameLine> summary = RenderSummary().SelectMany(line => Wrap(line, width)).Take(maxSummaryLines);
+        List<FrameLine> lines = [.. summary, .. table, new(string.Empty)];
+        foreach (ConsulPetSetEvent setEvent in State.Events.Reverse().Take(12))
         {
-            LineStyle style = item.IsWarning ? LineStyle.Notice : LineStyle.Plain;
-            lines.AddRange(
-                Wrap(
-                    new(Invariant($"{item.Time:HH:mm:ss}     {item.Message}"), style, !Recent[0].Events.Contains(item)),
-                    width
-                )
-            );
+            LineStyle style = setEvent.IsWarning ? LineStyle.Notice : LineStyle.Plain;
+            bool isNew = !Recent[0].Events.Contains(setEvent);
+            var eventLine = new FrameLine(Invariant($"{setEvent.Time:HH:mm:ss}     {setEvent.Message}"), style, isNew);
+            lines.AddRange(Wrap(eventLine, width));
         }
 
         return
@@ -77,96 +70,139 @@ internal sealed record WatchFrame(IReadOnlyList<ConsulPetSetState> Recent, strin
         return (text.Length <= width ? text : text[..Math.Max(width - 1, 0)] + "…").TrimEnd();
     }
 
-    private static FrameLine[] Wrap(FrameLine line, int width) =>
-        width > 40 && line.Text.Length > width - 2 && line.Text.LastIndexOf(' ', width - 2) is > 20 and var space
-            ? [line with { Text = line.Text[..space] }, line with { Text = new string(' ', 12) + line.Text[space..] }]
-            : [line];
+    private static FrameLine[] Wrap(FrameLine line, int width)
+    {
+        if (width <= 40 || line.Text.Length <= width - 2)
+        {
+            return [line];
+        }
 
-    private IEnumerable<FrameLine> Summary()
+        int breakIndex = line.Text.LastIndexOf(' ', width - 2);
+        if (breakIndex <= 20)
+        {
+            return [line];
+        }
+
+        FrameLine firstLine = line with { Text = line.Text[..breakIndex] };
+        FrameLine secondLine = line with { Text = new string(' ', 12) + line.Text[breakIndex..] };
+        return [firstLine, secondLine];
+    }
+
+    private static string DescribeLeader(ConsulPetSetState state) =>
+        state switch
+        {
+            { Leader: { } leader } => leader,
+            { Status: PetSetStatus.Unreachable or PetSetStatus.Unknown } => "unknown",
+            _ => "none",
+        };
+
+    private static string DescribeTolerance(ConsulPetSetState state) =>
+        state switch
+        {
+            { Status: PetSetStatus.NoLeader } => "0 (no leader)",
+            { Voters: null } => "unknown",
+            _ => Invariant($"{state.FailureTolerance} ({state.HealthyVoters} of {state.Voters} voters are healthy)"),
+        };
+
+    private static string DescribeOperation(ConsulPetSetState state)
+    {
+        string progress = state.WaitingFor ?? "in progress, or interrupted";
+        return state.Operation is null ? "none" : $"{state.Operation}: {progress}";
+    }
+
+    private IEnumerable<FrameLine> RenderSummary()
     {
         string context = State.Context is null ? string.Empty : $" in {State.Context}";
-        yield return new(
+        yield return new FrameLine(
             Invariant($"{State.Time:HH:mm:ss}     {State.Namespace}/{State.Name}{context}"),
             LineStyle.Heading
         );
         if (Problem is not null)
         {
-            yield return new($"OUTDATED     {Problem}", LineStyle.Bad);
+            yield return new FrameLine($"OUTDATED     {Problem}", LineStyle.Bad);
         }
 
-        LineStyle status = State.Status switch
+        LineStyle statusStyle = State.Status switch
         {
             _ when Problem is not null => LineStyle.Plain,
             PetSetStatus.Healthy => LineStyle.Good,
             PetSetStatus.NoLeader or PetSetStatus.Unreachable => LineStyle.Bad,
             _ => LineStyle.Notice,
         };
-        yield return Field("Status", static state => $"{state.Status}: {state.Message}".TrimEnd(' ', ':'), status);
-        yield return Field("Leader", static state =>
-            state.Leader ?? (state.Status is PetSetStatus.Unreachable or PetSetStatus.Unknown ? "unknown" : "none")
+        yield return RenderField(
+            "Status",
+            static state => $"{state.Status}: {state.Message}".TrimEnd(' ', ':'),
+            statusStyle
         );
-        yield return Field("Tolerance", static state => state.Status == PetSetStatus.NoLeader ? "0 (no leader)"
-            : state.Voters is null ? "unknown"
-            : Invariant($"{state.FailureTolerance} ({state.HealthyVoters} of {state.Voters} voters are healthy)"));
-        yield return Field("Operation", static state =>
-            state.Operation is null ? "none" : $"{state.Operation}: {state.WaitingFor ?? "in progress, or interrupted"}"
-        );
-        yield return Field("Backup", static state => state.Backup);
-        yield return Field(
+        yield return RenderField("Leader", DescribeLeader);
+        yield return RenderField("Tolerance", DescribeTolerance);
+        yield return RenderField("Operation", DescribeOperation);
+        yield return RenderField("Backup", static state => state.Backup);
+        bool expiresSoon = State.CertificateExpires is { } expiry && expiry < State.Time.AddDays(30);
+        yield return RenderField(
             "Certificate",
             static state => state.Certificate,
-            State.CertificateExpires < State.Time.AddDays(30) ? LineStyle.Bad : LineStyle.Plain
+            expiresSoon ? LineStyle.Bad : LineStyle.Plain
         );
-        yield return new(string.Empty);
+        yield return new FrameLine(string.Empty);
     }
 
-    private FrameLine Field(string label, Func<ConsulPetSetState, string> value, LineStyle style = LineStyle.Plain) =>
-        new(label.PadRight(13) + value(State), style, Recent.Any(state => value(state) != value(State)));
+    private FrameLine RenderField(
+        string label,
+        Func<ConsulPetSetState, string> getValue,
+        LineStyle style = LineStyle.Plain
+    ) => new(label.PadRight(13) + getValue(State), style, Recent.Any(state => getValue(state) != getValue(State)));
 
-    private IEnumerable<FrameLine> Table(int width)
+    private IEnumerable<FrameLine> RenderTable(int width)
     {
         string[][] columns =
         [
             .. Columns
-                .Where(column => width >= column.From)
-                .Select(column =>
-                    State
-                        .Servers.Select(server => Invariant($"{column.Value(server) ?? "-"}"))
-                        .Prepend(column.Heading)
-                        .ToArray()
-                ),
+                .Where(column => width >= column.MinWindowWidth)
+                .Select(column => CreateCells(column.Heading, column.Value)),
         ];
         int[] widths = [.. columns.Select(static cells => cells.Max(static cell => cell.Length))];
         while (widths.Sum() + (2 * widths.Length) + ReasonWidth > width && widths.Max() > 8)
         {
-            widths[Array.LastIndexOf(widths, widths.Max())]--;
+            int widestColumn = Array.LastIndexOf(widths, widths.Max());
+            widths[widestColumn]--;
         }
 
-        return State
-            .Servers.Select(
-                (server, index) =>
-                    new FrameLine(
-                        Row(index + 1) + server.Reason,
-                        server.Healthy == false ? LineStyle.Bad
-                            : server.Reason is null ? LineStyle.Plain
-                            : LineStyle.Notice,
-                        Recent.Any(state =>
-                            !state
-                                .Servers.Select(StateProjection.WithoutLag)
-                                .Contains(StateProjection.WithoutLag(server))
-                        )
-                    )
-            )
-            .Prepend(new(Row(0) + "Reason", LineStyle.Heading));
+        yield return new FrameLine(FormatRow(0) + "Reason", LineStyle.Heading);
+        for (int index = 0; index < State.Servers.Count; index++)
+        {
+            ConsulPetState server = State.Servers[index];
+            LineStyle style = server switch
+            {
+                { Healthy: false } => LineStyle.Bad,
+                { Reason: null } => LineStyle.Plain,
+                _ => LineStyle.Notice,
+            };
+            yield return new FrameLine(FormatRow(index + 1) + server.Reason, style, HasChanged(server));
+        }
 
-        string Row(int row) =>
+        string FormatRow(int row) =>
             string.Concat(columns.Zip(widths, (cells, length) => Shorten(cells[row], length).PadRight(length + 2)));
+    }
 
-        // Names differ at their end, except for the domain of a node.
-        static string Shorten(string cell, int length) =>
-            cell.Length <= length ? cell
-            : cell.Contains('.', StringComparison.Ordinal) && !cell.Contains(':', StringComparison.Ordinal)
-                ? Shorten(cell.Split('.')[0], length)
-            : "…" + cell[^(length - 1)..];
+    private string[] CreateCells(string heading, Func<ConsulPetState, object?> getValue) =>
+        [heading, .. State.Servers.Select(server => Invariant($"{getValue(server) ?? "-"}"))];
+
+    private bool HasChanged(ConsulPetState server)
+    {
+        ConsulPetState serverWithoutLag = StateProjection.WithoutLag(server);
+        return Recent.Any(state => !state.Servers.Select(StateProjection.WithoutLag).Contains(serverWithoutLag));
+    }
+
+    // Names differ at their end, except for the domain of a node.
+    private static string Shorten(string cell, int length)
+    {
+        if (cell.Length <= length)
+        {
+            return cell;
+        }
+
+        bool hasDomain = cell.Contains('.', StringComparison.Ordinal) && !cell.Contains(':', StringComparison.Ordinal);
+        return hasDomain ? Shorten(cell.Split('.')[0], length) : "…" + cell[^(length - 1)..];
     }
 }

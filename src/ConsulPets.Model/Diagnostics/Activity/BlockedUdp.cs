@@ -7,21 +7,21 @@ namespace ConsulPets.Diagnostics;
 internal static partial class BlockedUdp
 {
     // A busy server misses some probes too, but not most of them for a minute.
-    private const int FewestLines = 12;
+    private const int MinFailedProbes = 12;
 
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan MaxTimeSinceFailure = TimeSpan.FromSeconds(15);
 
     /// <summary>Returns the warning for a set whose members are all alive. Null if their probes work.</summary>
     public static CheckVerdict? Find(CheckSubject subject)
     {
         PetSetObservation set = subject.Observation;
         ObservedServing serving = subject.Surroundings.Serving;
-        (string From, string To, TimeSpan Age)[] probes =
+        (string From, string To, TimeSpan Age)[] failedProbes =
         [
             .. from log in serving.Logs
             from line in log.Lines
-            let match = FailedProbe().Match(line.Text)
+            let match = FailedProbePattern().Match(line.Text)
             where
                 match.Success
                 && set.Taken - line.Time < Window
@@ -30,13 +30,12 @@ internal static partial class BlockedUdp
         ];
         string[][] pairs =
         [
-            .. from probe in probes
-            group probe by probe.From into server
-            where
-                server.Count() >= FewestLines
-                && server.Min(static one => one.Age) < LongestPause
-                && server.Max(static one => one.Age) > Window / 2
-            from probe in server
+            .. from probe in failedProbes
+            group probe by probe.From into serverProbes
+            let newestAge = serverProbes.Min(static probe => probe.Age)
+            let oldestAge = serverProbes.Max(static probe => probe.Age)
+            where serverProbes.Count() >= MinFailedProbes && newestAge < MaxTimeSinceFailure && oldestAge > Window / 2
+            from probe in serverProbes
             select new[] { probe.From, probe.To },
         ];
         if (pairs.Length == 0 || LimitRules.Cpu(set, serving.Throttling, subject.Surroundings.Limits) is not null)
@@ -46,21 +45,20 @@ internal static partial class BlockedUdp
 
         // A member that receives no UDP gets no answers either, so it is a part of each pair.
         string[] members = [.. pairs.SelectMany(static pair => pair).Distinct().Order(PetNameOrder.Instance)];
-        string[] common = [.. members.Where(member => pairs.All(pair => pair.Contains(member)))];
+        string[] membersInAllPairs = [.. members.Where(member => pairs.All(pair => pair.Contains(member)))];
         int port = set.Servers.Max(static server => server.Number("SerfPortLAN")) ?? 8301;
+        string problem = membersInAllPairs is [var blockedMember]
+            ? $"UDP is blocked between {blockedMember} and the other members"
+            : $"UDP is blocked between {Phrases.List(members)}";
         return CheckVerdict.Warning(
-            (
-                common is [var only]
-                    ? $"UDP is blocked between {only} and the other members"
-                    : $"UDP is blocked between {Phrases.List(members)}"
-            )
+            problem
                 + string.Create(
                     CultureInfo.InvariantCulture,
                     $", so gossip falls back to TCP and spreads news late. "
                         + $"Allow UDP on port {port} in NetworkPolicies and firewalls."
                 ),
             null,
-            common.Length == 1 ? common : members
+            membersInAllPairs.Length == 1 ? membersInAllPairs : members
         );
     }
 
@@ -68,5 +66,5 @@ internal static partial class BlockedUdp
         @"Was able to connect to (?<member>\S+) (over TCP but UDP|but other) probes failed",
         RegexOptions.CultureInvariant
     )]
-    private static partial Regex FailedProbe();
+    private static partial Regex FailedProbePattern();
 }

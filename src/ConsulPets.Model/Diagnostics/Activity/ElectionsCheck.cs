@@ -12,21 +12,29 @@ internal static class ElectionsCheck
     private const string TimedOut = "heartbeat timeout reached";
     private const string Won = "election won";
 
-    private const int Repeated = 3;
+    private const int MinElections = 3;
 
-    private static readonly string[] Lines = [SteppedDown, TimedOut, Won];
-    private static readonly TimeSpan Calm = TimeSpan.FromMinutes(30);
-    private static readonly TimeSpan LongestElection = TimeSpan.FromSeconds(30);
+    private static readonly string[] ElectionMessages = [SteppedDown, TimedOut, Won];
+    private static readonly TimeSpan QuietPeriod = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan MaxElectionTime = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// Returns whether the logs are worth reading. Each election raises the term, and Autopilot notices a lost contact.
     /// </summary>
-    public static bool CanHaveRepeated(PetSetObservation set) =>
-        set.Servers.Any(static server => !(server.Log?.Term < RaftLog.FirstTerm + Repeated))
-        && set.Consul?.Health?.All(health => set.Taken - health.StableSince > Window) != true;
+    public static bool CanHaveRepeated(PetSetObservation set)
+    {
+        bool canHaveEnoughTerms = set.Servers.Any(static server =>
+            server.Log is null || server.Log.Value.Term >= RaftLog.FirstTerm + MinElections
+        );
+        bool areAllStable = set.Consul?.Health is { } servers && servers.All(WasStableThroughout);
+        return canHaveEnoughTerms && !areAllStable;
+
+        bool WasStableThroughout(ObservedServerHealth health) =>
+            health.StableSince is { } stableSince && set.Taken - stableSince > Window;
+    }
 
     public static bool Matters(string line) =>
-        Lines.Any(text => line.Contains(text, StringComparison.OrdinalIgnoreCase));
+        ElectionMessages.Any(text => line.Contains(text, StringComparison.OrdinalIgnoreCase));
 
     public static CheckVerdict Run(CheckSubject subject)
     {
@@ -38,61 +46,82 @@ internal static class ElectionsCheck
 
         // A leader that was frozen need not notice the loss, and the log level 'warn' hides who has won. So the longer
         // list counts.
-        Loss[] noticed = Unexplained(
+        LostLeadership[] stepDowns = ExcludeRestarts(
             from log in logs
             from line in log.Lines
-            where Has(line, SteppedDown)
-            select new Loss(log.Pod, line.Time)
+            where HasText(line, SteppedDown)
+            select new LostLeadership(log.Pod, line.Time)
         );
-        Loss[] replaced = Unexplained(logs.SelectMany(log => Replaced(subject, log)));
-        Loss[] losses = replaced.Length > noticed.Length ? replaced : noticed;
-        if (losses.Length < Repeated)
+        LostLeadership[] replacements = ExcludeRestarts(logs.SelectMany(log => FindReplacedLeaders(subject, log)));
+        LostLeadership[] losses = replacements.Length > stepDowns.Length ? replacements : stepDowns;
+        if (losses.Length < MinElections)
         {
             return CheckVerdict.Passed("No repeated elections in the last hour, apart from restarts and transfers.");
         }
 
         string[] leaders = [.. losses.Select(static loss => loss.Leader).Distinct().Order(PetNameOrder.Instance)];
         string minutes = Phrases.Count((int)Math.Ceiling((set.Taken - losses[0].Time).TotalMinutes), "minute");
-        string found =
+        string detail =
             $"{Phrases.Count(losses.Length, "election")} in {minutes} without a restart, "
             + $"because the leader lost contact: {Phrases.List(leaders)}.";
-        return set.Taken - losses[^1].Time > Calm
-            ? CheckVerdict.Passed($"{found} There was none in the last half hour.") with
-            {
-                IsNotable = true,
-            }
-            : CheckVerdict.Warning(
-                $"{found} Writes fail during each election. Check the network between the nodes, "
-                    + "and whether the servers lack CPU or wait for their disks.",
-                Suggestion.ShowWarnings(subject.Name),
-                leaders
-            );
+        if (set.Taken - losses[^1].Time > QuietPeriod)
+        {
+            return CheckVerdict.Passed($"{detail} There was none in the last half hour.") with { IsNotable = true };
+        }
 
-        Loss[] Unexplained(IEnumerable<Loss> all) =>
-            [.. all.Where(loss => !FollowsStop(set, loss)).OrderBy(static loss => loss.Time)];
+        return CheckVerdict.Warning(
+            $"{detail} Writes fail during each election. Check the network between the nodes, "
+                + "and whether the servers lack CPU or wait for their disks.",
+            Suggestion.ShowWarnings(subject.Name),
+            leaders
+        );
+
+        LostLeadership[] ExcludeRestarts(IEnumerable<LostLeadership> candidates) =>
+            [.. candidates.Where(loss => !CanBeCausedByRestart(set, loss)).OrderBy(static loss => loss.Time)];
     }
 
     // Kubernetes shows only the last start of a container, so a server that has started since can have been down at
     // that time.
-    private static bool FollowsStop(PetSetObservation set, Loss loss)
+    private static bool CanBeCausedByRestart(PetSetObservation set, LostLeadership loss)
     {
-        ObservedPod[] all = [.. set.Pods, .. set.Neighbors.SelectMany(static neighbor => neighbor.Pods)];
-        string[] ran =
+        ObservedPod[] allPods = [.. set.Pods, .. set.Neighbors.SelectMany(static neighbor => neighbor.Pods)];
+        string[] serversRunningThen =
         [
-            .. all.Where(pod => pod.Running && !(pod.RunningSince > loss.Time)).Select(static pod => pod.Name),
+            .. allPods
+                .Where(pod => pod.Running && (pod.RunningSince is null || pod.RunningSince.Value <= loss.Time))
+                .Select(static pod => pod.Name),
         ];
-        return !ran.Contains(loss.Leader) || ran.Length < RaftQuorum.Majority(all.Length);
+        return !serversRunningThen.Contains(loss.Leader)
+            || serversRunningThen.Length < RaftQuorum.Majority(allPods.Length);
     }
 
-    // The timeout names the address of the previous leader. If that is no Pod of the set, it can have restarted.
-    private static IEnumerable<Loss> Replaced(CheckSubject subject, LogEnd log) =>
-        from pair in log.Lines.Zip(log.Lines.Skip(1))
-        where Has(pair.First, TimedOut) && Has(pair.Second, Won) && pair.Second.Time - pair.First.Time < LongestElection
-        from pod in subject.Observation.Pods
-        where pair.First.Text.Split('=', '"', ' ').Contains(subject.Matcher.Peer(subject.Matcher.IdOf(pod))?.Address)
-        select new Loss(pod.Name, pair.First.Time);
+    // The timeout names the address of the previous leader. A leader outside the set is ignored, because it can have
+    // restarted.
+    private static IEnumerable<LostLeadership> FindReplacedLeaders(CheckSubject subject, LogEnd log)
+    {
+        foreach ((LogLine line, LogLine nextLine) in log.Lines.Zip(log.Lines.Skip(1)))
+        {
+            bool hasWonAfterTimeout =
+                HasText(line, TimedOut) && HasText(nextLine, Won) && nextLine.Time - line.Time < MaxElectionTime;
+            if (!hasWonAfterTimeout)
+            {
+                continue;
+            }
 
-    private static bool Has(LogLine line, string text) => line.Text.Contains(text, StringComparison.OrdinalIgnoreCase);
+            string[] words = line.Text.Split('=', '"', ' ');
+            foreach (ObservedPod pod in subject.Observation.Pods)
+            {
+                ObservedPeer? peer = subject.Matcher.Peer(subject.Matcher.IdOf(pod));
+                if (peer is not null && words.Contains(peer.Address))
+                {
+                    yield return new LostLeadership(pod.Name, line.Time);
+                }
+            }
+        }
+    }
 
-    private sealed record Loss(string Leader, DateTimeOffset Time);
+    private static bool HasText(LogLine line, string text) =>
+        line.Text.Contains(text, StringComparison.OrdinalIgnoreCase);
+
+    private sealed record LostLeadership(string Leader, DateTimeOffset Time);
 }

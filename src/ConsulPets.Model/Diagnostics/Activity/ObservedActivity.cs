@@ -23,7 +23,7 @@ internal sealed record ObservedActivity
 internal sealed record ObservedPeering(string Id, string Name, string State, IReadOnlyList<string> Addresses)
 {
     // The longest pause between two attempts of a peer is 64 seconds.
-    private static readonly TimeSpan LongestReturn = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ReconnectTimeout = TimeSpan.FromMinutes(2);
 
     public bool WasConnected { get; init; }
 
@@ -31,11 +31,19 @@ internal sealed record ObservedPeering(string Id, string Name, string State, IRe
     /// Returns whether the peering should have a connection, and has none. A new leader reports PENDING until the peer
     /// has dialed it.
     /// </summary>
-    public bool IsDown(PetSetObservation set) =>
-        State is "FAILING" or "ESTABLISHING"
-        || (
-            State == "PENDING"
-            && WasConnected
-            && set.Taken - set.Consul?.Health?.Max(static health => health.StableSince) > LongestReturn
-        );
+    public bool IsDown(PetSetObservation set)
+    {
+        if (State is "FAILING" or "ESTABLISHING")
+        {
+            return true;
+        }
+
+        if (State != "PENDING" || !WasConnected)
+        {
+            return false;
+        }
+
+        DateTimeOffset? lastHealthChange = set.Consul?.Health?.Max(static health => health.StableSince);
+        return lastHealthChange is not null && set.Taken - lastHealthChange.Value > ReconnectTimeout;
+    }
 }

@@ -10,46 +10,48 @@ internal static class PeeringsCheck
 
     public static CheckVerdict Run(CheckSubject subject)
     {
-        Fact<IReadOnlyList<ObservedPeering>> read = subject.Surroundings.Activity.Peerings;
-        var show = new Suggestion.Show($"Invoke-ConsulApi peerings {subject.Name}");
-        if (read.Failure is { } failure)
+        Fact<IReadOnlyList<ObservedPeering>> readResult = subject.Surroundings.Activity.Peerings;
+        var showPeerings = new Suggestion.Show($"Invoke-ConsulApi peerings {subject.Name}");
+        if (readResult.Failure is { } failure)
         {
             string detail = $"Cannot read the peerings. {Phrases.Sentence(failure.Message)}";
-            bool hasPeerings = subject.Surroundings.Loads.Value?.Any(static load => load.Counts.Peerings > 0) == true;
+            IReadOnlyList<ObservedLoad> loads = subject.Surroundings.Loads.Value ?? [];
+            bool hasPeerings = loads.Any(static load => load.Counts.Peerings is > 0);
             return hasPeerings && failure.ErrorId == ErrorId.ConsulRequestFailed
-                ? CheckVerdict.Warning(detail, show)
+                ? CheckVerdict.Warning(detail, showPeerings)
                 : CheckVerdict.Skipped(detail);
         }
 
-        if (read.Value is not [_, ..] peerings)
+        if (readResult.Value is not [_, ..] peerings)
         {
             return CheckVerdict.Skipped(
-                read.Value is null ? "No leader reports that peering is on." : "The cluster has no peerings."
+                readResult.Value is null ? "No leader reports that peering is on." : "The cluster has no peerings."
             );
         }
 
-        if (peerings.Where(peering => peering.IsDown(subject.Observation)).ToArray() is [var first, ..] down)
+        ObservedPeering[] brokenPeerings = [.. peerings.Where(peering => peering.IsDown(subject.Observation))];
+        if (brokenPeerings is [var firstPeering, ..])
         {
-            string[] names = [.. down.Select(static peering => peering.Name)];
-            string? others = names.Length > 1 ? $" Also without a connection: {Phrases.List(names[1..])}." : null;
+            string[] names = [.. brokenPeerings.Select(static peering => peering.Name)];
+            string? othersNote = names.Length > 1 ? $" Also without a connection: {Phrases.List(names[1..])}." : null;
             return CheckVerdict.Warning(
-                $"The peering '{first.Name}' is {first.State}, so it copies no services. "
-                    + $"{Reason(subject, first)}{others}",
-                show,
+                $"The peering '{firstPeering.Name}' is {firstPeering.State}, so it copies no services. "
+                    + $"{DescribeReason(subject, firstPeering)}{othersNote}",
+                showPeerings,
                 names
             );
         }
 
-        IEnumerable<string> states = peerings
-            .OrderBy(static peering => peering.State == "ACTIVE")
-            .Select(static peering => $"'{peering.Name}' is {peering.State}");
-        return CheckVerdict.Passed($"{Phrases.List([.. states])}.") with
-        {
-            IsNotable = peerings.Any(static peering => peering.State != "ACTIVE"),
-        };
+        ObservedPeering[] inactivePeerings = [.. peerings.Where(static peering => peering.State != "ACTIVE")];
+        IEnumerable<ObservedPeering> activePeerings = peerings.Where(static peering => peering.State == "ACTIVE");
+        string[] states =
+        [
+            .. inactivePeerings.Concat(activePeerings).Select(static peering => $"'{peering.Name}' is {peering.State}"),
+        ];
+        return CheckVerdict.Passed($"{Phrases.List(states)}.") with { IsNotable = inactivePeerings.Length > 0 };
     }
 
-    private static string Reason(CheckSubject subject, ObservedPeering peering)
+    private static string DescribeReason(CheckSubject subject, ObservedPeering peering)
     {
         if (subject.Surroundings.Activity.DeadGateways is [var gateway, ..])
         {
@@ -61,15 +63,15 @@ internal static class PeeringsCheck
             return "The peer opens the connection, so only its leader logs the reason. Run Test-ConsulPetSet there.";
         }
 
-        LogLine? line = subject
+        LogLine? lastErrorLine = subject
             .Surroundings.Serving.Logs.SelectMany(static log => log.Lines)
-            .Where(one => one.Level == ConsulLogLevel.Error && one.Text.Contains(peering.Id, StringComparison.Ordinal))
-            .MaxBy(static one => one.Time);
-        string? error = line is null
-            ? null
-            : "The leader logs: "
-                + $"{LogEnd.Quote(line.Text.Split(["error=", "desc = "], StringSplitOptions.None)[^1].Trim('"', '\\'))} ";
-        return $"{error}Check that the servers reach {Phrases.List(peering.Addresses)}. "
+            .Where(logLine =>
+                logLine.Level == ConsulLogLevel.Error && logLine.Text.Contains(peering.Id, StringComparison.Ordinal)
+            )
+            .MaxBy(static logLine => logLine.Time);
+        string? error = lastErrorLine?.Text.Split(["error=", "desc = "], StringSplitOptions.None)[^1].Trim('"', '\\');
+        string? quotation = error is null ? null : $"The leader logs: {LogEnd.Quote(error)} ";
+        return $"{quotation}Check that the servers reach {Phrases.List(peering.Addresses)}. "
             + "If the peer has changed, establish the peering with a new token.";
     }
 }

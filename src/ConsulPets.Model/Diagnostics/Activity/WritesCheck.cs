@@ -16,7 +16,7 @@ internal static class WritesCheck
     // A disk that is slow below this rate does not recover with fewer writes.
     private const double HighRate = 50;
 
-    public static bool IsSlow(IEnumerable<ObservedLoad> loads) => LeaderIn(loads)?.Writes.Commit >= SlowCommit;
+    public static bool IsSlow(IEnumerable<ObservedLoad> loads) => LeaderIn(loads) is { Writes.Commit: >= SlowCommit };
 
     public static ObservedLoad? LeaderIn(IEnumerable<ObservedLoad> loads) =>
         loads.FirstOrDefault(static load => load.Log is not null);
@@ -28,10 +28,10 @@ internal static class WritesCheck
 
     public static CheckVerdict Run(CheckSubject subject)
     {
-        IReadOnlyList<ObservedLoad> later = subject.Surroundings.Activity.LaterLoads;
-        if (IsSlow(later))
+        IReadOnlyList<ObservedLoad> laterLoads = subject.Surroundings.Activity.LaterLoads;
+        if (IsSlow(laterLoads))
         {
-            return Slow(subject, later);
+            return ReportSlowWrites(subject, laterLoads);
         }
 
         IReadOnlyList<ObservedLoad> loads = subject.Surroundings.Loads.Value ?? [];
@@ -40,66 +40,66 @@ internal static class WritesCheck
             null => CheckVerdict.Skipped("Cannot read the Raft metrics of a leader."),
             { Writes.Commit: null } => CheckVerdict.Passed("Nothing was written in the last ten seconds."),
             var leader when IsSlow(loads) => CheckVerdict.Passed(
-                $"{Figures(subject, leader)} The next ten seconds did not confirm that."
+                $"{DescribeMeasurements(subject, leader)} The next ten seconds did not confirm that."
             ) with
             {
                 IsNotable = true,
             },
-            var leader => CheckVerdict.Passed(Figures(subject, leader)) with
+            var leader => CheckVerdict.Passed(DescribeMeasurements(subject, leader)) with
             {
                 IsNotable = leader.Log!.WritesPerSecond >= HighRate,
             },
         };
     }
 
-    private static CheckVerdict Slow(CheckSubject subject, IReadOnlyList<ObservedLoad> loads)
+    private static CheckVerdict ReportSlowWrites(CheckSubject subject, IReadOnlyList<ObservedLoad> loads)
     {
         ObservedLoad leader = LeaderIn(loads)!;
-        string figures = Figures(subject, leader);
+        string measurements = DescribeMeasurements(subject, leader);
 
         // A write waits only for a majority, so a single slow follower does not explain it.
-        ObservedLoad[] slow = [.. loads.Where(static load => load.Writes.Disk >= SlowDisk)];
-        if (!slow.Contains(leader) && slow.Length <= (loads.Count - 1) / 2)
+        ObservedLoad[] slowServers = [.. loads.Where(static load => load.Writes.Disk is >= SlowDisk)];
+        if (!slowServers.Contains(leader) && slowServers.Length <= (loads.Count - 1) / 2)
         {
-            string? followers =
-                subject.Observation.Consul?.Peers?.Count > 1
-                    ? ", and the network to the followers, for which the leader waits"
-                    : null;
+            string? networkAdvice = subject.Observation.Consul is { Peers.Count: > 1 }
+                ? ", and the network to the followers, for which the leader waits"
+                : null;
             return CheckVerdict.Warning(
-                $"{figures} No disk explains that in the metrics. Check the CPU of the servers{followers}.",
+                $"{measurements} No disk explains that in the metrics. Check the CPU of the servers{networkAdvice}.",
                 new Suggestion.Show($"Get-ConsulPet -PetSet {subject.Name}")
             );
         }
 
-        string[] servers = [.. slow.Select(static load => load.Pod)];
-        string? claim = subject.Observation.Pods.First(pod => pod.Name == servers[0]).DataClaim;
-        string cure = subject.Observation.Claims.FirstOrDefault(one => one.Name == claim)?.StorageClass is { } name
-            ? $"Use Update-ConsulPetSet -StorageClass to move from '{name}' to faster volumes"
+        string[] servers = [.. slowServers.Select(static load => load.Pod)];
+        string? claimName = subject.Observation.Pods.First(pod => pod.Name == servers[0]).DataClaim;
+        ObservedClaim? claim = subject.Observation.Claims.FirstOrDefault(claim => claim.Name == claimName);
+        string remedy = claim?.StorageClass is { } storageClass
+            ? $"Use Update-ConsulPetSet -StorageClass to move from '{storageClass}' to faster volumes"
             : "Give the servers faster volumes";
-        return CheckVerdict.Warning(
-            string.Create(
-                CultureInfo.InvariantCulture,
-                $"The disk of {Phrases.List(servers)} needs up to {slow.Max(static load => load.Writes.Disk):0} "
-                    + $"ms to store an entry. {figures} "
-            )
-                + (leader.Log!.WritesPerSecond >= HighRate ? $"{cure}, or write less." : $"{cure}.")
-                + (slow.Length == 1 && loads.Count > 2 ? " Until then, Move-ConsulLeader helps." : null),
-            null,
-            servers
+        remedy += leader.Log!.WritesPerSecond >= HighRate ? ", or write less." : ".";
+        if (slowServers.Length == 1 && loads.Count > 2)
+        {
+            remedy += " Until then, Move-ConsulLeader helps.";
+        }
+
+        double? maxDiskTime = slowServers.Max(static load => load.Writes.Disk);
+        string problem = Invariant(
+            $"The disk of {Phrases.List(servers)} needs up to {maxDiskTime:0} ms to store an entry."
         );
+        return CheckVerdict.Warning($"{problem} {measurements} {remedy}", null, servers);
     }
 
-    private static string Figures(CheckSubject subject, ObservedLoad leader)
+    private static string DescribeMeasurements(CheckSubject subject, ObservedLoad leader)
     {
         ObservedWrites writes = leader.Writes;
-        string figures = string.Create(
+        string measurements = string.Create(
             CultureInfo.InvariantCulture,
             $"A write takes {writes.Commit:0} ms ({writes.Disk ?? 0:0} ms on the leader's disk), "
                 + $"at {leader.Log!.WritesPerSecond:0.#} a second."
         );
-        if (subject.Surroundings.Deep is not { } deep || !HasFrequentKind(leader))
+        if (subject.Surroundings.Deep is not { } deepObservation || !HasFrequentKind(leader))
         {
-            return figures;
+            return measurements;
         }
 
         string kind = writes.TopKind switch
@@ -111,7 +111,9 @@ internal static class WritesCheck
             "acl.token" => "tokens",
             _ => $"entries of the kind '{writes.TopKind}'",
         };
-        return $"{figures} Most writes change "
-            + $"{kind}{(deep.LastWritten is { } name ? $", most recently '{name}'" : null)}.";
+        string? example = deepObservation.LastWritten is null
+            ? null
+            : $", most recently '{deepObservation.LastWritten}'";
+        return $"{measurements} Most writes change {kind}{example}.";
     }
 }

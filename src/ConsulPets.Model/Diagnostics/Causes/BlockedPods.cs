@@ -12,27 +12,27 @@ internal static partial class BlockedPods
     /// </summary>
     public static Cause? Deletion(Clues clues)
     {
-        if (clues.Set.Pods.FirstOrDefault(pod => pod.Deleting && clues.IsOld(pod.DeletionDue)) is not { } pod)
+        ObservedPod? pod = clues.Set.Pods.FirstOrDefault(pod => pod.Deleting && clues.IsOld(pod.DeletionDue));
+        if (pod is null)
         {
             return null;
         }
 
         TimeSpan delay = clues.Now - pod.DeletionDue!.Value;
-        string overdue =
-            $"The Pod {pod.Name} has not ended, "
-            + $"although its deletion was due {(delay.TotalMinutes < 2 ? "a minute ago" : Progress.Ago(delay))}.";
-        bool runs = pod.Running || pod.Containers.Any(static container => container.Running);
-        if (!runs && pod.Finalizers.Count > 0)
+        string dueTime = delay.TotalMinutes < 2 ? "a minute ago" : Progress.Ago(delay);
+        string problem = $"The Pod {pod.Name} has not ended, although its deletion was due {dueTime}.";
+        bool hasRunningContainer = pod.Running || pod.Containers.Any(static container => container.Running);
+        if (!hasRunningContainer && pod.Finalizers.Count > 0)
         {
             // With the UID, the command cannot change the next Pod of this name.
             string patch = $$$"""{"metadata":{"uid":"{{{pod.Uid}}}","finalizers":null}}""";
             string finalizers = Phrases.List([.. pod.Finalizers.Select(static name => $"'{name}'")]);
             string holder =
                 pod.Finalizers.Count == 1 ? $"The finalizer {finalizers} holds" : $"The finalizers {finalizers} hold";
-            return new(
+            return new Cause(
                 CauseKind.PodCannotEnd,
                 "Pods",
-                $"{overdue} {holder} it, so Kubernetes cannot replace the server.",
+                $"{problem} {holder} it, so Kubernetes cannot replace the server.",
                 [pod.Name]
             )
             {
@@ -41,11 +41,14 @@ internal static partial class BlockedPods
             };
         }
 
-        string reason = clues.WarningOf(pod.Name, static one => one.Reason is "FailedKillPod" or "FailedPreStopHook")
-            is { } warning
-            ? $"The kubelet reports: {LogEnd.Quote(warning.Message)}"
-            : $"The kubelet has not {(runs ? "stopped its containers" : "released its volumes and its network")}.";
-        return new(CauseKind.PodCannotEnd, "Pods", $"{overdue} {reason}", [pod.Name])
+        ObservedWarning? warning = clues.WarningOf(pod.Name, static warning =>
+            warning.Reason is "FailedKillPod" or "FailedPreStopHook"
+        );
+        string pendingStep = hasRunningContainer ? "stopped its containers" : "released its volumes and its network";
+        string reason = warning is null
+            ? $"The kubelet has not {pendingStep}."
+            : $"The kubelet reports: {LogEnd.Quote(warning.Message)}";
+        return new Cause(CauseKind.PodCannotEnd, "Pods", $"{problem} {reason}", [pod.Name])
         {
             Remedy =
                 $"Check the node {pod.Node}, and restart its kubelet or its container runtime. "
@@ -64,24 +67,23 @@ internal static partial class BlockedPods
         [
             .. from pod in clues.Set.Pods
             where pod is { Ready: false, Deleting: false } && PodCauses.IsLate(clues, pod)
-            from message in Obstacles(clues, pod)
-            from match in Missing().Matches(message)
+            from message in GetKubeletMessages(clues, pod)
+            from match in MissingObjectPattern().Matches(message)
             select (pod, match),
         ];
-        if (reports is not [(var blocked, var first), ..])
+        if (reports is not [(var blockedPod, var firstMatch), ..])
         {
             return null;
         }
 
-        string kind = first.Groups["secret"].Success ? "Secret" : "ConfigMap";
-        string? key = first.Groups["key"].Success ? first.Groups["key"].Value : null;
-        RequiredFile[] required = [.. (clues.Evidence.Start?.Required ?? []).Where(file => file.Kind == kind)];
+        string kind = firstMatch.Groups["secret"].Success ? "Secret" : "ConfigMap";
+        string? key = firstMatch.Groups["key"].Success ? firstMatch.Groups["key"].Value : null;
+        RequiredFile[] requiredFiles = [.. (clues.Evidence.Start?.Required ?? []).Where(file => file.Kind == kind)];
 
         // For a key of a volume, the kubelet does not name the object.
-        string? name =
-            first.Groups["name"].Success ? first.Groups["name"].Value
-            : required.Where(file => file.Keys.Contains(key)).ToArray() is [var only] ? only.Name
-            : null;
+        string? name = firstMatch.Groups["name"].Success
+            ? firstMatch.Groups["name"].Value
+            : FindOnlyFileWithKey(requiredFiles, key);
         if (name is null)
         {
             return null;
@@ -89,51 +91,59 @@ internal static partial class BlockedPods
 
         string[] servers =
         [
-            .. reports.Where(one => one.Match.Value == first.Value).Select(static one => one.Pod.Name).Distinct(),
+            .. reports
+                .Where(report => report.Match.Value == firstMatch.Value)
+                .Select(static report => report.Pod.Name)
+                .Distinct(),
         ];
         string[] keys =
         [
-            .. required
+            .. requiredFiles
                 .Where(file => file.Name == name)
                 .SelectMany(static file => file.Keys)
-                .Select(static one => $"'{one}'"),
+                .Select(static keyName => $"'{keyName}'"),
         ];
-        string content =
-            keys.Length == 0
-                ? string.Empty
-                : $" with the {(keys.Length == 1 ? "key" : "keys")} {string.Join(", ", keys)}";
+        string noun = keys.Length == 1 ? "key" : "keys";
+        string content = keys.Length == 0 ? string.Empty : $" with the {noun} {string.Join(", ", keys)}";
         string flaw = key is null ? "does not exist" : $"has no key '{key}'";
-        bool isInUse = clues.Set.Pods.Any(other => other.Ready && other.Revision == blocked.Revision);
-        string? danger = isInUse
+        bool isInUse = clues.Set.Pods.Any(pod => pod.Ready && pod.Revision == blockedPod.Revision);
+        string? restartWarning = isInUse
             ? " Use the values that the running servers have. Until then, do not restart those servers."
             : null;
-        return new(
+        return new Cause(
             CauseKind.PodCannotStart,
             "Pods",
             $"{Phrases.List(servers)} cannot start, because the {kind} '{name}' {flaw}.",
             servers
         )
         {
-            Remedy = (key is null ? $"Create the {kind}{content}." : $"Add the key to the {kind}.") + danger,
+            Remedy = (key is null ? $"Create the {kind}{content}." : $"Add the key to the {kind}.") + restartWarning,
             MissingFile = name,
             CanFollowChange = true,
         };
     }
 
+    private static string? FindOnlyFileWithKey(RequiredFile[] files, string? key)
+    {
+        RequiredFile[] filesWithKey = [.. files.Where(file => file.Keys.Contains(key))];
+        return filesWithKey.Length == 1 ? filesWithKey[0].Name : null;
+    }
+
     // An Event outlives its reason, so it counts only while no container has started. A mount can fail once while the
     // kubelet fills its cache.
-    private static IEnumerable<string> Obstacles(Clues clues, ObservedPod pod)
+    private static IEnumerable<string> GetKubeletMessages(Clues clues, ObservedPod pod)
     {
-        bool waitsForVolumes =
-            clues.IsOld(pod.Created)
-            && pod.Waiting.All(static waiting => waiting.Reason is "ContainerCreating" or "PodInitializing");
-        waitsForVolumes &=
+        bool isInitializing = pod.Waiting.All(static container =>
+            container.Reason is "ContainerCreating" or "PodInitializing"
+        );
+        bool hasNeverRun =
             !pod.Running && pod.Containers.All(static container => container is { Running: false, End: null });
+        bool waitsForVolumes = clues.IsOld(pod.Created) && isInitializing && hasNeverRun;
         IEnumerable<ObservedWarning> events = clues.Evidence.Warnings.Where(warning =>
             waitsForVolumes && warning.Subject == pod.Name && warning.Reason == "FailedMount"
         );
         return pod
-            .Waiting.Select(static waiting => waiting.Message)
+            .Waiting.Select(static container => container.Message)
             .Concat(events.Select(static warning => warning.Message));
     }
 
@@ -144,5 +154,5 @@ internal static partial class BlockedPods
             + @"references non-existent ((?<secret>secret)|config) key: (?<key>[\w.-]+)",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
-    private static partial Regex Missing();
+    private static partial Regex MissingObjectPattern();
 }

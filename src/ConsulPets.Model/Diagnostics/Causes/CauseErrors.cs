@@ -40,22 +40,33 @@ internal static class CauseErrors
 
         // No advice leads back to the command that has failed.
         ShellCommand? fix = cause.Fix?.For(set.Workload.Name);
-        bool isSame = fix?.Name == command && fix.Parameters.Except(["PetSet"]).All(parameters.Contains);
-        Advice advice = (isSame ? cause with { Fix = null } : cause).AdviceFor(set.Workload);
+        bool isSameCommand = fix?.Name == command && fix.Parameters.Except(["PetSet"]).All(parameters.Contains);
+        if (isSameCommand)
+        {
+            cause = cause with { Fix = null };
+        }
+
+        Advice advice = cause.AdviceFor(set.Workload);
         if (advice.Text.Length == 0)
         {
             advice = error.Advice;
         }
-        else if (error.Advice.WithoutCommands is { Length: > 0 } rest)
+        else if (error.Advice.WithoutCommands is { Length: > 0 } originalAdvice)
         {
-            advice += advice.Command is null ? $" {rest}" : $". {rest}";
+            advice += advice.Command is null ? $" {originalAdvice}" : $". {originalAdvice}";
         }
 
         string symptom =
             error.ErrorId == ErrorId.NoConsulLeader
                 ? $"'{set.Workload.Name}' has no leader."
-                : WithoutScheduling(error.Message, set, cause);
-        return new(error.ErrorId, $"{symptom} {cause.Explanation}", advice, error.Target, error.InnerException)
+                : RemoveSchedulerMessage(error.Message, set, cause);
+        return new ConsulPetsException(
+            error.ErrorId,
+            $"{symptom} {cause.Explanation}",
+            advice,
+            error.Target,
+            error.InnerException
+        )
         {
             EndsCommand = error.EndsCommand,
             HasCause = true,
@@ -63,14 +74,21 @@ internal static class CauseErrors
     }
 
     // These causes quote the message of the scheduler, which the error can contain too.
-    private static string WithoutScheduling(string message, PetSetObservation set, Cause cause) =>
-        set
-            .Pods.Where(pod =>
-                cause.Kind is CauseKind.Unschedulable or CauseKind.VolumeOnOtherNode && cause.Servers.Contains(pod.Name)
-            )
-            .Select(static pod => pod.PhaseDetail?.TrimEnd('.'))
-            .OfType<string>()
-            .Aggregate(message, static (text, detail) =>
-                text.Replace($": {detail}", string.Empty, StringComparison.Ordinal)
-            );
+    private static string RemoveSchedulerMessage(string message, PetSetObservation set, Cause cause)
+    {
+        if (cause.Kind is not (CauseKind.Unschedulable or CauseKind.VolumeOnOtherNode))
+        {
+            return message;
+        }
+
+        foreach (ObservedPod pod in set.Pods)
+        {
+            if (cause.Servers.Contains(pod.Name) && pod.PhaseDetail is { } detail)
+            {
+                message = message.Replace($": {detail.TrimEnd('.')}", string.Empty, StringComparison.Ordinal);
+            }
+        }
+
+        return message;
+    }
 }

@@ -18,7 +18,7 @@ internal static class Causes
         PodCauses.Unschedulable,
         PodCauses.Image,
         BlockedPods.MissingFile,
-        PodCauses.OutOfMemory,
+        ContainerCauses.FindOutOfMemory,
         ConsulCauses.Shutdown,
         ConsulCauses.FullDisk,
         LogCauses.OldData,
@@ -26,7 +26,7 @@ internal static class Causes
         StartCauses.Join,
         LogCauses.KnownLine,
         LimitRules.Cpu,
-        PodCauses.Crash,
+        ContainerCauses.FindCrash,
         PodCauses.CannotStart,
         ConsulCauses.Api,
         RaftCauses.Port,
@@ -43,27 +43,44 @@ internal static class Causes
     ];
 
     /// <summary>Returns whether the servers show a problem, so that their logs and Events are worth reading.</summary>
-    public static bool NeedsEvidence(PetSetObservation set) =>
-        set.Workload.Replicas > 0
-        && (
-            set.Pods.Count < set.Workload.Replicas
-            || set.Pods.Any(pod =>
-                !pod.Ready
-                || pod.Containers.Any(container => container.WasKilledAfter(set.Taken - PodCauses.LongestKill))
-            )
-            || set.Consul is { HasLeader: false } or { Health: null, IsDenied: false }
-            || set is { Consul: null, ConsulRefusal: null }
-            || set.Pods.Any(new Clues(set, new()).IsUnhealthy)
-        );
+    public static bool NeedsEvidence(PetSetObservation set)
+    {
+        if (set.Workload.Replicas <= 0)
+        {
+            return false;
+        }
+
+        if (set.Pods.Count < set.Workload.Replicas || set.Pods.Any(pod => !pod.Ready || WasRecentlyKilled(pod)))
+        {
+            return true;
+        }
+
+        bool lacksLeaderOrHealth = set.Consul is { HasLeader: false } or { Health: null, IsDenied: false };
+        bool isUnreachable = set is { Consul: null, ConsulRefusal: null };
+        if (lacksLeaderOrHealth || isUnreachable)
+        {
+            return true;
+        }
+
+        var clues = new Clues(set, new Evidence());
+        return set.Pods.Any(clues.IsUnhealthy);
+
+        bool WasRecentlyKilled(ObservedPod pod) =>
+            pod.Containers.Any(container => container.WasKilledAfter(set.Taken - ContainerCauses.OomKillWindow));
+    }
 
     /// <summary>Returns whether a server runs, but is not alive in a gossip pool with others.</summary>
-    public static bool HasNotJoined(PetSetObservation set, ObservedPod pod) =>
-        pod.Running
-        && set is { Consul.Members: var members, Workload.Replicas: > 1 }
-        && (
-            ServerMatcher.MemberFor(pod, members) is not { Status: ConsulMemberStatus.Alive }
-            || members.Count(static member => member.Status == ConsulMemberStatus.Alive) == 1
-        );
+    public static bool HasNotJoined(PetSetObservation set, ObservedPod pod)
+    {
+        if (!pod.Running || set.Consul is null || set.Workload.Replicas <= 1)
+        {
+            return false;
+        }
+
+        IReadOnlyList<ObservedMember> members = set.Consul.Members;
+        bool isAlive = ServerMatcher.MemberFor(pod, members) is { Status: ConsulMemberStatus.Alive };
+        return !isAlive || members.Count(static member => member.Status == ConsulMemberStatus.Alive) == 1;
+    }
 
     /// <returns>
     /// Null if nothing is wrong, if the trouble has only just begun, or if a command must first complete or undo a
@@ -76,7 +93,7 @@ internal static class Causes
             return null;
         }
 
-        // The servers that are left show only symptoms.
+        // If a scale-down has removed voters, the remaining servers show only symptoms.
         var clues = new Clues(set, evidence);
         if (LeaderDiagnosis.Of(set)?.Fix is Suggestion.Resize)
         {
@@ -85,19 +102,28 @@ internal static class Causes
                 : ConsulCauses.Leaderless(clues, LeaderLoss.ServersCanReturn, CauseKind.VotersScaledAway);
         }
 
-        if (Rules.Select(rule => rule(clues)).FirstOrDefault(static found => found is not null) is not { } cause)
+        Cause? cause = Rules.Select(rule => rule(clues)).FirstOrDefault(static cause => cause is not null);
+        if (cause is null)
         {
             return null;
         }
 
         cause = StartCauses.Explain(clues, cause);
-        cause = cause.IsVague
-            ? cause with
+        if (cause.IsVague)
+        {
+            var comparison = new ServerComparison(clues, cause);
+            cause = cause with { Facts = [.. cause.Facts, .. comparison.Facts()] };
+        }
+
+        if (cause.CanFollowChange)
+        {
+            Cause causeWithChange = new LastChange(clues, cause).Apply();
+            if (causeWithChange != cause)
             {
-                Facts = [.. cause.Facts, .. new ServerComparison(clues, cause).Facts()],
+                return causeWithChange;
             }
-            : cause;
-        Cause changed = cause.CanFollowChange ? new LastChange(clues, cause).Apply() : cause;
-        return changed == cause ? Cures.OwnVolume(clues, cause) ?? cause : changed;
+        }
+
+        return Cures.OwnVolume(clues, cause) ?? cause;
     }
 }

@@ -4,7 +4,7 @@ namespace ConsulPets.Diagnostics;
 internal sealed class Clues(PetSetObservation set, Evidence evidence)
 {
     // A probe notices a recovery only at its next run.
-    private static readonly TimeSpan LongestProbe = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxProbePeriod = TimeSpan.FromSeconds(30);
 
     private readonly ServerMatcher matcher = new(set);
 
@@ -16,38 +16,44 @@ internal sealed class Clues(PetSetObservation set, Evidence evidence)
 
     public bool HasLeader => set.Consul is { HasLeader: true };
 
-    /// <summary>Marks a cause that the present state shows, so that it has occurred again in each diagnosis.</summary>
+    /// <summary>
+    /// The time of the observation. A cause that uses it as its occurrence counts as repeated in each diagnosis.
+    /// </summary>
     public DateTimeOffset Now => set.Taken;
 
     /// <summary>Whether a volume is being expanded.</summary>
     public bool IsGrowing => set.Claims.Any(static claim => claim.IsGrowing);
 
     /// <summary>The servers that have run for a minute, and have not been healthy for as long.</summary>
-    public ObservedPod[] Troubled => [.. set.Pods.Where(IsTroubled)];
+    public ObservedPod[] Troubled => [.. set.Pods.Where(IsPersistentlyUnhealthy)];
 
     public static string[] Names(IEnumerable<ObservedPod> pods) => [.. pods.Select(static pod => pod.Name)];
 
     public static string List(IEnumerable<ObservedPod> pods) => Phrases.List(Names(pods));
 
-    public bool IsOld(DateTimeOffset? time) => set.Taken - time >= LeaderDiagnosis.LongestElection;
+    public bool IsOld(DateTimeOffset? time) =>
+        time is not null && set.Taken - time.Value >= LeaderDiagnosis.LongestElection;
 
-    public LogEnd LogOf(ObservedPod pod, string? container = null) =>
-        evidence.Logs.FirstOrDefault(log => log.Pod == pod.Name && log.Container == (container ?? pod.Container))
-        ?? new(pod.Name, pod.Container, []);
+    public LogEnd LogOf(ObservedPod pod, string? container = null)
+    {
+        container ??= pod.Container;
+        LogEnd? log = evidence.Logs.FirstOrDefault(log => log.Pod == pod.Name && log.Container == container);
+        return log ?? new LogEnd(pod.Name, pod.Container, []);
+    }
 
-    public ObservedWarning? WarningOf(string? subject, Func<ObservedWarning, bool>? filter = null) =>
+    public ObservedWarning? WarningOf(string? objectName, Func<ObservedWarning, bool>? filter = null) =>
         evidence.Warnings.FirstOrDefault(warning =>
-            warning.Subject == subject
+            warning.Subject == objectName
             && warning is { IsNormal: false, IsHarmless: false }
-            && filter?.Invoke(warning) != false
+            && (filter is null || filter(warning))
         );
 
     /// <summary>
     /// Returns the last warning about an object, or else its last Event. What an object waits for is often a normal
     /// Event.
     /// </summary>
-    public ObservedWarning? EventOf(string? subject) =>
-        evidence.Warnings.FirstOrDefault(warning => warning.Subject == subject);
+    public ObservedWarning? EventOf(string? objectName) =>
+        evidence.Warnings.FirstOrDefault(warning => warning.Subject == objectName);
 
     /// <summary>Returns whether Consul reports that a server does not work. False if that is unknown.</summary>
     public bool IsUnhealthy(ObservedPod pod) =>
@@ -69,7 +75,7 @@ internal sealed class Clues(PetSetObservation set, Evidence evidence)
     /// <summary>Returns what a server reports about itself. Null if it did not respond.</summary>
     public ObservedServer? ServerOf(ObservedPod pod) => set.Servers.FirstOrDefault(server => server.Pod == pod.Name);
 
-    private bool IsTroubled(ObservedPod pod)
+    private bool IsPersistentlyUnhealthy(ObservedPod pod)
     {
         if (
             pod is not { Running: true, Deleting: false }
@@ -83,13 +89,15 @@ internal sealed class Clues(PetSetObservation set, Evidence evidence)
         if (!pod.Ready)
         {
             bool hasJustRecovered =
-                HealthOf(pod) is { Healthy: true, StableSince: var healthy } && set.Taken - healthy < LongestProbe;
+                HealthOf(pod) is { Healthy: true, StableSince: { } healthySince }
+                && set.Taken - healthySince < MaxProbePeriod;
             return IsOld(pod.ReadyChanged) && !hasJustRecovered;
         }
 
         if (HasLeader)
         {
-            return IsUnhealthy(pod) && (HealthOf(pod)?.StableSince is not { } since || IsOld(since));
+            DateTimeOffset? lastHealthChange = HealthOf(pod)?.StableSince;
+            return IsUnhealthy(pod) && (lastHealthChange is null || IsOld(lastHealthChange));
         }
 
         // A server that grants a vote counts that as a contact with a leader, so only its log shows how long the

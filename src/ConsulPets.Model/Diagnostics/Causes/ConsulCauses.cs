@@ -6,33 +6,43 @@ namespace ConsulPets.Diagnostics;
 internal static class ConsulCauses
 {
     // Just after a start, some servers have no data or no connection yet.
-    public static Cause? Leaderless(Clues clues, LeaderLoss loss, CauseKind kind) =>
-        LeaderDiagnosis.Of(clues.Set) is { } diagnosis
-        && diagnosis.Loss == loss
-        && (loss == LeaderLoss.TwoClusters || clues.Troubled.Length > 0)
-            ? new(kind, "Leader", diagnosis.Detail, [])
-            {
-                Fix = diagnosis.Fix,
-                Occurrence = loss == LeaderLoss.NotJoined ? null : clues.Now,
-                IsVague = loss == LeaderLoss.NotJoined,
-                CanFollowChange = loss == LeaderLoss.NotJoined,
-            }
-            : null;
+    public static Cause? Leaderless(Clues clues, LeaderLoss loss, CauseKind kind)
+    {
+        if (LeaderDiagnosis.Of(clues.Set) is not { } diagnosis || diagnosis.Loss != loss)
+        {
+            return null;
+        }
+
+        if (loss != LeaderLoss.TwoClusters && clues.Troubled.Length == 0)
+        {
+            return null;
+        }
+
+        bool isJoinProblem = loss == LeaderLoss.NotJoined;
+        return new Cause(kind, "Leader", diagnosis.Detail, [])
+        {
+            Fix = diagnosis.Fix,
+            Occurrence = isJoinProblem ? null : clues.Now,
+            IsVague = isJoinProblem,
+            CanFollowChange = isJoinProblem,
+        };
+    }
 
     /// <summary>A server that has joined itself counts that as a success, and does not try again.</summary>
-    public static Cause? NeverConnected(Clues clues) =>
-        LeaderDiagnosis.HasLasted(clues.Set) && BootstrapRules.CanBeConnected(clues.Set)
-            ? new(
-                CauseKind.NotConnected,
-                "Leader",
-                "The first election has not taken place, because the servers have not found each other.",
-                []
-            )
-            {
-                Fix = new Suggestion.Repair(),
-                IsVague = true,
-            }
-            : null;
+    public static Cause? NeverConnected(Clues clues)
+    {
+        if (!LeaderDiagnosis.HasLasted(clues.Set) || !BootstrapRules.CanBeConnected(clues.Set))
+        {
+            return null;
+        }
+
+        const string Detail = "The first election has not taken place, because the servers have not found each other.";
+        return new Cause(CauseKind.NotConnected, "Leader", Detail, [])
+        {
+            Fix = new Suggestion.Repair(),
+            IsVague = true,
+        };
+    }
 
     /// <summary>
     /// The first election needs as many servers as <c>bootstrap_expect</c> says, and all must have the same value.
@@ -49,23 +59,30 @@ internal static class ConsulCauses
             return null;
         }
 
-        ObservedMember[] joined =
+        ObservedMember[] joinedServers =
         [
             .. clues.Set.Consul!.Members.Where(static member =>
                 member is { IsServer: true, Status: ConsulMemberStatus.Alive }
             ),
         ];
-        int?[] expected = [.. joined.Select(static member => member.BootstrapExpect).Distinct().Order()];
-        if (joined.Length < clues.Workload.Replicas || (expected is [var same] && same <= joined.Length))
+        int?[] bootstrapExpectValues =
+        [
+            .. joinedServers.Select(static member => member.BootstrapExpect).Distinct().Order(),
+        ];
+        bool canBootstrap = bootstrapExpectValues is [int commonValue] && commonValue <= joinedServers.Length;
+        if (joinedServers.Length < clues.Workload.Replicas || canBootstrap)
         {
             return null;
         }
 
-        string values = string.Join(" or ", expected.Select(static value => value is null ? "not set" : $"{value}"));
+        string values = string.Join(
+            " or ",
+            bootstrapExpectValues.Select(static value => value is null ? "not set" : $"{value}")
+        );
         string detail =
-            $"The first election cannot take place: the set has {Phrases.Count(joined.Length, "server")}, "
+            $"The first election cannot take place: the set has {Phrases.Count(joinedServers.Length, "server")}, "
             + $"and 'bootstrap_expect' is {values}.";
-        return new(CauseKind.BootstrapIncomplete, "Leader", detail, [])
+        return new Cause(CauseKind.BootstrapIncomplete, "Leader", detail, [])
         {
             Remedy = "Set 'bootstrap_expect' on each server to the number of servers, and restart the servers.",
             Occurrence = clues.Now,
@@ -76,48 +93,55 @@ internal static class ConsulCauses
     /// <summary>Finds why no server responds, although all run.</summary>
     public static Cause? Api(Clues clues)
     {
-        if (clues.Set is not { Consul: null, ConsulRefusal: null } || clues.Troubled is not [var first, ..] pods)
+        if (clues.Set is not { Consul: null, ConsulRefusal: null } || clues.Troubled is not [var firstPod, ..] pods)
         {
             return null;
         }
 
-        if (clues.Evidence.InsideAnswers.GetValueOrDefault(first.Name) is ['"', ..])
+        // A successful response is a JSON string.
+        if (clues.Evidence.InsideAnswers.GetValueOrDefault(firstPod.Name) is ['"', ..])
         {
-            return Found(
+            return CreateCause(
                 "responds inside the Pod, but not from outside",
                 "Set 'client_addr' to 0.0.0.0. Also check that no NetworkPolicy or firewall blocks the API server."
             );
         }
 
-        return clues.Evidence.Certificates.Any(certificate =>
-            certificate.Owner == first.Name && certificate.AsksForClient
-        )
-            ? Found(
+        bool requiresCertificate = clues.Evidence.Certificates.Any(certificate =>
+            certificate.Owner == firstPod.Name && certificate.AsksForClient
+        );
+        return requiresCertificate
+            ? CreateCause(
                 "requires a client certificate",
                 "Limit 'verify_incoming' to RPC, or give the probes and your session a client certificate."
             )
             : null;
 
-        Cause Found(string problem, string remedy) =>
+        Cause CreateCause(string problem, string remedy) =>
             new(CauseKind.ApiNotReachable, "Consul", $"The API of {Clues.List(pods)} {problem}.", Clues.Names(pods))
             {
                 Remedy = remedy,
 
                 // While the Pods are ready, only the route to them can have failed for a moment.
-                Occurrence = first.Ready ? null : clues.Now,
+                Occurrence = firstPod.Ready ? null : clues.Now,
                 CanFollowChange = true,
             };
     }
 
-    public static Cause? Alone(Clues clues) =>
-        MemberChecks.NotConnected(clues.Set) is { } alone
-            ? new(CauseKind.NotConnected, "Members", alone.Detail, alone.Target)
-            {
-                Fix = alone.Fix,
-                IsVague = true,
-                CanFollowChange = true,
-            }
-            : null;
+    public static Cause? Alone(Clues clues)
+    {
+        if (MemberChecks.NotConnected(clues.Set) is not { } verdict)
+        {
+            return null;
+        }
+
+        return new Cause(CauseKind.NotConnected, "Members", verdict.Detail, verdict.Target)
+        {
+            Fix = verdict.Fix,
+            IsVague = true,
+            CanFollowChange = true,
+        };
+    }
 
     /// <summary>
     /// Finds servers that Autopilot counts as unhealthy because of a wrong status in gossip, which can last forever.
@@ -129,51 +153,56 @@ internal static class ConsulCauses
         [
             .. clues.Troubled.Where(pod => PetSetHealth.IsReportedAsLeaving(pod, clues.Set, matcher)),
         ];
-        return clues.HasLeader && pods.Length > 0
-            ? new(
-                CauseKind.ReportedAsLeaving,
-                "Members",
-                $"Gossip reports {Clues.List(pods)} as leaving, although Consul still runs.",
-                Clues.Names(pods)
-            )
-            {
-                Remedy = "A repair corrects this status without a restart.",
-                Fix = new Suggestion.Repair(),
-            }
-            : null;
+        if (!clues.HasLeader || pods.Length == 0)
+        {
+            return null;
+        }
+
+        string detail = $"Gossip reports {Clues.List(pods)} as leaving, although Consul still runs.";
+        return new Cause(CauseKind.ReportedAsLeaving, "Members", detail, Clues.Names(pods))
+        {
+            Remedy = "A repair corrects this status without a restart.",
+            Fix = new Suggestion.Repair(),
+        };
     }
 
-    public static Cause? Shutdown(Clues clues) =>
-        clues.Set.Pods.FirstOrDefault(pod => pod.HasNotStopped(clues.Now) && !pod.Ready && !pod.Deleting) is { } pod
-            ? new(
-                CauseKind.ShutdownHangs,
-                "Pods",
-                $"Consul in {pod.Name} got SIGINT for a restart more than a minute ago, and has not ended.",
-                [pod.Name]
-            )
-            {
-                Remedy = "The server needs a new Pod.",
-                Fix =
-                    clues.Workload.Operation is { } state && state.Run == pod.Restarted!.Run
-                        ? OperationPlanner.Continuation(clues.Workload, state)
-                        : new Suggestion.Restart([pod.Name]),
-            }
-            : null;
+    public static Cause? Shutdown(Clues clues)
+    {
+        ObservedPod? pod = clues.Set.Pods.FirstOrDefault(pod =>
+            pod.HasNotStopped(clues.Now) && !pod.Ready && !pod.Deleting
+        );
+        if (pod is null)
+        {
+            return null;
+        }
+
+        string detail = $"Consul in {pod.Name} got SIGINT for a restart more than a minute ago, and has not ended.";
+        Suggestion fix =
+            clues.Workload.Operation is { } state && state.Run == pod.Restarted!.Run
+                ? OperationPlanner.Continuation(clues.Workload, state)
+                : new Suggestion.Restart([pod.Name]);
+        return new Cause(CauseKind.ShutdownHangs, "Pods", detail, [pod.Name])
+        {
+            Remedy = "The server needs a new Pod.",
+            Fix = fix,
+        };
+    }
 
     public static Cause? SameName(Clues clues) =>
-        MemberChecks.SameName(clues.Set) is { } same
-            ? new(CauseKind.DuplicateNodeName, "NodeNames", same.Detail, same.Target) { Occurrence = clues.Now }
+        MemberChecks.SameName(clues.Set) is { } verdict
+            ? new Cause(CauseKind.DuplicateNodeName, "NodeNames", verdict.Detail, verdict.Target)
+            {
+                Occurrence = clues.Now,
+            }
             : null;
 
     public static Cause? SameId(Clues clues)
     {
-        if (
-            clues
-                .Set.Servers.Where(static server => server.NodeId is not null)
-                .GroupBy(static server => server.NodeId)
-                .FirstOrDefault(static same => same.Count() > 1)
-            is not { } same
-        )
+        IGrouping<string?, ObservedServer>? duplicates = clues
+            .Set.Servers.Where(static server => server.NodeId is not null)
+            .GroupBy(static server => server.NodeId)
+            .FirstOrDefault(static group => group.Count() > 1);
+        if (duplicates is null)
         {
             return null;
         }
@@ -181,7 +210,7 @@ internal static class ConsulCauses
         ObservedPod[] copies = [.. clues.Set.Pods.Where(pod => ServerMatcher.HasCopiedId(clues.Set, pod.Name))];
         (string remedy, Suggestion? fix) = copies switch
         {
-            [] when !same.Any(static server => server.HasData) => (
+            [] when !duplicates.Any(static server => server.HasData) => (
                 "Remove 'node_id' and 'disable_host_node_id' from the settings. "
                     + "Then delete the file node-id on the volumes of these servers, and restart them.",
                 null
@@ -194,11 +223,11 @@ internal static class ConsulCauses
                 $"{copies[0].Name} has a copy of another server's data, and needs an empty volume."
             ),
         };
-        string[] names = [.. same.Select(static server => server.Pod)];
-        return new(
+        string[] names = [.. duplicates.Select(static server => server.Pod)];
+        return new Cause(
             CauseKind.DuplicateNodeId,
             "NodeIds",
-            $"{string.Join(" and ", names)} have the same node ID {same.Key}, so only one of them can join.",
+            $"{string.Join(" and ", names)} have the same node ID {duplicates.Key}, so only one of them can join.",
             names
         )
         {
@@ -208,20 +237,21 @@ internal static class ConsulCauses
         };
     }
 
-    public static Cause? ExpiredCertificate(Clues clues) =>
-        clues.Evidence.Certificates.Any(certificate => certificate.NotAfter <= clues.Set.Taken)
-        && CertificateChecks.Servers(clues.Set, clues.Evidence.Certificates) is var expired
-            ? new(
-                CauseKind.CertificateExpired,
-                "Certificates",
-                $"The servers refuse new connections to each other. {expired.Detail}",
-                []
-            )
-            {
-                Fix = expired.Fix,
-                Occurrence = clues.Now,
-            }
-            : null;
+    public static Cause? ExpiredCertificate(Clues clues)
+    {
+        if (!clues.Evidence.Certificates.Any(certificate => certificate.NotAfter <= clues.Set.Taken))
+        {
+            return null;
+        }
+
+        CheckVerdict verdict = CertificateChecks.Servers(clues.Set, clues.Evidence.Certificates);
+        string detail = $"The servers refuse new connections to each other. {verdict.Detail}";
+        return new Cause(CauseKind.CertificateExpired, "Certificates", detail, [])
+        {
+            Fix = verdict.Fix,
+            Occurrence = clues.Now,
+        };
+    }
 
     /// <summary>Only a server that tries to write logs an error, and without a leader, that is rare.</summary>
     public static Cause? FullDisk(Clues clues)
@@ -236,7 +266,7 @@ internal static class ConsulCauses
         }
 
         (string remedy, Suggestion? fix) = Cures.MoreSpace(clues, pods);
-        return new(
+        return new Cause(
             CauseKind.VolumeFull,
             "Disk",
             $"{Clues.List(pods)} cannot write, because the volume is full: no space left on device.",

@@ -1,63 +1,79 @@
 namespace ConsulPets.Diagnostics;
 
-/// <summary>Cures that depend on the state. A command is suggested only if it runs now.</summary>
+/// <summary>Remedies that depend on the state. A command is suggested only if it runs now.</summary>
 internal static class Cures
 {
     // Twice a small limit can still be too little to read the data at the start.
-    private const long LeastMemory = 512 << 20;
+    private const long MinMemoryLimit = 512 << 20;
 
-    public static (string Remedy, Suggestion? Fix) EmptyVolume(Clues clues, ObservedPod[] pods, string reason) =>
-        clues.Workload.Operation is { Kind: OperationKind.Reset, Pets: { } unfinished }
-        && unfinished.Contains(pods[0].Name)
-        && clues.HasLeader
-            ? ($"{reason} A reset is in progress, or was interrupted.", new Suggestion.Reset(unfinished))
-        : CanReset(clues, pods[0])
-            ? (
-                $"{reason} A reset deletes the data of {pods[0].Name}, and copies it from the other servers.",
-                new Suggestion.Reset([pods[0].Name])
-            )
-        : (
+    public static (string Remedy, Suggestion? Fix) EmptyVolume(Clues clues, ObservedPod[] pods, string reason)
+    {
+        ObservedPod pod = pods[0];
+        IReadOnlyList<string> serversInReset = clues.Workload.Operation
+            is { Kind: OperationKind.Reset, Pets: { } servers }
+            ? servers
+            : [];
+        if (serversInReset.Contains(pod.Name) && clues.HasLeader)
+        {
+            return ($"{reason} A reset is in progress, or was interrupted.", new Suggestion.Reset(serversInReset));
+        }
+
+        if (CanReset(clues, pod))
+        {
+            return (
+                $"{reason} A reset deletes the data of {pod.Name}, and copies it from the other servers.",
+                new Suggestion.Reset([pod.Name])
+            );
+        }
+
+        return (
             $"{reason} Reset-ConsulPet needs a quorum of the other servers. "
                 + "If they have no quorum, see docs/runbooks/no-leader.md in the module folder.",
             null
         );
+    }
 
     // Consul reads the setting only while it has no keyring.
-    public static (string Remedy, Suggestion? Fix) OtherKeyring(Clues clues, ObservedPod[] pods) =>
-        new Suggestion.Reset([pods[0].Name]) is var reset
-        && SuggestionRules.Refusal(reset, clues.Set, force: true) is null
-            ? (
+    public static (string Remedy, Suggestion? Fix) OtherKeyring(Clues clues, ObservedPod[] pods)
+    {
+        var reset = new Suggestion.Reset([pods[0].Name]);
+        if (SuggestionRules.Refusal(reset, clues.Set, force: true) is null)
+        {
+            return (
                 "Check the setting 'encrypt'. If it is correct, an old keyring on the volume is overriding it. "
                     + "The suggested command previews a reset that empties the volume. "
                     + "To reset the server, omit -WhatIf.",
                 new Suggestion.Preview(reset)
-            )
-            : (
-                "Correct the setting 'encrypt'. Then delete the files serf/*.keyring on the volume, "
-                    + "because they override the setting, and restart the server.",
-                null
             );
+        }
+
+        return (
+            "Correct the setting 'encrypt'. Then delete the files serf/*.keyring on the volume, "
+                + "because they override the setting, and restart the server.",
+            null
+        );
+    }
 
     // Without a leader, only an expansion works, because a server with a new volume could not get the data.
     public static (string Remedy, Suggestion? Fix) MoreSpace(Clues clues, ObservedPod[] pods)
     {
         ObservedDisk disk = clues.Evidence.Disks.Where(disk => disk.Pod == pods[0].Name).MinBy(static disk => disk.Free)
             ?? new(pods[0].Name, pods[0].DataFolder, 0, 0);
-        Suggestion? larger = CapacityChecks.MoreStorage(clues.Set, clues.Evidence.Limits, disk);
-        if (larger is not null && (!clues.Evidence.CannotExpand || CanReset(clues, pods[0])))
+        Suggestion? enlargeVolumes = CapacityChecks.MoreStorage(clues.Set, clues.Evidence.Limits, disk);
+        if (enlargeVolumes is not null && (!clues.Evidence.CannotExpand || CanReset(clues, pods[0])))
         {
             return (
                 "Waiting does not help. Enlarge the volumes. Volumes that cannot be expanded are replaced one "
                     + "at a time, which works only while Consul has a leader.",
-                larger
+                enlargeVolumes
             );
         }
 
-        string how = larger is null
+        string manualStep = enlargeVolumes is null
             ? $"Enlarge the file system of {disk.Mount}"
             : "Set allowVolumeExpansion in the StorageClass if its driver supports it";
         return (
-            $"Waiting does not help. {how}, or delete files on the volume that do not belong to Consul.",
+            $"Waiting does not help. {manualStep}, or delete files on the volume that do not belong to Consul.",
             pods[0].Running
                 ? new Suggestion.Show(
                     $"kubectl exec {pods[0].Name} --container={pods[0].Container} -- du -ah {pods[0].DataFolder}"
@@ -68,32 +84,39 @@ internal static class Cures
 
     public static (string Remedy, Suggestion? Fix) MoreMemory(Clues clues, ObservedPod pod, ObservedContainer container)
     {
-        ObservedLimits template = clues.Evidence.Limits;
-        var change = new Suggestion.Change(
-            $" -Resources {CapacityChecks.MoreMemory(template, LeastMemory)} -UnhealthyFirst"
-        );
-        return container switch
+        if (container.MemoryLimit is not { } containerLimit)
         {
-            { MemoryLimit: null } => ("Free memory on the node, or raise the memory request.", null),
-            _ when container.Name != pod.Container || template.MemoryLimit is null => (
-                "Set a higher limit in the Pod template.",
-                null
-            ),
-            _ when template.MemoryLimit > container.MemoryLimit => (
+            return ("Free memory on the node, or raise the memory request.", null);
+        }
+
+        ObservedLimits template = clues.Evidence.Limits;
+        if (container.Name != pod.Container || template.MemoryLimit is not { } templateLimit)
+        {
+            return ("Set a higher limit in the Pod template.", null);
+        }
+
+        if (templateLimit > containerLimit)
+        {
+            return (
                 "Roll out the Pod template, which has a higher limit.",
                 new Suggestion.Update(UnhealthyFirst: true)
-            ),
-            _ when SuggestionRules.Refusal(change, clues.Set)?.ErrorId == ErrorId.OperationInProgress => (
-                "Complete the unfinished operation, then raise the limit.",
-                null
-            ),
-            _ => ("Raise the limit.", change),
-        };
+            );
+        }
+
+        var change = new Suggestion.Change(
+            $" -Resources {CapacityChecks.MoreMemory(template, MinMemoryLimit)} -UnhealthyFirst"
+        );
+        if (SuggestionRules.Refusal(change, clues.Set) is { ErrorId: ErrorId.OperationInProgress })
+        {
+            return ("Complete the unfinished operation, then raise the limit.", null);
+        }
+
+        return ("Raise the limit.", change);
     }
 
     /// <summary>
-    /// If a server crashes again and again with the template and the files with which others work, only its volume and
-    /// its node are left.
+    /// Suggests a reset for a server that keeps crashing while others work with the same template and files. Only its
+    /// volume or its node can explain that.
     /// </summary>
     public static Cause? OwnVolume(Clues clues, Cause cause)
     {
@@ -105,28 +128,31 @@ internal static class Cures
             return null;
         }
 
-        return
-            clues.Healthy(cause).Any(other => other.Revision == pod.Revision)
-            && clues.Evidence.Start is not null
-            && CanReset(clues, pod)
-            ? cause with
-            {
-                Remedy =
-                    "Other servers work with the same template, so the reason is probably the volume of "
-                    + $"{pod.Name} or its node. If the error is about the server's data, "
-                    + "run the suggested reset without -WhatIf. The reset copies the data from the other servers.",
-                Fix = new Suggestion.Preview(new Suggestion.Reset([pod.Name])),
-            }
-            : null;
+        bool revisionWorksElsewhere = clues.Healthy(cause).Any(healthyPod => healthyPod.Revision == pod.Revision);
+        if (!revisionWorksElsewhere || clues.Evidence.Start is null || !CanReset(clues, pod))
+        {
+            return null;
+        }
+
+        return cause with
+        {
+            Remedy =
+                "Other servers work with the same template, so the reason is probably the volume of "
+                + $"{pod.Name} or its node. If the error is about the server's data, "
+                + "run the suggested reset without -WhatIf. The reset copies the data from the other servers.",
+            Fix = new Suggestion.Preview(new Suggestion.Reset([pod.Name])),
+        };
     }
 
     /// <summary>Returns the command that connects servers which run apart. Null if it does not apply.</summary>
-    public static Suggestion? Connect(Clues clues) =>
-        MemberChecks.NotConnected(clues.Set) is not null
-        || LeaderDiagnosis.Of(clues.Set) is { Loss: LeaderLoss.NotJoined }
-        || BootstrapRules.CanBeConnected(clues.Set)
-            ? new Suggestion.Repair()
-            : null;
+    public static Suggestion? Connect(Clues clues)
+    {
+        bool areDisconnected =
+            MemberChecks.NotConnected(clues.Set) is not null
+            || LeaderDiagnosis.Of(clues.Set) is { Loss: LeaderLoss.NotJoined }
+            || BootstrapRules.CanBeConnected(clues.Set);
+        return areDisconnected ? new Suggestion.Repair() : null;
+    }
 
     /// <summary>
     /// Returns the command that gives servers new Pods, with the present template and files. Null if none is safe.

@@ -101,7 +101,8 @@ internal sealed record LogLine(ConsulLogLevel Level, string Text, DateTimeOffset
     /// </summary>
     public string Form => FormOf(Text);
 
-    public static string FormOf(string text) => string.Concat(text.Where(static one => !char.IsAsciiHexDigit(one)));
+    public static string FormOf(string text) =>
+        string.Concat(text.Where(static character => !char.IsAsciiHexDigit(character)));
 }
 
 /// <summary>The last lines of a container: of the run that has failed, or else of the last seconds.</summary>
@@ -112,7 +113,7 @@ internal sealed record LogEnd(string Pod, string Container, IReadOnlyList<LogLin
     /// </summary>
     public static readonly TimeSpan Recent = TimeSpan.FromSeconds(45);
 
-    private const int LongestLine = 300;
+    private const int MaxLineLength = 300;
     private const ConsulLogLevel NoLevel = (ConsulLogLevel)(-1);
 
     /// <summary>
@@ -125,7 +126,7 @@ internal sealed record LogEnd(string Pod, string Container, IReadOnlyList<LogLin
     public static IReadOnlyList<LogLine> Parse(IEnumerable<(DateTimeOffset Time, string Text)> log)
     {
         var lines = new List<LogLine>();
-        var start = new ConsulPetLogEntry
+        var emptyEntry = new ConsulPetLogEntry
         {
             PetSet = string.Empty,
             Pet = string.Empty,
@@ -134,28 +135,21 @@ internal sealed record LogEnd(string Pod, string Container, IReadOnlyList<LogLin
         };
         foreach ((DateTimeOffset time, string line) in log)
         {
-            ConsulPetLogEntry entry = LogParser.Parse(start, line, time);
-            string text = string.Join(
-                ' ',
-                entry
-                    .Message.Replace("\\t", " ", StringComparison.Ordinal)
-                    .Split([' ', '\t', '\n', '|'], StringSplitOptions.RemoveEmptyEntries)
-            );
-            if (entry.Severity == NoLevel && lines is [.., { Level: >= ConsulLogLevel.Warning } last])
+            ConsulPetLogEntry entry = LogParser.Parse(emptyEntry, line, time);
+            string message = entry.Message.Replace("\\t", " ", StringComparison.Ordinal);
+            string[] words = message.Split([' ', '\t', '\n', '|'], StringSplitOptions.RemoveEmptyEntries);
+            string text = string.Join(' ', words);
+            if (entry.Severity == NoLevel && lines is [.., { Level: >= ConsulLogLevel.Warning } previousLine])
             {
-                lines[^1] = last with
+                if (previousLine.Text.Length <= 4 * MaxLineLength)
                 {
-                    Text = last.Text.Length > 4 * LongestLine ? last.Text : $"{last.Text} {text}".TrimEnd(),
-                };
+                    lines[^1] = previousLine with { Text = $"{previousLine.Text} {text}".TrimEnd() };
+                }
             }
             else if (text.Length > 0)
             {
-                lines.Add(
-                    new(entry.Severity == NoLevel ? ConsulLogLevel.Info : entry.Severity, text, time)
-                    {
-                        Component = entry.Component ?? string.Empty,
-                    }
-                );
+                ConsulLogLevel level = entry.Severity == NoLevel ? ConsulLogLevel.Info : entry.Severity;
+                lines.Add(new LogLine(level, text, time) { Component = entry.Component ?? string.Empty });
             }
         }
 
@@ -163,8 +157,12 @@ internal sealed record LogEnd(string Pod, string Container, IReadOnlyList<LogLin
     }
 
     /// <summary>Returns text from outside as a quotation that ends a sentence.</summary>
-    public static string Quote(string text) =>
-        $"\"{(text.Length > LongestLine ? text[..LongestLine] + "..." : text).Replace("\\\"", "'", StringComparison.Ordinal).Replace('"', '\'')}\".";
+    public static string Quote(string text)
+    {
+        string excerpt = text.Length > MaxLineLength ? text[..MaxLineLength] + "..." : text;
+        excerpt = excerpt.Replace("\\\"", "'", StringComparison.Ordinal).Replace('"', '\'');
+        return $"\"{excerpt}\".";
+    }
 
     /// <summary>
     /// Returns the number of recent lines that contain a text. Versions of Consul differ in the case of its letters.

@@ -28,16 +28,17 @@ internal sealed record KnownLine(
     public bool CanFollowChange { get; init; } = true;
 
     /// <summary>Returns the last line that matches. A problem with another datacenter stops no server.</summary>
-    public LogLine? LastIn(LogEnd log) =>
-        (CanPass ? log.Lines : log.Start.Concat(log.Lines)).LastOrDefault(line =>
+    public LogLine? LastIn(LogEnd log)
+    {
+        const RegexOptions Options =
+            RegexOptions.NonBacktracking | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant;
+        IEnumerable<LogLine> lines = CanPass ? log.Lines : log.Start.Concat(log.Lines);
+        return lines.LastOrDefault(line =>
             line.Level >= ConsulLogLevel.Warning
             && !line.Text.Contains("WAN", StringComparison.Ordinal)
-            && Regex.IsMatch(
-                line.Text,
-                Pattern,
-                RegexOptions.NonBacktracking | RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
-            )
+            && Regex.IsMatch(line.Text, Pattern, Options)
         );
+    }
 }
 
 /// <summary>
@@ -65,7 +66,7 @@ internal static class KnownLines
             @"(node-id|raft|serf|server_metadata)\S*: permission denied",
             "1.8.7, 2.1",
             "cannot write to the data folder",
-            Manual(
+            CreateManualRemedy(
                 "Make the volume writable for the user of the Pod. "
                     + "Some kinds of volumes, such as hostPath and NFS, ignore fsGroup."
             )
@@ -76,7 +77,7 @@ internal static class KnownLines
             @"(chown: /consul/\w+|su-exec: setgroups\S*): Operation not permitted",
             "1.11, 1.19",
             "cannot start, because the entry point of the image changes users, and the container is not root",
-            Manual("Set the variable CONSUL_DISABLE_PERM_MGMT to 'true' in the Pod template.")
+            CreateManualRemedy("Set the variable CONSUL_DISABLE_PERM_MGMT to 'true' in the Pod template.")
         ),
         new(
             CauseKind.PeersFileInvalid,
@@ -116,7 +117,7 @@ internal static class KnownLines
             "Failed to join .*part of wrong datacenter",
             "1.8.7, 2.1",
             "cannot join, because the name of the datacenter differs",
-            Manual("Correct the setting 'datacenter', then restart the server.")
+            CreateManualRemedy("Correct the setting 'datacenter', then restart the server.")
         )
         {
             Fact = ServerComparison.Datacenter,
@@ -127,7 +128,7 @@ internal static class KnownLines
             "x509: certificate signed by unknown authority",
             "1.8.7, 2.1",
             "cannot verify the certificate of another server",
-            Manual(
+            CreateManualRemedy(
                 "All servers need a certificate for server.<datacenter>.consul from a CA that all of them "
                     + "trust. Correct the Secrets, then restart the server."
             )
@@ -152,5 +153,6 @@ internal static class KnownLines
         },
     ];
 
-    private static Func<Clues, ObservedPod[], (string, Suggestion?)> Manual(string remedy) => (_, _) => (remedy, null);
+    private static Func<Clues, ObservedPod[], (string, Suggestion?)> CreateManualRemedy(string remedy) =>
+        (_, _) => (remedy, null);
 }

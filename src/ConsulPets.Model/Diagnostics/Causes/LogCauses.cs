@@ -5,13 +5,16 @@ namespace ConsulPets.Diagnostics;
 /// <summary>Causes that a line in the log shows. Where the servers report the same fact, that comes first.</summary>
 internal static class LogCauses
 {
-    /// <summary>Without its log, a server shows it by the time after which it exits.</summary>
+    /// <summary>
+    /// Finds servers that refuse data that is too old. Without a log, the time after which a server exits shows this
+    /// cause.
+    /// </summary>
     public static Cause? OldData(Clues clues)
     {
         ObservedPod[] pods =
         [
             .. clues.Set.Pods.Where(pod =>
-                pod is { Deleting: false } && (!pod.Ready || clues.IsUnhealthy(pod)) && Refuses(pod)
+                pod is { Deleting: false } && (!pod.Ready || clues.IsUnhealthy(pod)) && RefusesOldData(pod)
             ),
         ];
         if (pods.Length == 0)
@@ -20,95 +23,104 @@ internal static class LogCauses
         }
 
         var restart = new Suggestion.Restart(Clues.Names(pods));
-        bool runsNow = SuggestionRules.Refusal(restart, clues.Set) is null;
+        bool canRestartNow = SuggestionRules.Refusal(restart, clues.Set) is null;
         string detail =
             $"{Clues.List(pods)} cannot start, because the data is older than 'server_rejoin_age_max', "
             + "which is 7 days by default.";
-        return new(CauseKind.DataTooOld, "Pods", detail, Clues.Names(pods))
+        string? laterStep = canRestartNow
+            ? null
+            : $" When Consul has exited, which takes a minute, run: {restart.Text(clues.Workload)}";
+        return new Cause(CauseKind.DataTooOld, "Pods", detail, Clues.Names(pods))
         {
             Remedy =
                 "Do not delete the data, although the log advises it. "
                 + "Restart-ConsulPet makes Consul accept the old data. A restart by Kubernetes does not."
-                + (
-                    runsNow
-                        ? null
-                        : $" When Consul has exited, which takes a minute, run: {restart.Text(clues.Workload)}"
-                ),
-            Fix = runsNow ? restart : null,
+                + laterStep,
+            Fix = canRestartNow ? restart : null,
             Occurrence = pods.Max(pod => clues.LogOf(pod).Lines.LastOrDefault()?.Time),
         };
 
-        // A server that has just started again has logged no error yet.
-        bool Refuses(ObservedPod pod) =>
-            clues.LogOf(pod).Count("refusing to rejoin cluster") > 0
-            || (
-                StoppedVolumes.AreRefused(pod)
-                && clues.LogOf(pod).Lines.All(static line => line.Level < ConsulLogLevel.Error)
-                && clues.ServerOf(pod) is null
-            );
+        bool RefusesOldData(ObservedPod pod)
+        {
+            LogEnd log = clues.LogOf(pod);
+            if (log.Count("refusing to rejoin cluster") > 0)
+            {
+                return true;
+            }
+
+            // A server that has just started again has logged no error yet.
+            bool hasNoErrors = log.Lines.All(static line => line.Level < ConsulLogLevel.Error);
+            return StoppedVolumes.AreRefused(pod) && hasNoErrors && clues.ServerOf(pod) is null;
+        }
     }
 
     public static Cause? KnownLine(Clues clues) =>
         KnownLines
-            .All.Select(known => ByFact(clues, known) ?? ByLine(clues, known))
+            .All.Select(knownLine => FindByComparison(clues, knownLine) ?? FindInLogs(clues, knownLine))
             .FirstOrDefault(static cause => cause is not null);
 
-    private static Cause? ByFact(Clues clues, KnownLine known)
+    private static Cause? FindByComparison(Clues clues, KnownLine knownLine)
     {
-        var suspicion = new Cause(known.Kind, known.Check, string.Empty, Clues.Names(clues.Troubled));
-        if (
-            known.Fact is null
-            || clues.Troubled.Length == 0
-            || new ServerComparison(clues, suspicion).Of(known.Fact) is not { } difference
-        )
+        if (knownLine.Fact is null || clues.Troubled.Length == 0)
+        {
+            return null;
+        }
+
+        var suspectedCause = new Cause(knownLine.Kind, knownLine.Check, string.Empty, Clues.Names(clues.Troubled));
+        SetupDifference? difference = new ServerComparison(clues, suspectedCause).Of(knownLine.Fact);
+        if (difference is null)
         {
             return null;
         }
 
         ObservedPod[] pods = [.. clues.Set.Pods.Where(pod => difference.Servers.Contains(pod.Name))];
         string proof =
-            known.Fact == ServerComparison.GossipKey
+            knownLine.Fact == ServerComparison.GossipKey
                 ? "A comparison of the keyrings confirms this."
                 : $"{pods[0].Name} reports that its {difference.Contrast()}.";
-        return Found(clues, known, pods, proof) with { Occurrence = clues.Now };
+        return CreateCause(clues, knownLine, pods, proof) with { Occurrence = clues.Now };
     }
 
-    private static Cause? ByLine(Clues clues, KnownLine known)
+    private static Cause? FindInLogs(Clues clues, KnownLine knownLine)
     {
         // With full volumes, leaders come and go, and each server looks healthy at times.
-        IEnumerable<ObservedPod> suspects = known.CanPass
+        IEnumerable<ObservedPod> suspects = knownLine.CanPass
             ? clues.Troubled
             : clues.Set.Pods.Where(pod =>
-                !pod.Deleting && (!pod.Ready || clues.IsUnhealthy(pod) || known.Kind == CauseKind.VolumeFull)
+                !pod.Deleting && (!pod.Ready || clues.IsUnhealthy(pod) || knownLine.Kind == CauseKind.VolumeFull)
             );
-        ObservedPod[] pods = [.. suspects.Where(pod => known.LastIn(clues.LogOf(pod)) is not null)];
-        if (pods is not [var first, ..])
+        ObservedPod[] pods = [.. suspects.Where(pod => knownLine.LastIn(clues.LogOf(pod)) is not null)];
+        if (pods is not [var firstPod, ..])
         {
             return null;
         }
 
-        DateTimeOffset last =
-            known.Kind == CauseKind.DataDamaged ? clues.Now : pods.Max(pod => known.LastIn(clues.LogOf(pod))!.Time);
-        return Found(
-            clues,
-            known,
-            pods,
-            $"{first.Name} logs: {LogEnd.Quote(known.LastIn(clues.LogOf(first))!.Text)}"
-        ) with
+        DateTimeOffset lastOccurrence =
+            knownLine.Kind == CauseKind.DataDamaged
+                ? clues.Now
+                : pods.Max(pod => knownLine.LastIn(clues.LogOf(pod))!.Time);
+        LogLine line = knownLine.LastIn(clues.LogOf(firstPod))!;
+        bool canResolveItself = knownLine.CanPass || (clues.IsGrowing && knownLine.Kind != CauseKind.DataDamaged);
+        return CreateCause(clues, knownLine, pods, $"{firstPod.Name} logs: {LogEnd.Quote(line.Text)}") with
         {
-            Occurrence = known.CanPass || (clues.IsGrowing && known.Kind != CauseKind.DataDamaged) ? null : last,
-            IsVague = known.CanPass,
+            Occurrence = canResolveItself ? null : lastOccurrence,
+            IsVague = knownLine.CanPass,
         };
     }
 
-    private static Cause Found(Clues clues, KnownLine known, ObservedPod[] pods, string proof)
+    private static Cause CreateCause(Clues clues, KnownLine knownLine, ObservedPod[] pods, string proof)
     {
-        (string remedy, Suggestion? fix) = known.Cure(clues, pods);
-        return new(known.Kind, known.Check, $"{Clues.List(pods)} {known.Problem}. {proof}", Clues.Names(pods))
+        (string remedy, Suggestion? fix) = knownLine.Cure(clues, pods);
+        return new(
+            knownLine.Kind,
+            knownLine.Check,
+            $"{Clues.List(pods)} {knownLine.Problem}. {proof}",
+            Clues.Names(pods)
+        )
         {
             Remedy = remedy,
             Fix = fix ?? PodChecks.Logs(clues.Workload, pods[0]),
-            CanFollowChange = known.CanFollowChange,
+            CanFollowChange = knownLine.CanFollowChange,
         };
     }
 }

@@ -11,20 +11,17 @@ internal static class Progress
     /// </param>
     public static string? Of(PetSetObservation set, bool byConsul = true)
     {
-        if (
-            set.Pods.FirstOrDefault(pod =>
-                pod.Deleting && !(set.Taken - pod.DeletionDue >= LeaderDiagnosis.LongestElection)
-            ) is
-            { } stopping
-        )
+        ObservedPod? stoppingPod = set.Pods.FirstOrDefault(pod => pod.Deleting && !IsDeletionOverdue(pod, set.Taken));
+        if (stoppingPod is not null)
         {
-            return $"{stopping.Name} is stopping.";
+            return $"{stoppingPod.Name} is stopping.";
         }
 
-        (DateTimeOffset? Time, string What) latest = Advances(set, byConsul).MaxBy(static advance => advance.Time);
-        if (set.Taken - latest.Time is { } age && age < PetSetHealth.LongestStart)
+        (DateTimeOffset? time, string description) = ListProgressEvents(set, byConsul)
+            .MaxBy(static progress => progress.Time);
+        if (set.Taken - time is { } age && age < PetSetHealth.LongestStart)
         {
-            return $"{latest.What} {Ago(age)}.";
+            return $"{description} {Ago(age)}.";
         }
 
         if (set.Workload is { ControllerIsCurrent: false, Changed: null })
@@ -49,7 +46,13 @@ internal static class Progress
             _ => Invariant($"{(int)age.TotalDays} days ago"),
         };
 
-    private static IEnumerable<(DateTimeOffset? Time, string What)> Advances(PetSetObservation set, bool byConsul)
+    private static bool IsDeletionOverdue(ObservedPod pod, DateTimeOffset now) =>
+        pod.DeletionDue is { } dueTime && now - dueTime >= LeaderDiagnosis.LongestElection;
+
+    private static IEnumerable<(DateTimeOffset? Time, string Description)> ListProgressEvents(
+        PetSetObservation set,
+        bool includeConsul
+    )
     {
         var matcher = new ServerMatcher(set);
         yield return (set.Workload.Changed ?? set.Workload.Created, "The specification changed");
@@ -58,7 +61,7 @@ internal static class Progress
             yield return (pod.Created, $"The Pod {pod.Name} was created");
             yield return (pod.Restarted?.Time, $"{pod.Name} restarted");
             yield return (pod.RunningSince, $"{pod.Name} started");
-            if (byConsul)
+            if (includeConsul)
             {
                 yield return (pod.Ready ? pod.ReadyChanged : null, $"{pod.Name} became ready");
                 yield return (

@@ -8,50 +8,59 @@ namespace ConsulPets.Diagnostics;
 internal static partial class RaftCauses
 {
     // Autopilot's default for MaxTrailingLogs.
-    private const int UsualLag = 250;
+    private const int MaxNormalLag = 250;
 
     /// <summary>Finds servers that are alive in gossip, and whose present Raft address fails again and again.</summary>
     public static Cause? Port(Clues clues)
     {
-        ObservedPod[] running =
+        ObservedPod[] runningPods =
         [
             .. clues.Set.Pods.Where(pod => pod is { Running: true, Deleting: false } && clues.IsOld(pod.RunningSince)),
         ];
-        (ObservedPod Pod, ObservedMember Member, LogLine Line)[] blocked =
-        [
-            .. from target in running
-            let member = clues.MemberOf(target)
+        var blockedServers = new List<(ObservedPod Pod, ObservedMember Member, LogLine Line)>();
+        foreach (ObservedPod target in runningPods)
+        {
+            if (clues.MemberOf(target) is not { Status: ConsulMemberStatus.Alive, RaftAddress: { } address } member)
+            {
+                continue;
+            }
 
-            // The log still has the errors of a cut-off that has ended.
-            where
-                member is { Status: ConsulMemberStatus.Alive, RaftAddress: not null }
-                && !(clues.HasLeader && FollowsLeader(clues, target))
-            let failures = running
-                .Where(source => source != target && (clues.IsUnhealthy(source) || clues.IsUnhealthy(target)))
-                .SelectMany(source => clues.LogOf(source).Lines)
-                .Where(line =>
-                    ConnectionError().Matches(line.Text).Any(error => error.Groups["to"].Value == member.RaftAddress)
-                )
-                .ToArray()
-            where failures.Length >= 3
-            select (target, member, failures.MaxBy(static line => line.Time)),
-        ];
-        if (blocked is not [var first, ..])
+            // The log still has the errors of a network partition that has ended.
+            if (clues.HasLeader && IsRecovering(clues, target))
+            {
+                continue;
+            }
+
+            IEnumerable<ObservedPod> sources = runningPods.Where(source =>
+                source != target && (clues.IsUnhealthy(source) || clues.IsUnhealthy(target))
+            );
+            LogLine[] failures =
+            [
+                .. sources
+                    .SelectMany(source => clues.LogOf(source).Lines)
+                    .Where(line => IsConnectionError(line, address)),
+            ];
+            if (failures.Length >= 3)
+            {
+                blockedServers.Add((target, member, failures.MaxBy(static line => line.Time)!));
+            }
+        }
+        if (blockedServers is not [var firstServer, ..])
         {
             return null;
         }
 
-        ObservedPod[] pods = [.. blocked.Select(static one => one.Pod)];
+        ObservedPod[] pods = [.. blockedServers.Select(static server => server.Pod)];
         string detail =
-            $"Gossip works, but connections to port {first.Member.Tags["port"]} of {Clues.List(pods)} fail: "
-            + $"{LogEnd.Quote(first.Line.Text)}";
-        return new(CauseKind.RaftPortBlocked, clues.HasLeader ? "Voters" : "Leader", detail, [])
+            $"Gossip works, but connections to port {firstServer.Member.Tags["port"]} of {Clues.List(pods)} fail: "
+            + $"{LogEnd.Quote(firstServer.Line.Text)}";
+        return new Cause(CauseKind.RaftPortBlocked, clues.HasLeader ? "Voters" : "Leader", detail, [])
         {
             Remedy =
                 "Allow this TCP port between the servers. Check NetworkPolicies, firewalls, "
                 + "and the sidecars of a service mesh.",
             Fix = new Suggestion.Show($"kubectl describe networkpolicies"),
-            Occurrence = clues.Troubled.Length > 0 ? blocked.Max(static one => one.Line.Time) : null,
+            Occurrence = clues.Troubled.Length > 0 ? blockedServers.Max(static server => server.Line.Time) : null,
             CanFollowChange = true,
         };
     }
@@ -68,17 +77,20 @@ internal static partial class RaftCauses
                 clues.ServerOf(pod) is { Leader: not null } && Lag(clues.Set, pod.Name) is not null
             ),
         ];
-        return pods is [var first, ..]
-            ? new(CauseKind.FallsBehind, "CatchUp", Lag(clues.Set, first.Name)!, Clues.Names(pods))
-            {
-                Remedy =
-                    $"Reduce the writes, and check the network and the disk of {first.Name}. "
-                    + "Then raise 'raft_trailing_logs' on the leader. Do not restart the server, "
-                    + "because that puts it further behind.",
-                Fix = Suggestion.ShowWarnings(clues.Workload.Name),
-                IsVague = true,
-            }
-            : null;
+        if (pods is not [var firstServer, ..])
+        {
+            return null;
+        }
+
+        return new Cause(CauseKind.FallsBehind, "CatchUp", Lag(clues.Set, firstServer.Name)!, Clues.Names(pods))
+        {
+            Remedy =
+                $"Reduce the writes, and check the network and the disk of {firstServer.Name}. "
+                + "Then raise 'raft_trailing_logs' on the leader. Do not restart the server, "
+                + "because that puts it further behind.",
+            Fix = Suggestion.ShowWarnings(clues.Workload.Name),
+            IsVague = true,
+        };
     }
 
     /// <summary>
@@ -89,28 +101,27 @@ internal static partial class RaftCauses
         ObservedServer? leader = set.Servers.FirstOrDefault(server =>
             server.NodeId is not null && server.NodeId == set.Consul?.Leader?.Id
         );
-        if (
-            leader?.Log is not { } newest
-            || set.Servers.FirstOrDefault(server => server.Pod == pod)?.Log is not { } own
-        )
+        ObservedServer? follower = set.Servers.FirstOrDefault(server => server.Pod == pod);
+        if (leader?.Log is not { } leaderLog || follower?.Log is not { } followerLog)
         {
             return null;
         }
 
-        bool isDropped =
-            long.TryParse(leader.Settings.GetValueOrDefault("RaftTrailingLogs"), out long kept)
-            && own.Index < leader.SnapshotIndex - kept;
-        string lag = Invariant($"{pod} trails the leader by {newest.Index - own.Index} entries.");
-        if (isDropped)
+        bool areEntriesDeleted =
+            long.TryParse(leader.Settings.GetValueOrDefault("RaftTrailingLogs"), out long trailingLogs)
+            && leader.SnapshotIndex is { } snapshotIndex
+            && followerLog.Index < snapshotIndex - trailingLogs;
+        string lag = Invariant($"{pod} trails the leader by {leaderLog.Index - followerLog.Index} entries.");
+        if (areEntriesDeleted)
         {
             return string.Create(
                 CultureInfo.InvariantCulture,
-                $"{lag} The leader has deleted the missing entries, because it keeps only {kept} entries "
+                $"{lag} The leader has deleted the missing entries, because it keeps only {trailingLogs} entries "
                     + $"before its snapshot."
             );
         }
 
-        return newest.Index - own.Index > UsualLag ? lag : null;
+        return leaderLog.Index - followerLog.Index > MaxNormalLag ? lag : null;
     }
 
     /// <summary>
@@ -118,26 +129,30 @@ internal static partial class RaftCauses
     /// </summary>
     public static Cause? StalePeers(Clues clues)
     {
-        if (
-            clues.Workload.HasOperation
-            || !UnknownCause.LostVoters(clues).Any()
-            || MemberChecks.StalePeers(clues.Set) is not { } stale
-        )
+        if (clues.Workload.HasOperation || !UnknownCause.LostVoters(clues).Any())
+        {
+            return null;
+        }
+
+        if (MemberChecks.StalePeers(clues.Set) is not { } verdict)
         {
             return null;
         }
 
         // The command stays with the check that suggests it during the first minute.
         bool hasFailed = clues.Set.Consul!.Members.Any(member =>
-            member.Status == ConsulMemberStatus.Failed && stale.Target.Contains(member.Name)
+            member.Status == ConsulMemberStatus.Failed && verdict.Target.Contains(member.Name)
         );
-        return new(CauseKind.StalePeers, hasFailed ? "Members" : "RaftPeers", stale.Detail, stale.Target)
+        return new Cause(CauseKind.StalePeers, hasFailed ? "Members" : "RaftPeers", verdict.Detail, verdict.Target)
         {
-            Fix = stale.Fix,
+            Fix = verdict.Fix,
         };
     }
 
-    private static bool FollowsLeader(Clues clues, ObservedPod pod) =>
+    private static bool IsConnectionError(LogLine line, string address) =>
+        ConnectionErrorPattern().Matches(line.Text).Any(error => error.Groups["to"].Value == address);
+
+    private static bool IsRecovering(Clues clues, ObservedPod pod) =>
         clues.IsUnhealthy(pod) && clues.ServerOf(pod) is { Leader: not null, SinceLeader.TotalSeconds: < 5 };
 
     // dial tcp 10.244.3.2:0->10.244.2.2:8300: connect: connection refused
@@ -145,5 +160,5 @@ internal static partial class RaftCauses
         @"dial tcp (\S+->)?(?<to>\S+): |->(?<to>\S+): (read|write): connection reset",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]
-    private static partial Regex ConnectionError();
+    private static partial Regex ConnectionErrorPattern();
 }

@@ -4,7 +4,8 @@ namespace ConsulPets.Diagnostics;
 
 /// <summary>
 /// Compares the servers of a cause with the healthy ones. If none is healthy, it looks for a server that differs from
-/// most others. No list names the settings that each server has for itself, because the others do not agree on those.
+/// most others. Settings that are unique to each server, such as its address, need no exclusion list, because the other
+/// servers do not agree on them either.
 /// </summary>
 internal sealed partial class ServerComparison(Clues clues, Cause cause)
 {
@@ -13,48 +14,69 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
 
     private static readonly SetupKey Template = new("Pod template");
 
-    private const int MostDifferences = 4;
-    private const int MostLines = 2;
+    private const int MaxDifferences = 4;
+    private const int MaxLines = 2;
 
-    private readonly ObservedPod[] healthy = clues.Healthy(cause);
-    private readonly ObservedPod[] affected = [.. clues.Affected(cause).Except(clues.Healthy(cause))];
-    private readonly Dictionary<string, Dictionary<SetupKey, string>> views = clues.Set.Pods.ToDictionary(
+    private readonly ObservedPod[] healthyPods = clues.Healthy(cause);
+    private readonly ObservedPod[] affectedPods = [.. clues.Affected(cause).Except(clues.Healthy(cause))];
+    private readonly Dictionary<string, Dictionary<SetupKey, string>> valuesByPod = clues.Set.Pods.ToDictionary(
         static pod => pod.Name,
-        pod => ViewOf(clues, pod)
+        pod => CollectValues(clues, pod)
     );
 
     /// <summary>Returns what sets the servers apart, in sentences.</summary>
     public IEnumerable<string> Facts() =>
-        new[] { Differences(), Lag(), InsideAnswer(), OwnLines(), LineOfOthers(), Event() }.OfType<string>();
+        new[]
+        {
+            DescribeDifferences(),
+            DescribeLag(),
+            QuoteLocalResponse(),
+            QuoteAffectedLogs(),
+            QuoteOtherLogs(),
+            QuoteEvent(),
+        }.OfType<string>();
 
     /// <summary>
     /// Returns the usual value, and the value of the first server that has another one. Null if no server stands out.
     /// </summary>
     public SetupDifference? Of(SetupKey key)
     {
-        ObservedPod[] known = [.. clues.Set.Pods.Where(pod => views[pod.Name].ContainsKey(key))];
-        ILookup<string, ObservedPod> groups = known.ToLookup(pod => views[pod.Name][key]);
-        IGrouping<string, ObservedPod>? usual =
-            healthy.Length > 0
-                ? groups.FirstOrDefault(same =>
-                    same.Intersect(healthy).Any() && healthy.Intersect(known).All(same.Contains)
-                )
-                : groups.FirstOrDefault(same => same.Count() > known.Length / 2);
-        if (
-            usual is null
-            || known.Except(usual).Except(healthy).FirstOrDefault(pod => healthy.Length == 0 || affected.Contains(pod))
-                is not { } odd
-        )
+        ObservedPod[] podsWithValue = [.. clues.Set.Pods.Where(pod => valuesByPod[pod.Name].ContainsKey(key))];
+        ILookup<string, ObservedPod> podsByValue = podsWithValue.ToLookup(pod => valuesByPod[pod.Name][key]);
+        IGrouping<string, ObservedPod>? baseline = podsByValue.FirstOrDefault(IsBaseline);
+        if (baseline is null)
         {
             return null;
         }
 
-        string value = views[odd.Name][key];
-        bool canBeOwn = key.Group == SetupKey.Configuration && usual.Count() < 2 && groups[value].Count() < 2;
-        return canBeOwn ? null : new(key, usual.Key, value) { Servers = Clues.Names(groups[value]) };
+        ObservedPod? outlier = podsWithValue
+            .Except(baseline)
+            .Except(healthyPods)
+            .FirstOrDefault(pod => healthyPods.Length == 0 || affectedPods.Contains(pod));
+        if (outlier is null)
+        {
+            return null;
+        }
+
+        string value = valuesByPod[outlier.Name][key];
+        bool canBePerServerSetting =
+            key.Group == SetupKey.Configuration && baseline.Count() < 2 && podsByValue[value].Count() < 2;
+        return canBePerServerSetting
+            ? null
+            : new SetupDifference(key, baseline.Key, value) { Servers = Clues.Names(podsByValue[value]) };
+
+        bool IsBaseline(IGrouping<string, ObservedPod> group)
+        {
+            if (healthyPods.Length == 0)
+            {
+                return group.Count() > podsWithValue.Length / 2;
+            }
+
+            return group.Intersect(healthyPods).Any() && healthyPods.Intersect(podsWithValue).All(group.Contains);
+        }
     }
 
-    private static Dictionary<SetupKey, string> ViewOf(Clues clues, ObservedPod pod)
+    private static Dictionary<SetupKey, string> CollectValues(Clues clues, ObservedPod pod)
     {
         ObservedServer? server = clues.ServerOf(pod);
         IEnumerable<(SetupKey Key, string? Value)> facts =
@@ -85,116 +107,176 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
             member is { IsServer: true, Status: ConsulMemberStatus.Alive };
     }
 
-    // The most telling first: errors before warnings, and what repeats before what does not. The lack of a leader
+    // The most informative first: errors before warnings, and what repeats before what does not. The lack of a leader
     // explains nothing.
-    private static IEnumerable<(ObservedPod Pod, LogLine Line)> Ranked(
+    private static IEnumerable<(ObservedPod Pod, LogLine Line)> RankLines(
         IEnumerable<(ObservedPod Pod, LogLine Line)> lines
     ) =>
         lines
-            .Where(static one => one.Line.Level >= ConsulLogLevel.Warning && !Symptom().IsMatch(one.Line.Text))
-            .GroupBy(static one => one.Line.Form)
-            .OrderByDescending(static same => (same.First().Line.Level, same.Count()))
-            .Select(static same => same.Last());
+            .Where(static entry =>
+                entry.Line.Level >= ConsulLogLevel.Warning && !SymptomPattern().IsMatch(entry.Line.Text)
+            )
+            .GroupBy(static entry => entry.Line.Form)
+            .OrderByDescending(static group => (group.First().Line.Level, group.Count()))
+            .Select(static group => group.Last());
 
-    private string? Differences()
+    private string? DescribeDifferences()
     {
-        SetupDifference[] all =
+        SetupDifference[] differences =
         [
-            .. views.Values.SelectMany(static view => view.Keys).Distinct().Select(Of).OfType<SetupDifference>(),
+            .. valuesByPod
+                .Values.SelectMany(static values => values.Keys)
+                .Distinct()
+                .Select(Of)
+                .OfType<SetupDifference>(),
         ];
-        if (all is not [{ Servers: [var server, ..] }, ..])
+        if (differences is not [{ Servers: [var server, ..] }, ..])
         {
             return null;
         }
 
-        string[] own = [.. all.Where(difference => difference.Servers.Contains(server)).Select(Contrast)];
-        string? rest = own.Length > MostDifferences ? $", and {own.Length - MostDifferences} more values differ" : null;
-        return $"{server} differs from the {(healthy.Length > 0 ? "healthy" : "other")} servers: "
-            + $"{string.Join(", ", own.Take(MostDifferences))}{rest}.";
+        string[] descriptions =
+        [
+            .. differences.Where(difference => difference.Servers.Contains(server)).Select(Describe),
+        ];
+        string? omittedNote =
+            descriptions.Length > MaxDifferences
+                ? $", and {descriptions.Length - MaxDifferences} more values differ"
+                : null;
+        string baseline = healthyPods.Length > 0 ? "healthy" : "other";
+        return $"{server} differs from the {baseline} servers: "
+            + $"{string.Join(", ", descriptions.Take(MaxDifferences))}{omittedNote}.";
 
-        static string Contrast(SetupDifference difference) =>
+        static string Describe(SetupDifference difference) =>
             difference.Key == Template ? "it has another Pod template" : $"its {difference.Contrast()}";
     }
 
-    private string? Lag() =>
+    private string? DescribeLag() =>
         cause.Kind == CauseKind.FallsBehind
             ? null
-            : affected.Select(pod => RaftCauses.Lag(clues.Set, pod.Name)).FirstOrDefault(static lag => lag is not null);
+            : affectedPods
+                .Select(pod => RaftCauses.Lag(clues.Set, pod.Name))
+                .FirstOrDefault(static lag => lag is not null);
 
-    private string? InsideAnswer() =>
-        affected.FirstOrDefault(pod => clues.Evidence.InsideAnswers.ContainsKey(pod.Name)) is { } silent
-            ? $"A request to the API inside {silent.Name} gets: "
-                + $"{LogEnd.Quote(clues.Evidence.InsideAnswers[silent.Name])}"
-            : null;
-
-    private string? OwnLines()
+    private string? QuoteLocalResponse()
     {
-        HashSet<string> usual = [.. LinesOf(healthy).Select(static one => one.Line.Form)];
-        IEnumerable<(ObservedPod Pod, LogLine Line)> starts = affected.SelectMany(pod =>
+        foreach (ObservedPod pod in affectedPods)
+        {
+            if (clues.Evidence.InsideAnswers.TryGetValue(pod.Name, out string? response))
+            {
+                return $"A request to the API inside {pod.Name} gets: {LogEnd.Quote(response)}";
+            }
+        }
+
+        return null;
+    }
+
+    private string? QuoteAffectedLogs()
+    {
+        HashSet<string> healthyServerLines = [.. GetLines(healthyPods).Select(static entry => entry.Line.Form)];
+        IEnumerable<(ObservedPod Pod, LogLine Line)> startupLines = affectedPods.SelectMany(pod =>
             clues.LogOf(pod).Start.Select(line => (pod, line))
         );
+        string? prefix = healthyPods.Length > 0 ? "Only " : null;
         string[] sentences =
         [
-            .. Ranked(LinesOf(affected))
-                .Concat(Ranked(starts))
-                .DistinctBy(static one => one.Line.Form)
-                .Where(one => !usual.Contains(one.Line.Form) && IsNew(one.Line.Text))
+            .. RankLines(GetLines(affectedPods))
+                .Concat(RankLines(startupLines))
+                .DistinctBy(static entry => entry.Line.Form)
+                .Where(entry => !healthyServerLines.Contains(entry.Line.Form) && IsNotQuotedYet(entry.Line.Text))
                 // The healthy servers had the same warnings when they started.
-                .Where(one => cause.Kind != CauseKind.Crash || one.Line.Level >= ConsulLogLevel.Error)
-                .Take(MostLines)
-                .Select(one =>
-                    $"{(healthy.Length > 0 ? "Only " : null)}{one.Pod.Name} logs: {LogEnd.Quote(one.Line.Text)}"
-                ),
+                .Where(entry => cause.Kind != CauseKind.Crash || entry.Line.Level >= ConsulLogLevel.Error)
+                .Take(MaxLines)
+                .Select(entry => $"{prefix}{entry.Pod.Name} logs: {LogEnd.Quote(entry.Line.Text)}"),
         ];
         return sentences.Length > 0 ? string.Join(' ', sentences) : null;
     }
 
-    // That a server which does not run is unreachable explains nothing.
-    private string? LineOfOthers() =>
-        (
-            from pod in affected
-            where pod.Running
-            let names = new[] { pod.Name, pod.PodIP, clues.MemberOf(pod)?.NodeId }.OfType<string>().Select(Regex.Escape)
-            let mention = new Regex($@"\b({string.Join('|', names)})\b", RegexOptions.CultureInvariant)
-            from other in Ranked(LinesOf(clues.Set.Pods.Except(affected)).Where(one => mention.IsMatch(one.Line.Text)))
-            where IsNew(other.Line.Text)
-            select $"{other.Pod.Name} logs about {pod.Name}: {LogEnd.Quote(other.Line.Text)}"
-        ).FirstOrDefault();
+    // Other servers always log errors about a server that does not run, so only running servers count.
+    private string? QuoteOtherLogs()
+    {
+        foreach (ObservedPod pod in affectedPods.Where(static pod => pod.Running))
+        {
+            string?[] identifiers = [pod.Name, pod.PodIP, clues.MemberOf(pod)?.NodeId];
+            string alternatives = string.Join('|', identifiers.OfType<string>().Select(Regex.Escape));
+            var pattern = new Regex($@"\b({alternatives})\b", RegexOptions.CultureInvariant);
+            IEnumerable<ObservedPod> otherPods = clues.Set.Pods.Except(affectedPods);
+            var mentions = GetLines(otherPods).Where(entry => pattern.IsMatch(entry.Line.Text));
+            foreach ((ObservedPod otherPod, LogLine line) in RankLines(mentions))
+            {
+                if (IsNotQuotedYet(line.Text))
+                {
+                    return $"{otherPod.Name} logs about {pod.Name}: {LogEnd.Quote(line.Text)}";
+                }
+            }
+        }
 
-    // A back-off and a probe without output only repeat that the server does not work. The last normal Event can say
-    // what a Pod waits for.
-    private string? Event() =>
-        (
-            from warning in clues.Evidence.Warnings
-            let pod = affected.FirstOrDefault(pod =>
+        return null;
+    }
+
+    // Quotes the first Kubernetes Event that adds something to the cause.
+    private string? QuoteEvent()
+    {
+        foreach (ObservedWarning warning in clues.Evidence.Warnings)
+        {
+            ObservedPod? pod = affectedPods.FirstOrDefault(pod =>
                 pod.Name == warning.Subject || pod.Claims.Contains(warning.Subject)
-            )
-            where
-                warning.IsNormal
-                    ? pod is { Running: false, Restarts: 0 }
-                    : pod is not null || warning.Subject == clues.Workload.Name
-            where !warning.IsHarmless && !(warning.IsAboutStart && pod is { Running: true })
-            where
-                !warning.IsNormal
-                || warning == clues.Evidence.Warnings.First(one => one.Subject == warning.Subject && one.IsNormal)
-            where warning.Reason is not ("BackOff" or "FailedScheduling") && IsNew(warning.Message)
-            where !(pod?.PhaseDetail is { } shown && warning.Message.Contains(shown, StringComparison.Ordinal))
-            where
-                !(
-                    warning.Reason == "Unhealthy"
-                    && (
-                        warning.Message.EndsWith(':')
-                        || pod is not { Running: true }
-                        || Symptom().IsMatch(warning.Message)
-                    )
-                )
-            select $"Kubernetes reports for {warning.Subject}: {LogEnd.Quote(warning.Message)}"
-        ).FirstOrDefault();
+            );
+            if (IsRelevant(warning, pod) && !IsRedundant(warning, pod))
+            {
+                return $"Kubernetes reports for {warning.Subject}: {LogEnd.Quote(warning.Message)}";
+            }
+        }
 
-    private bool IsNew(string text) =>
+        return null;
+    }
+
+    private bool IsRelevant(ObservedWarning warning, ObservedPod? pod)
+    {
+        bool isResolved = warning.IsAboutStart && pod is { Running: true };
+        if (warning.IsHarmless || isResolved)
+        {
+            return false;
+        }
+
+        if (!warning.IsNormal)
+        {
+            return pod is not null || warning.Subject == clues.Workload.Name;
+        }
+
+        // The last normal Event can say what a Pod waits for.
+        ObservedWarning lastNormalEvent = clues.Evidence.Warnings.First(candidate =>
+            candidate.Subject == warning.Subject && candidate.IsNormal
+        );
+        return pod is { Running: false, Restarts: 0 } && warning == lastNormalEvent;
+    }
+
+    // A back-off and a probe without output only repeat that the server does not work.
+    private bool IsRedundant(ObservedWarning warning, ObservedPod? pod)
+    {
+        if (warning.Reason is "BackOff" or "FailedScheduling" || !IsNotQuotedYet(warning.Message))
+        {
+            return true;
+        }
+
+        if (pod?.PhaseDetail is { } phaseDetail && warning.Message.Contains(phaseDetail, StringComparison.Ordinal))
+        {
+            return true;
+        }
+
+        if (warning.Reason != "Unhealthy")
+        {
+            return false;
+        }
+
+        bool lacksProbeOutput = warning.Message.EndsWith(':');
+        return lacksProbeOutput || pod is not { Running: true } || SymptomPattern().IsMatch(warning.Message);
+    }
+
+    private bool IsNotQuotedYet(string text) =>
         !LogLine.FormOf(cause.Detail).Contains(LogLine.FormOf(LogEnd.Quote(text)), StringComparison.Ordinal);
 
-    private IEnumerable<(ObservedPod Pod, LogLine Line)> LinesOf(IEnumerable<ObservedPod> pods) =>
+    private IEnumerable<(ObservedPod Pod, LogLine Line)> GetLines(IEnumerable<ObservedPod> pods) =>
         pods.SelectMany(pod => clues.LogOf(pod).Lines.Select(line => (pod, line)));
 
     // What each server without a leader logs, and the notices of each start.
@@ -203,5 +285,5 @@ internal sealed partial class ServerComparison(Clues clues, Cause cause)
             + "consul servers|bootstrap_expect > 0|is deprecated|will have no effect|no leader is known",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
     )]
-    private static partial Regex Symptom();
+    private static partial Regex SymptomPattern();
 }

@@ -3,42 +3,43 @@ namespace ConsulPets.Diagnostics;
 /// <summary>The cause of each trouble that has lasted for a minute, and that no other rule explains.</summary>
 internal static class UnknownCause
 {
-    private const string Unknown = "for more than a minute, and the cause is not known.";
+    private const string UnknownSuffix = "for more than a minute, and the cause is not known.";
 
     public static Cause? OfServers(Clues clues)
     {
         ObservedPod[] pods = [.. clues.Troubled.Union(clues.Set.Pods.Where(pod => IsStuck(clues, pod)))];
-        if (pods is not [var first, ..])
+        if (pods is not [var firstPod, ..])
         {
             return null;
         }
 
-        Suggestion fix = first.Running
-            ? PodChecks.Logs(clues.Workload, first)
-            : new Suggestion.Show($"kubectl describe pod {first.Name}");
-        string unhealthy = $"{Clues.List(pods)} {(pods.Length == 1 ? "has" : "have")} not been healthy {Unknown}";
+        Suggestion fix = firstPod.Running
+            ? PodChecks.Logs(clues.Workload, firstPod)
+            : new Suggestion.Show($"kubectl describe pod {firstPod.Name}");
+        string verb = pods.Length == 1 ? "has" : "have";
+        string problem = $"{Clues.List(pods)} {verb} not been healthy {UnknownSuffix}";
         (string check, string detail) = clues.Set switch
         {
-            _ when !first.Running => ("Pods", $"{unhealthy} {PetSetHealth.NotReady(first)}."),
-            { Consul: null, ConsulRefusal: null } => ("Consul", NoResponse(clues)),
-            { Consul.HasLeader: false } => ("Leader", NoLeader(clues)),
-            { Consul: { Peers: not null } consul } when !consul.HasItsRole(clues.MemberOf(first)?.NodeId) => (
+            _ when !firstPod.Running => ("Pods", $"{problem} {PetSetHealth.NotReady(firstPod)}."),
+            { Consul: null, ConsulRefusal: null } => ("Consul", DescribeNoResponse(clues)),
+            { Consul.HasLeader: false } => ("Leader", DescribeNoLeader(clues)),
+            { Consul: { Peers: not null } consul } when !consul.HasItsRole(clues.MemberOf(firstPod)?.NodeId) => (
                 "Voters",
-                $"{unhealthy} {first.Name} is not a voter."
+                $"{problem} {firstPod.Name} is not a voter."
             ),
-            _ => (pods.Any(clues.IsUnhealthy) ? "Voters" : "Pods", unhealthy),
+            _ => (pods.Any(clues.IsUnhealthy) ? "Voters" : "Pods", problem),
         };
-        return Of(check, detail, Clues.Names(pods), fix);
+        return CreateCause(check, detail, Clues.Names(pods), fix);
     }
 
     /// <summary>Finds trouble that belongs to no Pod.</summary>
     public static Cause? OfSet(Clues clues)
     {
         ObservedWorkload workload = clues.Workload;
-        var describe = new Suggestion.Show(
+        var describeWorkload = new Suggestion.Show(
             $"kubectl describe {workload.Kind.ToString().ToLowerInvariant()}/{workload.Name}"
         );
-        var logs = Suggestion.ShowWarnings(workload.Name);
+        var showWarnings = Suggestion.ShowWarnings(workload.Name);
         if (workload.Replicas == 0 || Progress.Of(clues.Set, byConsul: false) is not null)
         {
             return null;
@@ -47,39 +48,42 @@ internal static class UnknownCause
         if (
             clues.Set.Pods.Count < workload.Replicas
             && clues.IsOld(workload.Changed ?? workload.Created)
-            && !IsJustDeleted(clues)
+            && !WasPodJustDeleted(clues)
         )
         {
-            return Of(
+            return CreateCause(
                 "Pods",
-                $"Kubernetes has created only {clues.Set.Pods.Count} of {workload.Replicas} Pods {Unknown}",
+                $"Kubernetes has created only {clues.Set.Pods.Count} of {workload.Replicas} Pods {UnknownSuffix}",
                 [],
-                describe
+                describeWorkload
             );
         }
 
         // Each new leader starts Autopilot's times again.
         if (clues.Set.Pods.Any(pod => clues.LogOf(pod).Count("New leader elected") >= 3))
         {
-            return Of(
+            return CreateCause(
                 "Leader",
                 "The leader changes again and again, and the cause is not known. "
                     + "A slow disk or too little CPU can cause that.",
                 [],
-                logs
+                showWarnings
             );
         }
 
-        string[] lost = [.. LostVoters(clues).Select(static peer => peer.IsNamed ? peer.Name : peer.Id)];
-        return lost.Length == 0 || workload.HasOperation
-            ? null
-            : Of(
-                "Voters",
-                $"{Phrases.List(lost)} outside the set {(lost.Length == 1 ? "has" : "have")} not "
-                    + $"been healthy {Unknown}",
-                lost,
-                logs
-            );
+        string[] lostVoters = [.. LostVoters(clues).Select(static peer => peer.IsNamed ? peer.Name : peer.Id)];
+        if (lostVoters.Length == 0 || workload.HasOperation)
+        {
+            return null;
+        }
+
+        string verb = lostVoters.Length == 1 ? "has" : "have";
+        return CreateCause(
+            "Voters",
+            $"{Phrases.List(lostVoters)} outside the set {verb} not been healthy {UnknownSuffix}",
+            lostVoters,
+            showWarnings
+        );
     }
 
     /// <summary>Returns the voters that have no Pod in the set, and have not been healthy for a minute.</summary>
@@ -90,7 +94,7 @@ internal static class UnknownCause
         where !clues.Set.Pods.Any(pod => pod.Name == peer.Name || clues.MemberOf(pod)?.NodeId == peer.Id)
         select peer;
 
-    private static Cause Of(string check, string detail, IReadOnlyList<string> servers, Suggestion fix) =>
+    private static Cause CreateCause(string check, string detail, IReadOnlyList<string> servers, Suggestion fix) =>
         new(CauseKind.NotKnown, check, detail, servers)
         {
             Fix = fix,
@@ -98,34 +102,47 @@ internal static class UnknownCause
             CanFollowChange = true,
         };
 
-    private static string NoResponse(Clues clues) =>
-        $"No server responds, although Consul has run {Unknown} The error is: "
-        + $"{LogEnd.Quote(clues.Set.ConsulProblem?.TrimEnd('.') ?? "none")}";
+    private static string DescribeNoResponse(Clues clues)
+    {
+        string error = clues.Set.ConsulProblem?.TrimEnd('.') ?? "none";
+        return $"No server responds, although Consul has run {UnknownSuffix} The error is: {LogEnd.Quote(error)}";
+    }
 
-    private static string NoLeader(Clues clues)
+    private static string DescribeNoLeader(Clues clues)
     {
         if (!BootstrapRules.HasNothingToLose(clues.Set))
         {
-            string? voters = LeaderDiagnosis.Of(clues.Set) is { Loss: LeaderLoss.ServersCanReturn } diagnosis
+            string? voterNote = LeaderDiagnosis.Of(clues.Set) is { Loss: LeaderLoss.ServersCanReturn } diagnosis
                 ? $" {diagnosis.Detail}"
                 : null;
-            return $"The elections have failed {Unknown}{voters}";
+            return $"The elections have failed {UnknownSuffix}{voterNote}";
         }
 
-        int joined = clues.Set.Consul!.Members.Count(static member =>
+        int joinedCount = clues.Set.Consul!.Members.Count(static member =>
             member is { IsServer: true, Status: ConsulMemberStatus.Alive }
         );
-        return $"The first election has not taken place {Unknown} {joined} of {clues.Workload.Replicas} "
+        return $"The first election has not taken place {UnknownSuffix} {joinedCount} of {clues.Workload.Replicas} "
             + "servers have joined.";
     }
 
     // Gossip needs some seconds to notice that a server is gone, and Kubernetes replaces a Pod sooner.
-    private static bool IsJustDeleted(Clues clues) =>
-        clues.Set.Consul?.Members.Count(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive })
-            > clues.Set.Pods.Count
-        || clues.Set.Consul?.Health?.Any(server => !server.Healthy && !clues.IsOld(server.StableSince)) == true;
+    private static bool WasPodJustDeleted(Clues clues)
+    {
+        if (clues.Set.Consul is not { } consul)
+        {
+            return false;
+        }
 
-    // The trouble of a Pod whose server does not run, or gets no vote.
+        int aliveCount = consul.Members.Count(static member =>
+            member is { IsServer: true, Status: ConsulMemberStatus.Alive }
+        );
+        bool hasRecentFailure =
+            consul.Health is not null
+            && consul.Health.Any(server => !server.Healthy && !clues.IsOld(server.StableSince));
+        return aliveCount > clues.Set.Pods.Count || hasRecentFailure;
+    }
+
+    // Returns whether a server has had enough time, and still does not run or gets no vote.
     private static bool IsStuck(Clues clues, ObservedPod pod)
     {
         if (pod.Deleting || clues.Now - (pod.RunningSince ?? pod.Started) < PetSetHealth.LongestStart)
@@ -138,9 +155,13 @@ internal static class UnknownCause
             return clues.IsOld(pod.ReadyChanged ?? pod.Created);
         }
 
-        return clues.HealthOf(pod) is { Healthy: true } health
-            && clues.Set.Consul is { HasLeader: true, Peers: not null } consul
-            && !consul.HasItsRole(health.Id)
-            && clues.Now - health.StableSince >= PetSetHealth.LongestStart;
+        if (clues.HealthOf(pod) is not { Healthy: true, StableSince: { } healthySince } health)
+        {
+            return false;
+        }
+
+        bool lacksVote =
+            clues.Set.Consul is { HasLeader: true, Peers: not null } consul && !consul.HasItsRole(health.Id);
+        return lacksVote && clues.Now - healthySince >= PetSetHealth.LongestStart;
     }
 }

@@ -22,15 +22,22 @@ internal static class BackupChecks
             return CheckVerdict.Skipped("Scheduled backups are not enabled. You can use Enable-ConsulBackup.");
         }
 
-        string newest = backups.DescribeNewest(subject.Observation.Taken);
+        string newestBackup = backups.DescribeNewest(subject.Observation.Taken);
         if (backups.Schedule.IsDisabled)
         {
-            return CheckVerdict.Skipped($"Scheduled backups are disabled. {newest}");
+            return CheckVerdict.Skipped($"Scheduled backups are disabled. {newestBackup}");
         }
 
-        CheckVerdict verdict = LastRun(subject, backups, newest);
-        verdict = backups.Obstacle is { } obstacle ? WithObstacle(subject, obstacle, verdict, newest) : verdict;
-        verdict = backups.HarmsVault ? WithVaultWarning(subject, backups, verdict) : verdict;
+        CheckVerdict verdict = CheckLastRun(subject, backups, newestBackup);
+        if (backups.Obstacle is { } obstacle)
+        {
+            verdict = WithObstacle(subject, obstacle, verdict, newestBackup);
+        }
+
+        if (backups.HarmsVault)
+        {
+            verdict = WithVaultWarning(subject, backups, verdict);
+        }
         return verdict with { Detail = $"{verdict.Detail} {backups.DescribeSettings()}" };
     }
 
@@ -39,15 +46,15 @@ internal static class BackupChecks
         CheckSubject subject,
         BackupObstacle obstacle,
         CheckVerdict lastRun,
-        string newest
+        string newestBackup
     )
     {
-        string cure = obstacle.CanFit
+        string remedy = obstacle.CanFit
             ? "Schedule the backups again, so that their Pod fits."
             : "Change the quota or the policy of the namespace, then run Enable-ConsulBackup with -RunNow.";
-        return new(
+        return new CheckVerdict(
             lastRun.Result == CheckResult.Failed ? CheckResult.Failed : CheckResult.Warning,
-            $"Backups cannot run, because Kubernetes rejects their Pod: {obstacle.Reason}. {cure} {newest}",
+            $"Backups cannot run, because Kubernetes rejects their Pod: {obstacle.Reason}. {remedy} {newestBackup}",
             obstacle.CanFit ? new Suggestion.Configure($"Enable-ConsulBackup {subject.Name} -RunNow") : null,
             []
         );
@@ -55,47 +62,53 @@ internal static class BackupChecks
 
     private static CheckVerdict WithVaultWarning(CheckSubject subject, ObservedBackups backups, CheckVerdict lastRun)
     {
-        string cure = backups.Controller is { } controller
+        string remedy = backups.Controller is { } controller
             ? $"{controller} applies the CronJob, so pause that controller, run Enable-ConsulBackup, "
                 + "and commit the new CronJob to Git."
             : "Update the CronJob.";
-        return new(
+        return new CheckVerdict(
             lastRun.Result == CheckResult.Failed ? CheckResult.Failed : CheckResult.Warning,
             $"The CronJob '{backups.CronJob}' is from an earlier version of ConsulPets. "
                 + "Each run can replace the signing certificate of the service mesh in Vault, so that new "
-                + $"certificates are rejected. {cure} Then follow docs/runbooks/vault-ca.md. {lastRun.Detail}",
+                + $"certificates are rejected. {remedy} Then follow docs/runbooks/vault-ca.md. {lastRun.Detail}",
             backups.Controller is null ? new Suggestion.Configure($"Enable-ConsulBackup {subject.Name}") : null,
             []
         );
     }
 
-    private static CheckVerdict LastRun(CheckSubject subject, ObservedBackups backups, string newest)
+    private static CheckVerdict CheckLastRun(CheckSubject subject, ObservedBackups backups, string newestBackup)
     {
         // This command also updates the image.
         var fix = new Suggestion.Configure($"Enable-ConsulBackup {subject.Name} -RunNow");
         if (backups.Report?.Problem is { } problem)
         {
             string result = backups.Schedule.Destination is null ? CheckResult.Warning : CheckResult.Failed;
-            return new(result, $"The last backup failed. {Phrases.Sentence(problem)} {newest}", fix, []);
+            return new CheckVerdict(
+                result,
+                $"The last backup failed. {Phrases.Sentence(problem)} {newestBackup}",
+                fix,
+                []
+            );
         }
 
         if (backups.LacksResult(subject.Observation.Taken))
         {
             // Kubernetes deletes the Pod of a run that exceeds its deadline.
-            return
-                backups is { Schedule.Destination: not null, IsRunning: false }
-                && !(backups.LastSuccess >= backups.LastRun)
-                ? new(CheckResult.Failed, $"The last backup did not finish, or was not uploaded. {newest}", fix, [])
-                : CheckVerdict.Warning($"The result of the last backup is missing. {newest}", fix);
+            bool hasSucceeded =
+                backups is { LastSuccess: { } lastSuccess, LastRun: { } lastRun } && lastSuccess >= lastRun;
+            bool hasFailed = backups is { Schedule.Destination: not null, IsRunning: false } && !hasSucceeded;
+            return hasFailed
+                ? CheckVerdict.Failed($"The last backup did not finish, or was not uploaded. {newestBackup}", fix)
+                : CheckVerdict.Warning($"The result of the last backup is missing. {newestBackup}", fix);
         }
 
         if (backups is { LastRun: null, Newest: null })
         {
-            return CheckVerdict.Warning(newest, fix);
+            return CheckVerdict.Warning(newestBackup, fix);
         }
 
         return ImageReference.AreSame(backups.Image, subject.Workload.Image)
-            ? CheckVerdict.Passed(newest)
+            ? CheckVerdict.Passed(newestBackup)
             : CheckVerdict.Warning(
                 $"The backups are tested with {backups.Image}, but the servers use {subject.Workload.Image}.",
                 fix

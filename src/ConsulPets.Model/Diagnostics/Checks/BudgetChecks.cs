@@ -16,35 +16,42 @@ internal static class BudgetChecks
             return CheckVerdict.Skipped("A DaemonSet needs no disruption budget, because a drain ignores its Pods.");
         }
 
-        if (subject.Surroundings.Budgets.Value is not { } all)
+        if (subject.Surroundings.Budgets.Value is not { } allBudgets)
         {
             return subject.Unreadable("the disruption budgets", subject.Surroundings.Budgets.Failure);
         }
 
-        ObservedBudget[] budgets = [.. all.Where(budget => budget.Selector?.Fits(workload.TemplateLabels) == true)];
-        string[] names = [.. budgets.Select(static budget => budget.Name)];
-        return budgets.Length switch
+        ObservedBudget[] budgets =
+        [
+            .. allBudgets.Where(budget => budget.Selector is not null && budget.Selector.Fits(workload.TemplateLabels)),
+        ];
+        if (budgets.Length == 0)
         {
-            0 => CheckVerdict.Warning(
+            return CheckVerdict.Warning(
                 "There is no disruption budget, so a drain can stop several servers at once.",
-                ForCluster(subject) ?? Creation(subject)
-            ),
+                SuggestSharedBudget(subject) ?? SuggestNewBudget(subject)
+            );
+        }
 
-            // kubernetes, pkg/registry/core/pod/storage/eviction.go
-            > 1 => CheckVerdict.Failed(
-                $"{Phrases.List(names)} select the same Pods, so Kubernetes rejects every eviction.",
-                new Suggestion.Configure(
-                    $"kubectl delete poddisruptionbudget{names.Except([Kept(budgets, subject)]).Select(Word)}"
-                ),
-                names
-            ),
-            _ => OfNeighbors(subject, budgets[0]) ?? Allowance(subject, budgets[0]),
-        };
+        if (budgets.Length == 1)
+        {
+            return CheckNeighborsAreProtected(subject, budgets[0]) ?? CheckAllowedEvictions(subject, budgets[0]);
+        }
 
-        static ShellCommand Word(string? name) => $" {name}";
+        // kubernetes, pkg/registry/core/pod/storage/eviction.go
+        string[] names = [.. budgets.Select(static budget => budget.Name)];
+        string budgetToKeep = ChooseBudgetToKeep(budgets, subject);
+        IEnumerable<ShellCommand> budgetsToDelete = names.Except([budgetToKeep]).Select(ToArgument);
+        return CheckVerdict.Failed(
+            $"{Phrases.List(names)} select the same Pods, so Kubernetes rejects every eviction.",
+            new Suggestion.Configure($"kubectl delete poddisruptionbudget{budgetsToDelete}"),
+            names
+        );
+
+        static ShellCommand ToArgument(string? name) => $" {name}";
     }
 
-    private static Suggestion.Configure Creation(CheckSubject subject)
+    private static Suggestion.Configure SuggestNewBudget(CheckSubject subject)
     {
         ObservedWorkload workload = subject.Workload;
         if (!subject.Surroundings.BudgetsAreBeta)
@@ -54,12 +61,10 @@ internal static class BudgetChecks
             );
         }
 
-        string labels = string.Join(
-            ',',
-            workload
-                .TemplateLabels.OrderBy(static label => label.Key, StringComparer.Ordinal)
-                .Select(static label => $"\"{label.Key}\":\"{label.Value}\"")
-        );
+        IEnumerable<string> labelProperties = workload
+            .TemplateLabels.OrderBy(static label => label.Key, StringComparer.Ordinal)
+            .Select(static label => $"\"{label.Key}\":\"{label.Value}\"");
+        string labels = string.Join(',', labelProperties);
         string budget =
             "{\"apiVersion\":\"policy/v1beta1\",\"kind\":\"PodDisruptionBudget\",\"metadata\":{\"name\":\""
             + workload.Name
@@ -70,10 +75,10 @@ internal static class BudgetChecks
     }
 
     // With one or two servers, a drain either hangs or stops Consul. The user decides.
-    private static CheckVerdict Allowance(CheckSubject subject, ObservedBudget budget)
+    private static CheckVerdict CheckAllowedEvictions(CheckSubject subject, ObservedBudget budget)
     {
         int size = subject.Observation.SetsInNamespace.Sum(static set => set.Replicas);
-        int? allowed = Allowed(budget, size);
+        int? allowedEvictions = CountAllowedEvictions(budget, size);
         if (size < 3)
         {
             return CheckVerdict.Passed($"The disruption budget '{budget.Name}' selects the Pods.");
@@ -87,7 +92,7 @@ internal static class BudgetChecks
         // Each eviction can hit a voter. A budget must allow at least one.
         int voters = Math.Clamp(subject.Observation.ExpectedVotersWithNeighbors, 3, size);
         int tolerance = new RaftQuorum(voters, voters).Tolerance;
-        return allowed switch
+        return allowedEvictions switch
         {
             null => CheckVerdict.Unknown(
                 $"The disruption budget '{budget.Name}' specifies neither a number nor a percentage of Pods."
@@ -97,31 +102,37 @@ internal static class BudgetChecks
                 fix,
                 budget.Name
             ),
-            _ when allowed > tolerance => CheckVerdict.Warning(
-                $"The disruption budget '{budget.Name}' allows {allowed} evictions at a time, "
+            int evictions when evictions > tolerance => CheckVerdict.Warning(
+                $"The disruption budget '{budget.Name}' allows {allowedEvictions} evictions at a time, "
                     + $"but Consul tolerates the loss of only {tolerance}.",
                 fix,
                 budget.Name
             ),
             _ => CheckVerdict.Passed(
-                $"The disruption budget '{budget.Name}' allows {Phrases.Count(allowed.Value, "eviction")} at a "
-                    + $"time. {Drain(subject)}"
+                $"The disruption budget '{budget.Name}' allows "
+                    + $"{Phrases.Count(allowedEvictions.Value, "eviction")} at a time. {DescribeDrainSafety(subject)}"
             ),
         };
     }
 
     // A budget counts ready Pods. A returning server knows the leader 10 to 20 s before it votes.
-    private static string Drain(CheckSubject subject)
+    private static string DescribeDrainSafety(CheckSubject subject)
     {
-        if (subject.Observation.SetsInNamespace.FirstOrDefault(static set => !set.IsReadyWhenVoting) is { } set)
+        ObservedWorkload? set = subject.Observation.SetsInNamespace.FirstOrDefault(static set =>
+            !set.IsReadyWhenVoting
+        );
+        if (set is not null)
         {
-            return "Before each drain, wait until all servers vote, because the budget counts a Pod that is ready "
-                + "before its server votes."
-                + (
-                    set.StartsInOrder
-                        ? null
-                        : $" To change that, run: {new Suggestion.Change($" -ReadyWhenVoting").Text(set)}"
-                );
+            const string Warning =
+                "Before each drain, wait until all servers vote, because the budget counts a Pod that is ready "
+                + "before its server votes.";
+            if (set.StartsInOrder)
+            {
+                return Warning;
+            }
+
+            var change = new Suggestion.Change($" -ReadyWhenVoting");
+            return $"{Warning} To change that, run: {change.Text(set)}";
         }
 
         if (UpdateChecks.Outdated(subject.Observation).Count > 0)
@@ -139,66 +150,76 @@ internal static class BudgetChecks
         };
     }
 
-    private static int? Allowed(ObservedBudget budget, int size) =>
-        budget.MaxUnavailable is { } away ? Amount(away, size)
-        : budget.MinAvailable is { } stay ? size - Amount(stay, size)
-        : 0;
+    private static int? CountAllowedEvictions(ObservedBudget budget, int size)
+    {
+        if (budget.MaxUnavailable is { } maxUnavailable)
+        {
+            return ParsePodCount(maxUnavailable, size);
+        }
+
+        return budget.MinAvailable is { } minAvailable ? size - ParsePodCount(minAvailable, size) : 0;
+    }
 
     // Percentages are rounded up in both fields (Kubernetes documentation, "Specifying a Disruption Budget").
-    private static int? Amount(string text, int size) =>
-        text.EndsWith('%')
-            ? int.TryParse(
-                text.AsSpan(0, text.Length - 1),
-                NumberStyles.None,
-                CultureInfo.InvariantCulture,
-                out int percent
-            )
-                ? ((size * percent) + 99) / 100
-                : null
-            : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
-                ? number
-                : null;
+    private static int? ParsePodCount(string text, int size)
+    {
+        bool isPercentage = text.EndsWith('%');
+        string digits = isPercentage ? text[..^1] : text;
+        if (!int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out int number))
+        {
+            return null;
+        }
+
+        return isPercentage ? ((size * number) + 99) / 100 : number;
+    }
 
     // A budget with fewer conditions can protect other Pods too.
-    private static string Kept(ObservedBudget[] budgets, CheckSubject subject) =>
-        budgets
-            .OrderBy(budget => subject.Observation.Neighbors.Count(neighbor => !Protects(budget, neighbor)))
-            .ThenBy(static budget => budget.Selector!.Labels.Count + budget.Selector.Requirements.Count)
-            .ThenBy(budget => budget.Name != subject.Name)
-            .First()
-            .Name;
+    private static string ChooseBudgetToKeep(ObservedBudget[] budgets, CheckSubject subject)
+    {
+        return budgets.OrderBy(CountUnprotectedNeighbors).ThenBy(CountConditions).ThenBy(RankSetNameFirst).First().Name;
+
+        int CountUnprotectedNeighbors(ObservedBudget budget) =>
+            subject.Observation.Neighbors.Count(neighbor => !Protects(budget, neighbor));
+
+        static int CountConditions(ObservedBudget budget) =>
+            budget.Selector!.Labels.Count + budget.Selector.Requirements.Count;
+
+        int RankSetNameFirst(ObservedBudget budget) => budget.Name == subject.Name ? 0 : 1;
+    }
 
     private static bool Protects(ObservedBudget budget, ObservedNeighbor neighbor) =>
         budget.Selector!.Fits(neighbor.Workload.TemplateLabels);
 
     // With a budget for each set, a drain can stop a server of each at the same time.
-    private static CheckVerdict? OfNeighbors(CheckSubject subject, ObservedBudget budget) =>
+    private static CheckVerdict? CheckNeighborsAreProtected(CheckSubject subject, ObservedBudget budget) =>
         subject.Observation.SetsInNamespace.All(set => budget.Selector!.Fits(set.TemplateLabels))
             ? null
             : CheckVerdict.Warning(
                 $"'{budget.Name}' does not protect the other servers of the Consul cluster, "
                     + "so a drain can stop a server of each set at the same time.",
-                ForCluster(subject),
+                SuggestSharedBudget(subject),
                 budget.Name
             );
 
-    private static Suggestion.Configure? ForCluster(CheckSubject subject)
+    private static Suggestion.Configure? SuggestSharedBudget(CheckSubject subject)
     {
         IReadOnlyList<ObservedWorkload> sets = subject.Observation.SetsInNamespace;
-        if (
-            sets.Count == 1
-            || subject.Surroundings.BudgetsAreBeta
-            || LabelSelector.ForAll([.. sets.Select(static set => set.SelectedLabels)])
-                is not { Requirements: [var distinct] } all
-        )
+        if (sets.Count == 1 || subject.Surroundings.BudgetsAreBeta)
         {
             return null;
         }
 
-        string selector =
-            string.Concat(all.Labels.Select(static label => $"{label.Key}={label.Value},"))
-            + $"{distinct.Key} in ({string.Join(',', distinct.Values)})";
-        return new(
+        var commonSelector = LabelSelector.ForAll([.. sets.Select(static set => set.SelectedLabels)]);
+        if (commonSelector is not { Requirements: [var requirement] })
+        {
+            return null;
+        }
+
+        string commonLabels = string.Concat(
+            commonSelector.Labels.Select(static label => $"{label.Key}={label.Value},")
+        );
+        string selector = $"{commonLabels}{requirement.Key} in ({string.Join(',', requirement.Values)})";
+        return new Suggestion.Configure(
             $"kubectl create poddisruptionbudget {sets[0].Name}-cluster --max-unavailable=1 --selector={selector}"
         );
     }

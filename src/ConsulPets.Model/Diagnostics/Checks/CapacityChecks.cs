@@ -14,7 +14,7 @@ internal static class CapacityChecks
 
     // Consul reports the duration of a restore only for ten seconds. Consul 2.1 restored a heap of 260Mi in 2 to 3
     // seconds on a local disk.
-    private const double RestoredPerSecond = 100 * Mi;
+    private const double RestoredBytesPerSecond = 100 * Mi;
 
     public const string WhatFills = "Measure-ConsulSnapshot shows which data fills the servers.";
 
@@ -27,36 +27,38 @@ internal static class CapacityChecks
 
         // A tenth of a large or shared file system is still enough. A snapshot needs up to the size of the heap, and
         // the previous one stays.
-        long enough = Math.Max(Gi, 2 * (subject.Surroundings.Loads.Value?.Max(static load => (long?)load.Heap) ?? 0));
-        ObservedDisk[] low =
+        long largestHeap = subject.Surroundings.Loads.Value?.Max(static load => (long?)load.Heap) ?? 0;
+        long sufficientBytes = Math.Max(Gi, 2 * largestHeap);
+        ObservedDisk[] lowDisks =
         [
             .. disks
-                .Where(disk => disk.IsFull || disk.Free < Math.Min(disk.Size / 10, enough))
+                .Where(disk => disk.IsFull || disk.Free < Math.Min(disk.Size / 10, sufficientBytes))
                 .OrderBy(static disk => disk.Free),
         ];
-        ObservedDisk least = low.FirstOrDefault() ?? disks.MinBy(static disk => disk.Free)!;
-        string figures =
-            $"{least.Pod} has {Phrases.Memory(least.Free)} of {Phrases.Memory(least.Size)} free in {least.Mount}.";
-        if (low.Length == 0)
+        ObservedDisk fullestDisk = lowDisks.FirstOrDefault() ?? disks.MinBy(static disk => disk.Free)!;
+        string measurements =
+            $"{fullestDisk.Pod} has {Phrases.Memory(fullestDisk.Free)} of {Phrases.Memory(fullestDisk.Size)} "
+            + $"free in {fullestDisk.Mount}.";
+        if (lowDisks.Length == 0)
         {
-            return CheckVerdict.Passed($"All servers that report have enough space. {figures}");
+            return CheckVerdict.Passed($"All servers that report have enough space. {measurements}");
         }
 
         string[] servers =
         [
-            .. low.Where(disk => disk.IsFull == least.IsFull).Select(static disk => disk.Pod).Distinct(),
+            .. lowDisks.Where(disk => disk.IsFull == fullestDisk.IsFull).Select(static disk => disk.Pod).Distinct(),
         ];
-        Suggestion? fix = MoreStorage(subject.Observation, subject.Surroundings.Limits, least);
-        string advice = $"{(fix is null ? " Free space on this file system, or enlarge it." : null)} {WhatFills}";
-        return least.IsFull
+        Suggestion? fix = MoreStorage(subject.Observation, subject.Surroundings.Limits, fullestDisk);
+        string advice = fix is null ? $" Free space on this file system, or enlarge it. {WhatFills}" : $" {WhatFills}";
+        return fullestDisk.IsFull
             ? CheckVerdict.Failed(
-                $"No space is left for {Phrases.List(servers)}, so Consul cannot write. {figures}{advice}",
-                IfIdle(subject, fix),
+                $"No space is left for {Phrases.List(servers)}, so Consul cannot write. {measurements}{advice}",
+                SuggestIfIdle(subject, fix),
                 servers
             )
             : CheckVerdict.Warning(
-                $"Little space is left for {Phrases.List(servers)}. {figures}{advice}",
-                IfIdle(subject, fix),
+                $"Little space is left for {Phrases.List(servers)}. {measurements}{advice}",
+                SuggestIfIdle(subject, fix),
                 servers
             );
     }
@@ -65,13 +67,17 @@ internal static class CapacityChecks
     /// Returns the command that doubles the volumes. Null if the file system is not that of a claim, or is much larger
     /// than it.
     /// </summary>
-    public static Suggestion? MoreStorage(PetSetObservation set, ObservedLimits limits, ObservedDisk disk) =>
-        limits.Storage is { } size
-        && disk.IsDataFolder
-        && disk.Size < size * 1.5
-        && set.Pods.Any(pod => pod.Name == disk.Pod && pod.DataClaim is not null)
-            ? new Suggestion.Change($" -StorageSize {Twice(size)}")
-            : null;
+    public static Suggestion? MoreStorage(PetSetObservation set, ObservedLimits limits, ObservedDisk disk)
+    {
+        if (limits.Storage is not { } claimSize || !disk.IsDataFolder)
+        {
+            return null;
+        }
+
+        bool matchesClaimSize = disk.Size < claimSize * 1.5;
+        bool hasClaim = set.Pods.Any(pod => pod.Name == disk.Pod && pod.DataClaim is not null);
+        return matchesClaimSize && hasClaim ? new Suggestion.Change($" -StorageSize {FormatDoubled(claimSize)}") : null;
+    }
 
     public static CheckVerdict Memory(CheckSubject subject)
     {
@@ -81,70 +87,92 @@ internal static class CapacityChecks
         }
 
         // A high peak alone can be garbage in the heap, and much reserved memory alone can be from the past.
-        ObservedLoad[] exposed =
+        ObservedLoad[] serversAtRisk =
         [
-            .. loads.Where(load => LimitOf(load) is { } limit && limit.Peak(load.Heap) > limit.Bytes),
+            .. loads.Where(load => FindLimit(load) is { } limit && limit.Peak(load.Heap) > limit.Bytes),
         ];
-        ObservedLoad[] near = [.. exposed.Where(load => load.Reserved >= MemoryLimit.Near * LimitOf(load)!.Bytes)];
-        ObservedLoad most = loads.MaxBy(load => (near.Contains(load), exposed.Contains(load), load.Heap))!;
-        string figures =
-            $"{most.Pod} uses {Phrases.Memory(most.Heap)} for data, and has reserved {Phrases.Memory(most.Reserved)}.";
-        if (LimitOf(most) is not { } limit)
+        ObservedLoad[] serversNearLimit =
+        [
+            .. serversAtRisk.Where(load => load.Reserved >= MemoryLimit.Near * FindLimit(load)!.Bytes),
+        ];
+        ObservedLoad worstServer = FindLargestHeap(serversNearLimit)
+            ?? FindLargestHeap(serversAtRisk)
+            ?? FindLargestHeap(loads)!;
+        string measurements =
+            $"{worstServer.Pod} uses {Phrases.Memory(worstServer.Heap)} for data, "
+            + $"and has reserved {Phrases.Memory(worstServer.Reserved)}.";
+        if (FindLimit(worstServer) is not { } limit)
         {
-            return CheckVerdict.Passed($"{figures} The servers have no memory limit.");
+            return CheckVerdict.Passed($"{measurements} The servers have no memory limit.");
         }
 
-        figures += $" The limit is {Phrases.Memory(limit.Bytes)}.";
-        if (near.Length == 0 && SoftLimit(subject, loads) is { } strained)
+        measurements += $" The limit is {Phrases.Memory(limit.Bytes)}.";
+        if (serversNearLimit.Length == 0 && CheckSoftLimit(subject, loads) is { } softLimitWarning)
         {
-            return strained;
+            return softLimitWarning;
         }
 
-        if (exposed.Length > 0)
+        if (serversAtRisk.Length > 0)
         {
-            figures += " Ordinary reads can take the server to this limit before Go collects their garbage.";
+            measurements += " Ordinary reads can take the server to this limit before Go collects their garbage.";
         }
 
-        string[] servers = [.. near.Select(static load => load.Pod)];
+        string[] servers = [.. serversNearLimit.Select(static load => load.Pod)];
         return servers.Length == 0
-            ? CheckVerdict.Passed(figures)
+            ? CheckVerdict.Passed(measurements)
             : CheckVerdict.Warning(
-                $"Kubernetes may soon kill {Phrases.List(servers)} for lack of memory. {figures} {WhatFills}",
+                $"Kubernetes may soon kill {Phrases.List(servers)} for lack of memory. {measurements} {WhatFills}",
                 HigherLimit(subject),
                 servers
             );
 
         // A LimitRange or an autoscaler can give a Pod another limit than its template has.
-        MemoryLimit? LimitOf(ObservedLoad load) =>
-            subject.Observation.Pods.FirstOrDefault(pod => pod.Name == load.Pod)?.MemoryLimit?.With(load.Start)
-            ?? (subject.Surroundings.Limits.MemoryLimit is { } bytes ? new MemoryLimit(bytes) : null);
+        MemoryLimit? FindLimit(ObservedLoad load)
+        {
+            ObservedPod? pod = subject.Observation.Pods.FirstOrDefault(pod => pod.Name == load.Pod);
+            if (pod?.MemoryLimit?.With(load.Start) is { } podLimit)
+            {
+                return podLimit;
+            }
+
+            return subject.Surroundings.Limits.MemoryLimit is { } bytes ? new MemoryLimit(bytes) : null;
+        }
     }
 
+    private static ObservedLoad? FindLargestHeap(IEnumerable<ObservedLoad> loads) =>
+        loads.MaxBy(static load => load.Heap);
+
     // Go keeps the heap, with all its garbage, some percent below the soft limit for as long as it can.
-    private static CheckVerdict? SoftLimit(CheckSubject subject, IReadOnlyList<ObservedLoad> loads)
+    private static CheckVerdict? CheckSoftLimit(CheckSubject subject, IReadOnlyList<ObservedLoad> loads)
     {
-        ObservedLoad[] full = [.. loads.Where(static load => load.Heap >= 0.97 * load.Start.SoftLimit)];
-        if (
-            full is not [var first, ..]
-            || subject.Observation.Pods.First(pod => pod.Name == first.Pod).MemoryLimit is not { Soft: null } limit
-        )
+        ObservedLoad[] serversAtSoftLimit =
+        [
+            .. loads.Where(static load => load.Start.SoftLimit is { } bytes && load.Heap >= 0.97 * bytes),
+        ];
+        if (serversAtSoftLimit is not [var firstServer, ..])
         {
             return null;
         }
 
-        string[] servers = [.. full.Select(static load => load.Pod)];
-        long soft = first.Start.SoftLimit!.Value;
-        string harm =
+        ObservedPod pod = subject.Observation.Pods.First(pod => pod.Name == firstServer.Pod);
+        if (pod.MemoryLimit is not { Soft: null } limit)
+        {
+            return null;
+        }
+
+        string[] servers = [.. serversAtSoftLimit.Select(static load => load.Pod)];
+        long softLimit = firstServer.Start.SoftLimit!.Value;
+        string problem =
             $"Go collects garbage all the time on {Phrases.List(servers)}, "
-            + $"because the data has reached its soft limit of {Phrases.Memory(soft)}.";
-        return soft < 0.75 * limit.Bytes
+            + $"because the data has reached its soft limit of {Phrases.Memory(softLimit)}.";
+        return softLimit < 0.75 * limit.Bytes
             ? CheckVerdict.Warning(
-                $"{harm} A restart lets Go use the present limit of {Phrases.Memory(limit.Bytes)}.",
-                IfIdle(subject, new Suggestion.Restart()),
+                $"{problem} A restart lets Go use the present limit of {Phrases.Memory(limit.Bytes)}.",
+                SuggestIfIdle(subject, new Suggestion.Restart()),
                 servers
             )
             : CheckVerdict.Warning(
-                $"{harm} The limit is {Phrases.Memory(limit.Bytes)}. {WhatFills}",
+                $"{problem} The limit is {Phrases.Memory(limit.Bytes)}. {WhatFills}",
                 HigherLimit(subject),
                 servers
             );
@@ -155,44 +183,52 @@ internal static class CapacityChecks
     {
         ObservedLimits limits = subject.Surroundings.Limits;
         long? limit = subject.Observation.Pods.Max(static pod => pod.MemoryLimit?.Bytes) ?? limits.MemoryLimit;
-        return IfIdle(subject, new Suggestion.Change($" -Resources {MoreMemory(limits with { MemoryLimit = limit })}"));
+        JsonNode resources = MoreMemory(limits with { MemoryLimit = limit });
+        return SuggestIfIdle(subject, new Suggestion.Change($" -Resources {resources}"));
     }
 
     /// <summary>
     /// Returns the resources with twice the memory. They include the other values, because -Resources replaces all of
     /// them.
     /// </summary>
-    /// <param name="least">The smallest new limit.</param>
-    public static JsonNode MoreMemory(ObservedLimits limits, long least = 0)
+    /// <param name="minimumLimit">The smallest new limit.</param>
+    public static JsonNode MoreMemory(ObservedLimits limits, long minimumLimit = 0)
     {
         JsonNode resources = limits.Resources?.DeepClone() ?? new JsonObject();
-        foreach (
-            (string part, long? memory) in new[] { ("requests", limits.MemoryRequest), ("limits", limits.MemoryLimit) }
-        )
-        {
-            if (memory is { } bytes)
-            {
-                (resources[part] ??= new JsonObject())["memory"] = Twice(
-                    bytes == limits.MemoryLimit ? Math.Max(bytes, least / 2) : bytes
-                );
-            }
-        }
-
+        DoubleMemory("requests", limits.MemoryRequest);
+        DoubleMemory("limits", limits.MemoryLimit);
         return resources;
+
+        void DoubleMemory(string section, long? memory)
+        {
+            if (memory is not { } bytes)
+            {
+                return;
+            }
+
+            if (bytes == limits.MemoryLimit)
+            {
+                bytes = Math.Max(bytes, minimumLimit / 2);
+            }
+
+            resources[section] ??= new JsonObject();
+            resources[section]!["memory"] = FormatDoubled(bytes);
+        }
     }
 
     /// <summary>
-    /// The estimate does not count against a server that is visibly behind. One that has just started is still getting
-    /// the data.
+    /// Warns about a server that trails the leader, whatever the estimate from the metrics says. A server that has just
+    /// started is exempt, because it is still receiving the data.
     /// </summary>
     public static CheckVerdict CatchUp(CheckSubject subject)
     {
-        foreach (
-            ObservedPod pod in subject.Observation.Pods.Where(pod =>
-                subject.Clues.IsUnhealthy(pod) && !subject.IsStarting(pod)
-            )
-        )
+        foreach (ObservedPod pod in subject.Observation.Pods)
         {
+            if (!subject.Clues.IsUnhealthy(pod) || subject.IsStarting(pod))
+            {
+                continue;
+            }
+
             if (RaftCauses.Lag(subject.Observation, pod.Name) is { } lag)
             {
                 return CheckVerdict.Warning(lag, null, pod.Name);
@@ -214,7 +250,8 @@ internal static class CapacityChecks
             return CheckVerdict.Skipped("There is no follower.");
         }
 
-        if (loads.Value?.FirstOrDefault(static load => load.Log is not null) is not { Log: { } log } leader)
+        ObservedLoad? leader = loads.Value?.FirstOrDefault(static load => load.Log is not null);
+        if (leader?.Log is not { } log)
         {
             return NotRead("the Raft metrics of a leader", loads.Failure);
         }
@@ -222,127 +259,50 @@ internal static class CapacityChecks
         // The age grows until the next snapshot, so only the share of the trailing entries counts. It covers more time
         // than the rate, and evens out a burst.
         long entries = log.LastIndex - Math.Max(0, log.SnapshotIndex - log.TrailingLogs);
-        double kept = Math.Max(
+        double retentionSeconds = Math.Max(
             log.TrailingLogs / log.WritesPerSecond,
             log.OldestAge * log.TrailingLogs / Math.Max(entries, 1)
         );
-        double restore = leader.Heap / RestoredPerSecond;
-        string span = kept > 3600 ? "more than an hour" : FormattableString.Invariant($"{kept:0.0} seconds");
-        string figures =
+        double restoreSeconds = leader.Heap / RestoredBytesPerSecond;
+        string retention =
+            retentionSeconds > 3600
+                ? "more than an hour"
+                : FormattableString.Invariant($"{retentionSeconds:0.0} seconds");
+        string measurements =
             FormattableString.Invariant(
-                $"At {log.WritesPerSecond:0.#} writes a second, the leader keeps its log for {span}. "
+                $"At {log.WritesPerSecond:0.#} writes a second, the leader keeps its log for {retention}. "
             )
             + FormattableString.Invariant(
-                $"A server restores {Phrases.Memory(leader.Heap)} in about {restore:0.0} seconds."
+                $"A server restores {Phrases.Memory(leader.Heap)} in about {restoreSeconds:0.0} seconds."
             );
-        return kept >= 2 * restore
-            ? CheckVerdict.Passed(figures)
+        return retentionSeconds >= 2 * restoreSeconds
+            ? CheckVerdict.Passed(measurements)
             : CheckVerdict.Warning(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"A restarted server may never catch up. {figures} Reduce the writes first. "
+                    $"A restarted server may never catch up. {measurements} Reduce the writes first. "
                         + $"Then raise 'raft_trailing_logs', which is {log.TrailingLogs}."
                 ),
                 null
             );
     }
 
-    public static CheckVerdict MeshCA(CheckSubject subject)
+    public static CheckVerdict NotRead(string dataName, ObservedFailure? failure)
     {
-        if (subject.Surroundings.MeshCA is not { Value: { } ca })
+        if (failure is null)
         {
-            return subject.Surroundings.MeshCA.Failure switch
-            {
-                null when subject.HasLeader => CheckVerdict.Skipped("The service mesh is off."),
-                { ErrorId: ErrorId.ConsulRequestFailed } failure => CheckVerdict.Failed(
-                    $"No service can get a mesh certificate. {failure.Message}",
-                    null
-                ),
-                var failure => NotRead("the mesh CA", failure),
-            };
+            return CheckVerdict.Skipped($"Cannot read {dataName}.");
         }
 
-        if (ca.Root is null)
-        {
-            return WithoutRoot(subject);
-        }
-
-        // After a rotation, the list also has the new root, signed by the previous one. That copy lasts a week, and is
-        // never renewed.
-        MeshCertificate? intermediate = ca
-            .Intermediates.Where(certificate => certificate.PublicKey != ca.Root.PublicKey)
-            .MaxBy(static certificate => certificate.NotBefore);
-        CheckVerdict?[] verdicts =
-        [
-            Expiry(
-                "root",
-                ca.Root,
-                "Consul never renews a root certificate. "
-                    + "Rotate it with 'consul connect ca set-config' and a new key or root."
-            ),
-            intermediate is null
-                ? null
-                : Expiry(
-                    "intermediate",
-                    intermediate,
-                    "Consul has not renewed it. Check the leader's log and the CA provider."
-                ),
-        ];
-        return Array.Find(verdicts, static verdict => verdict?.Result == CheckResult.Failed)
-            ?? Array.Find(verdicts, static verdict => verdict?.Result == CheckResult.Warning)
-            ?? CheckVerdict.Passed(
-                string.Join(' ', verdicts.OfType<CheckVerdict>().Select(static verdict => verdict.Detail))
-            );
-
-        // Consul renews an intermediate at half time, and some last only hours.
-        CheckVerdict Expiry(string kind, MeshCertificate certificate, string advice)
-        {
-            TimeSpan left = certificate.NotAfter - subject.Observation.Taken;
-            string name = $"The {kind} certificate of the mesh";
-            string date = FormattableString.Invariant($"{certificate.NotAfter.UtcDateTime:yyyy-MM-dd}");
-            return left <= TimeSpan.Zero ? CheckVerdict.Failed($"{name} expired on {date}. {advice}", null)
-                : left.TotalDays < 30 && left < (certificate.NotAfter - certificate.NotBefore) / 10
-                    ? CheckVerdict.Warning($"{name} expires on {date}. {advice}", null)
-                : CheckVerdict.Passed($"{name} is valid until {date}.");
-        }
+        string reason = failure.IsDenied ? failure.RecommendedAction : failure.Message;
+        return CheckVerdict.Skipped($"Cannot read {dataName}. {Phrases.Sentence(reason)}");
     }
-
-    // A new leader creates the CA at once. If that fails, it tries again at longer and longer intervals.
-    private static CheckVerdict WithoutRoot(CheckSubject subject)
-    {
-        LogLine? error = subject
-            .Surroundings.Serving.Logs.SelectMany(RepeatedLine.Current)
-            .Where(static line =>
-                line.Level >= ConsulLogLevel.Error
-                && line.Text.Contains("initialize Connect CA", StringComparison.OrdinalIgnoreCase)
-            )
-            .MaxBy(static line => line.Time);
-        if (!subject.Observation.Pods.Any(pod => subject.Clues.IsOld(pod.RunningSince)) && error is null)
-        {
-            return CheckVerdict.Skipped("The service mesh has no CA yet.");
-        }
-
-        return CheckVerdict.Failed(
-            "No service can get a mesh certificate, because the mesh has no CA. "
-                + (error is null ? null : $"The leader logs: {LogEnd.Quote(error.Text)} ")
-                + "Correct 'connect.ca_provider' and 'connect.ca_config', or make the provider reachable.",
-            error is null ? new Suggestion.Show($"Get-ConsulPetLog {subject.Name} -Level Error -Tail 20") : null
-        );
-    }
-
-    private static CheckVerdict NotRead(string what, ObservedFailure? failure) =>
-        CheckVerdict.Skipped(
-            failure is null
-                ? $"Cannot read {what}."
-                : $"Cannot read {what}. "
-                    + $"{Phrases.Sentence(failure.IsDenied ? failure.RecommendedAction : failure.Message)}"
-        );
 
     // An unfinished operation refuses another change.
-    private static Suggestion? IfIdle(CheckSubject subject, Suggestion? fix) =>
+    private static Suggestion? SuggestIfIdle(CheckSubject subject, Suggestion? fix) =>
         UnfinishedOperation.Describe(subject.Workload) is null ? fix : null;
 
-    private static string Twice(long bytes) =>
+    private static string FormatDoubled(long bytes) =>
         2 * bytes % Gi == 0
             ? FormattableString.Invariant($"{2 * bytes / Gi}Gi")
             : FormattableString.Invariant($"{((2 * bytes) + Mi - 1) / Mi}Mi");

@@ -4,63 +4,84 @@ namespace ConsulPets.Diagnostics;
 
 internal static class CertificateChecks
 {
-    public static CheckVerdict Servers(CheckSubject subject) =>
-        Unread(subject, subject.Surroundings.Certificates, "no server completed a TLS handshake with this machine")
-        ?? Servers(subject.Observation, subject.Surroundings.Certificates.Value!) switch
+    public static CheckVerdict Servers(CheckSubject subject)
+    {
+        Fact<IReadOnlyList<ObservedCertificate>> certificates = subject.Surroundings.Certificates;
+        if (
+            CheckReadable(subject, certificates, "no server completed a TLS handshake with this machine") is
+            { } unreadVerdict
+        )
         {
-            { Result: CheckResult.Passed } when subject.Surroundings.Rotations.Certificate => Unfinished(
-                "certificate",
-                $"Update-ConsulServerCertificate {subject.Name}"
-            ),
-            var verdict => verdict,
-        };
+            return unreadVerdict;
+        }
+
+        CheckVerdict verdict = Servers(subject.Observation, certificates.Value!);
+        if (verdict.Result == CheckResult.Passed && subject.Surroundings.Rotations.Certificate)
+        {
+            return Unfinished("certificate", $"Update-ConsulServerCertificate {subject.Name}");
+        }
+
+        return verdict;
+    }
 
     public static CheckVerdict Servers(PetSetObservation set, IReadOnlyList<ObservedCertificate> certificates)
     {
         var fix = new Suggestion.Configure($"Update-ConsulServerCertificate {set.Workload.Name}");
-        CheckVerdict verdict = Expiry(
+        CheckVerdict verdict = CheckExpiry(
             set.Taken,
             certificates,
             static owners => $"The certificate of {Phrases.List(owners)}",
             fix
         );
-        ObservedCertificate first = certificates.MinBy(static certificate => certificate.NotAfter)!;
-        return verdict.Result == CheckResult.Passed ? verdict
-            : CertificatePlanner.WhoRenews(set.Workload, first) is { } manual
-                ? verdict with
-                {
-                    Detail = $"{verdict.Detail} {manual}",
-                    Fix = null,
-                }
-            : first.IsRenewed
-                ? verdict with
-                {
-                    Detail =
-                        $"{verdict.Detail} The Secret has a newer certificate, which Consul uses only after a reload.",
-                }
-            : verdict;
+        if (verdict.Result == CheckResult.Passed)
+        {
+            return verdict;
+        }
+
+        ObservedCertificate nextToExpire = certificates.MinBy(static certificate => certificate.NotAfter)!;
+        if (CertificatePlanner.WhoRenews(set.Workload, nextToExpire) is { } renewalAdvice)
+        {
+            return verdict with { Detail = $"{verdict.Detail} {renewalAdvice}", Fix = null };
+        }
+
+        if (nextToExpire.IsRenewed)
+        {
+            return verdict with
+            {
+                Detail = $"{verdict.Detail} The Secret has a newer certificate, which Consul uses only after a reload.",
+            };
+        }
+
+        return verdict;
     }
 
-    public static CheckVerdict CA(CheckSubject subject) =>
-        Unread(subject, subject.Surroundings.CACertificates, "no CA certificate was found")
-        ?? Expiry(
-            subject.Observation.Taken,
-            subject.Surroundings.CACertificates.Value!,
-            static _ => "The CA certificate",
-            new Suggestion.Configure($"Update-ConsulCA {subject.Name}")
-        ) switch
+    public static CheckVerdict CA(CheckSubject subject)
+    {
+        Fact<IReadOnlyList<ObservedCertificate>> certificates = subject.Surroundings.CACertificates;
+        if (CheckReadable(subject, certificates, "no CA certificate was found") is { } unreadVerdict)
         {
-            { Result: CheckResult.Passed } when subject.Surroundings.Rotations.CA => Unfinished(
-                "CA",
-                $"Update-ConsulCA {subject.Name}"
-            ),
-            var verdict => verdict,
-        };
+            return unreadVerdict;
+        }
+
+        var fix = new Suggestion.Configure($"Update-ConsulCA {subject.Name}");
+        CheckVerdict verdict = CheckExpiry(
+            subject.Observation.Taken,
+            certificates.Value!,
+            static _ => "The CA certificate",
+            fix
+        );
+        if (verdict.Result == CheckResult.Passed && subject.Surroundings.Rotations.CA)
+        {
+            return Unfinished("CA", $"Update-ConsulCA {subject.Name}");
+        }
+
+        return verdict;
+    }
 
     /// <summary>Returns the result for a rotation that has started.</summary>
-    public static CheckVerdict Unfinished(string what, ShellCommand command) =>
+    public static CheckVerdict Unfinished(string credentialName, ShellCommand command) =>
         CheckVerdict.Warning(
-            $"A rotation is in progress, or was interrupted. The previous {what} can still be in use.",
+            $"A rotation is in progress, or was interrupted. The previous {credentialName} can still be in use.",
             new Suggestion.Configure(command)
         );
 
@@ -70,48 +91,62 @@ internal static class CertificateChecks
     /// </summary>
     public static CheckVerdict? Expired(CheckSubject subject)
     {
-        DateTimeOffset now = subject.Observation.Taken;
-        return subject.Surroundings.Certificates.Value?.Any(certificate => certificate.NotAfter <= now) == true
-                ? Servers(subject)
-            : subject.Surroundings.CACertificates.Value is [_, ..] authorities
-            && authorities.All(certificate => certificate.NotAfter <= now)
-                ? CA(subject)
-            : null;
+        IReadOnlyList<ObservedCertificate> serverCertificates = subject.Surroundings.Certificates.Value ?? [];
+        if (serverCertificates.Any(IsExpired))
+        {
+            return Servers(subject);
+        }
+
+        IReadOnlyList<ObservedCertificate> caCertificates = subject.Surroundings.CACertificates.Value ?? [];
+        return caCertificates.Count > 0 && caCertificates.All(IsExpired) ? CA(subject) : null;
+
+        bool IsExpired(ObservedCertificate certificate) => certificate.NotAfter <= subject.Observation.Taken;
     }
 
-    private static CheckVerdict? Unread(
+    private static CheckVerdict? CheckReadable(
         CheckSubject subject,
-        Fact<IReadOnlyList<ObservedCertificate>> found,
-        string whyNone
-    ) =>
-        subject.Observation.Pods.All(static pod => pod.TlsPort is null)
-            ? CheckVerdict.Skipped("The servers do not use TLS.")
-        : found.Value is [_, ..] ? null
-        : found.Failure is null ? CheckVerdict.Warning($"The expiry date is unknown, because {whyNone}.", null)
-        : subject.Unreadable("the certificates", found.Failure);
+        Fact<IReadOnlyList<ObservedCertificate>> certificates,
+        string reasonIfEmpty
+    )
+    {
+        if (subject.Observation.Pods.All(static pod => pod.TlsPort is null))
+        {
+            return CheckVerdict.Skipped("The servers do not use TLS.");
+        }
 
-    private static CheckVerdict Expiry(
+        if (certificates.Value is [_, ..])
+        {
+            return null;
+        }
+
+        return certificates.Failure is null
+            ? CheckVerdict.Warning($"The expiry date is unknown, because {reasonIfEmpty}.", null)
+            : subject.Unreadable("the certificates", certificates.Failure);
+    }
+
+    private static CheckVerdict CheckExpiry(
         DateTimeOffset now,
         IReadOnlyList<ObservedCertificate> certificates,
         Func<IReadOnlyList<string>, string> describe,
         Suggestion fix
     )
     {
-        DateTimeOffset first = certificates.Min(static certificate => certificate.NotAfter);
-        string[] owners =
+        DateTimeOffset earliestExpiry = certificates.Min(static certificate => certificate.NotAfter);
+        string[] expiringOwners =
         [
             .. certificates
                 .Where(certificate => certificate.NotAfter < now + ObservedCertificate.Notice)
                 .Select(static certificate => certificate.Owner),
         ];
-        string date = FormattableString.Invariant($"{first.UtcDateTime:yyyy-MM-dd}");
-        return owners switch
+        string date = FormattableString.Invariant($"{earliestExpiry.UtcDateTime:yyyy-MM-dd}");
+        if (expiringOwners.Length == 0)
         {
-            [] => CheckVerdict.Passed(
-                $"{describe([.. certificates.Select(static certificate => certificate.Owner)])} is valid until {date}."
-            ),
-            _ when first <= now => CheckVerdict.Failed($"{describe(owners)} expired on {date}.", fix, owners),
-            _ => CheckVerdict.Warning($"{describe(owners)} expires on {date}.", fix, owners),
-        };
+            string[] allOwners = [.. certificates.Select(static certificate => certificate.Owner)];
+            return CheckVerdict.Passed($"{describe(allOwners)} is valid until {date}.");
+        }
+
+        return earliestExpiry <= now
+            ? CheckVerdict.Failed($"{describe(expiringOwners)} expired on {date}.", fix, expiringOwners)
+            : CheckVerdict.Warning($"{describe(expiringOwners)} expires on {date}.", fix, expiringOwners);
     }
 }

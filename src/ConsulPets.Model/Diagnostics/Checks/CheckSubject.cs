@@ -33,7 +33,7 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
 
     public string Name => Workload.Name;
 
-    public string KubectlName => $"{(Workload.Kind == PetSetKind.StatefulSet ? "statefulset" : "daemonset")}/{Name}";
+    public string KubectlName => Workload.Kind == PetSetKind.StatefulSet ? $"statefulset/{Name}" : $"daemonset/{Name}";
 
     /// <summary>
     /// Whether a Pod cannot start without help. Then other commands than the one for this Pod do not help.
@@ -53,10 +53,12 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     public Suggestion? Wait()
     {
         WaitCondition condition = PetSetHealth.IsUpdating(Observation) ? WaitCondition.Updated : WaitCondition.Stable;
-        return
-            HasFailedPod || LeaderDiagnosis.HasLasted(Observation) || (condition == WaitCondition.Updated && IsPaused)
-            ? null
-            : new Suggestion.Wait(condition);
+        if (HasFailedPod || LeaderDiagnosis.HasLasted(Observation))
+        {
+            return null;
+        }
+
+        return condition == WaitCondition.Updated && IsRolloutPaused() ? null : new Suggestion.Wait(condition);
     }
 
     /// <summary>Returns the command for a server that Consul reports as unhealthy.</summary>
@@ -67,16 +69,19 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
             return null;
         }
 
-        bool needsRestart =
-            (pod.Ready || PetSetHealth.LacksOnlyVote(Observation, pod)) && !IsStarting(pod) && !HasFailedPod;
+        bool isUp = pod.Ready || PetSetHealth.LacksOnlyVote(Observation, pod);
+        bool needsRestart = isUp && !IsStarting(pod) && !HasFailedPod;
         if (!needsRestart)
         {
             return Wait();
         }
 
-        return CanSpare(pod) ? new Suggestion.Restart([pod.Name])
-            : PetSetHealth.IsReportedAsLeaving(pod, Observation, Matcher) ? new Suggestion.Repair()
-            : null;
+        if (HasQuorumWithout(pod))
+        {
+            return new Suggestion.Restart([pod.Name]);
+        }
+
+        return PetSetHealth.IsReportedAsLeaving(pod, Observation, Matcher) ? new Suggestion.Repair() : null;
     }
 
     /// <summary>
@@ -88,18 +93,18 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
         return new Suggestion.Resume(Workload.HasOperation || volumes == 0 ? null : volumes);
     }
 
-    public CheckVerdict Unreadable(string what, ObservedFailure? failure) =>
+    public CheckVerdict Unreadable(string dataName, ObservedFailure? failure) =>
         failure?.ErrorId switch
         {
-            null => CheckVerdict.Unknown($"Cannot read {what}."),
+            null => CheckVerdict.Unknown($"Cannot read {dataName}."),
             ErrorId.TokenSecretNotFound => CheckVerdict.Unknown(
                 $"{Phrases.Sentence(failure.Message)} {Phrases.Sentence(failure.RecommendedAction)}",
                 RetryWithToken
             ),
             _ when failure.IsDenied => CheckVerdict.Skipped(
-                $"Cannot read {what}. {Phrases.Sentence(failure.RecommendedAction)}"
+                $"Cannot read {dataName}. {Phrases.Sentence(failure.RecommendedAction)}"
             ),
-            _ => CheckVerdict.Unknown($"Cannot read {what}. {Phrases.Sentence(failure.Message)}", Retry),
+            _ => CheckVerdict.Unknown($"Cannot read {dataName}. {Phrases.Sentence(failure.Message)}", Retry),
         };
 
     /// <summary>
@@ -119,12 +124,13 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     /// <summary>
     /// Returns the result of a check without Consul's data: Skipped if a permission is missing, otherwise Unknown.
     /// </summary>
-    public CheckVerdict NotRead(string detail) =>
-        Observation
-            is { ConsulRefusal.IsDenied: true }
-                or { TokenProblem: null, Consul: { FilteredByAcls: true } or { IsDenied: true } }
-            ? CheckVerdict.Skipped(detail)
-            : CheckVerdict.Unknown(detail);
+    public CheckVerdict NotRead(string detail)
+    {
+        bool isAccessDenied = Observation.ConsulRefusal is { IsDenied: true };
+        bool isRestrictedByAcls = Observation.Consul is { FilteredByAcls: true } or { IsDenied: true };
+        bool lacksPermission = isAccessDenied || (isRestrictedByAcls && Observation.TokenProblem is null);
+        return lacksPermission ? CheckVerdict.Skipped(detail) : CheckVerdict.Unknown(detail);
+    }
 
     public Suggestion RetryWithToken =>
         new Suggestion.Show($"Test-ConsulPetSet {Name} -Token (Read-Host -AsSecureString)");
@@ -132,18 +138,28 @@ internal sealed class CheckSubject(PetSetObservation observation, PetSetSurround
     public Suggestion Retry => new Suggestion.Show($"Test-ConsulPetSet {Name}");
 
     // A restart for an unknown cause is a guess, so the other voters must be a healthy quorum.
-    private bool CanSpare(ObservedPod pod) =>
-        Observation.Consul is not { Quorum: { Voters: > 1 } quorum, Peers: { } peers } consul
-        || peers.Count(peer => peer.IsVoter && peer.Id != Matcher.IdOf(pod) && consul.IsHealthy(peer.Id))
-            >= quorum.Required;
+    private bool HasQuorumWithout(ObservedPod pod)
+    {
+        if (Observation.Consul is not { Quorum: { Voters: > 1 } quorum, Peers: { } peers } consul)
+        {
+            return true;
+        }
 
-    // Kubernetes does not continue the rollout, and no command is at work.
-    private bool IsPaused =>
-        Workload is { ControllerIsCurrent: true, HasOperation: false }
-        && (
-            Surroundings.Update.IsOnDelete
-            || UpdateChecks
-                .Outdated(Observation)
-                .Any(pod => pod.OrdinalIn(Workload) - Workload.FirstOrdinal < Workload.Partition)
+        int otherHealthyVoters = peers.Count(peer =>
+            peer.IsVoter && peer.Id != Matcher.IdOf(pod) && consul.IsHealthy(peer.Id)
         );
+        return otherHealthyVoters >= quorum.Required;
+    }
+
+    // Kubernetes does not continue the rollout, and no command is running.
+    private bool IsRolloutPaused()
+    {
+        if (!Workload.ControllerIsCurrent || Workload.HasOperation)
+        {
+            return false;
+        }
+
+        return Surroundings.Update.IsOnDelete
+            || UpdateChecks.Outdated(Observation).Any(pod => UpdateChecks.IsBelowPartition(Workload, pod));
+    }
 }

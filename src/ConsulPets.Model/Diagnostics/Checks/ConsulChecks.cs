@@ -17,31 +17,31 @@ internal static class ConsulChecks
 
         // Unlike other checks, this one is never skipped. Otherwise, a gate would pass although nothing shows that the
         // set has a quorum.
+        bool isRestrictedByAcls = observation.Consul is { FilteredByAcls: true } or { IsDenied: true };
+        if (isRestrictedByAcls && WanChecks.Replication(subject) is { Error: not null })
+        {
+            return CheckVerdict.Unknown(
+                "Cannot read Consul's state, because the servers cannot verify the tokens of "
+                    + "their primary datacenter."
+            );
+        }
+
+        if (WithheldToken.Of(observation) is { } withheldToken)
+        {
+            return CheckVerdict.Unknown($"Cannot read Consul's state. {withheldToken}", subject.RetryWithToken);
+        }
+
+        if (isRestrictedByAcls && observation.TokenProblem is { } tokenProblem)
+        {
+            return CheckVerdict.Unknown(
+                $"{tokenProblem} Specify a token with -Token. {ConsulPreconditions.NewToken}",
+                subject.RetryWithToken
+            );
+        }
+
         return observation.Consul switch
         {
-            { FilteredByAcls: true } or { IsDenied: true } when WanChecks.Replication(subject) is { Error: not null } =>
-                CheckVerdict.Unknown(
-                    "Cannot read Consul's state, because the servers cannot verify the tokens of "
-                        + "their primary datacenter."
-                ),
-            _ when WithheldToken.Of(observation) is { } withheld => CheckVerdict.Unknown(
-                $"Cannot read Consul's state. {withheld}",
-                subject.RetryWithToken
-            ),
-            null when observation.ConsulRefusal is { } refusal => subject.Unreadable("Consul's state", refusal) with
-            {
-                Result = CheckResult.Unknown,
-                Fix = refusal.ErrorId == ErrorId.KubernetesForbidden ? null : subject.RetryWithToken,
-            },
-            null => CheckVerdict.Failed(
-                $"No server responds: {(observation.ConsulProblem ?? "there are no Pods").TrimEnd('.')}.",
-                Logs(subject)
-            ),
-            { FilteredByAcls: true } or { IsDenied: true } when observation.TokenProblem is { } token =>
-                CheckVerdict.Unknown(
-                    $"{token} Specify a token with -Token. {ConsulPreconditions.NewToken}",
-                    subject.RetryWithToken
-                ),
+            null => ReportNoResponse(subject),
             { FilteredByAcls: true } => CheckVerdict.Unknown(
                 "ACLs hide some results from this token. It needs the permissions node:read and operator:read.",
                 subject.RetryWithToken
@@ -51,18 +51,36 @@ internal static class ConsulChecks
                 subject.RetryWithToken
             ),
             { HasLeader: true, Peers: null } consul => CheckVerdict.Unknown(
-                $"Cannot read the Raft configuration{Reason(consul)}.",
+                $"Cannot read the Raft configuration{DescribeProblem(consul)}.",
                 subject.Retry
             ),
             { HasLeader: true, Health: null } consul => CheckVerdict.Unknown(
-                $"Autopilot does not report the health of the servers{Reason(consul)}.",
+                $"Autopilot does not report the health of the servers{DescribeProblem(consul)}.",
                 subject.Retry
             ),
-            { } consul => CheckVerdict.Passed(
-                $"{consul.AnsweredBy} responds and knows "
-                    + $"{Phrases.Count(consul.Members.Count(static member => member.IsServer), "server")}."
-            ),
+            { } consul => ReportResponse(consul),
         };
+    }
+
+    private static CheckVerdict ReportResponse(ObservedConsul consul)
+    {
+        int serverCount = consul.Members.Count(static member => member.IsServer);
+        return CheckVerdict.Passed($"{consul.AnsweredBy} responds and knows {Phrases.Count(serverCount, "server")}.");
+    }
+
+    private static CheckVerdict ReportNoResponse(CheckSubject subject)
+    {
+        if (subject.Observation.ConsulRefusal is { } refusal)
+        {
+            return subject.Unreadable("Consul's state", refusal) with
+            {
+                Result = CheckResult.Unknown,
+                Fix = refusal.ErrorId == ErrorId.KubernetesForbidden ? null : subject.RetryWithToken,
+            };
+        }
+
+        string problem = subject.Observation.ConsulProblem ?? "there are no Pods";
+        return CheckVerdict.Failed($"No server responds: {problem.TrimEnd('.')}.", SuggestLogsOrWait(subject));
     }
 
     public static CheckVerdict Leader(CheckSubject subject)
@@ -71,11 +89,11 @@ internal static class ConsulChecks
         bool isElecting =
             observation.Consul is not { HasLeader: true }
             && subject.Diagnosis?.Loss is null or LeaderLoss.Election or LeaderLoss.NotJoined;
-        if (isElecting && CertificateChecks.Expired(subject) is { } expired)
+        if (isElecting && CertificateChecks.Expired(subject) is { } expiryVerdict)
         {
-            return expired with
+            return expiryVerdict with
             {
-                Detail = $"There is no leader, because the servers do not trust each other. {expired.Detail}",
+                Detail = $"There is no leader, because the servers do not trust each other. {expiryVerdict.Detail}",
             };
         }
 
@@ -97,12 +115,12 @@ internal static class ConsulChecks
 
         if (BootstrapRules.HasNothingToLose(observation))
         {
-            int alive = consul.Members.Count(static member =>
+            int aliveCount = consul.Members.Count(static member =>
                 member is { IsServer: true, Status: ConsulMemberStatus.Alive }
             );
             return CheckVerdict.Failed(
                 "The first election has not taken place. "
-                    + $"{alive} of {observation.Workload.Replicas} servers have joined.",
+                    + $"{aliveCount} of {observation.Workload.Replicas} servers have joined.",
                 subject.Wait()
             );
         }
@@ -128,14 +146,14 @@ internal static class ConsulChecks
             );
         }
 
-        if (subject.ConsulUnknown() is { } unknown)
+        if (subject.ConsulUnknown() is { } unreadVerdict)
         {
-            return unknown;
+            return unreadVerdict;
         }
 
         if (subject.Observation.Consul!.Health is null)
         {
-            return HealthUnknown(subject);
+            return ReportUnknownHealth(subject);
         }
 
         return quorum!.Tolerance switch
@@ -158,30 +176,17 @@ internal static class ConsulChecks
 
     public static CheckVerdict Voters(CheckSubject subject)
     {
-        if (subject.ConsulUnknown() is { } unknown)
+        if (subject.ConsulUnknown() is { } unreadVerdict)
         {
-            return unknown;
+            return unreadVerdict;
         }
 
         ObservedConsul consul = subject.Observation.Consul!;
         IReadOnlyList<ObservedPod> pods = subject.Observation.Pods;
-        ObservedPod[] others = [.. pods.Where(pod => !consul.HasItsRole(subject.Matcher.IdOf(pod)))];
-        if (others.Length > 0)
+        ObservedPod[] podsWithoutVote = [.. pods.Where(pod => !consul.HasItsRole(subject.Matcher.IdOf(pod)))];
+        if (podsWithoutVote.Length > 0)
         {
-            string[] names = [.. others.Select(static pod => pod.Name)];
-            return others.All(subject.IsStarting)
-                ? CheckVerdict.Warning(
-                    "Not a "
-                        + $"voter{(others.All(pod => PetSetHealth.IsJoining(subject.Observation, pod)) ? " yet" : null)}: "
-                        + $"{Phrases.List(names)}.",
-                    subject.Wait(),
-                    names
-                )
-                : CheckVerdict.Failed(
-                    $"Not a voter: {Phrases.List(names)}.",
-                    subject.Recover(others.First(pod => !subject.IsStarting(pod))),
-                    names
-                );
+            return ReportMissingVotes(subject, podsWithoutVote);
         }
 
         if (pods.Count < subject.Workload.Replicas)
@@ -189,17 +194,15 @@ internal static class ConsulChecks
             return CheckVerdict.Failed($"{pods.Count} of {subject.Workload.Replicas} servers exist.", null);
         }
 
-        ObservedPeer[] unhealthy =
-        [
-            .. consul.Peers!.Where(peer =>
-                (peer.IsVoter || pods.Any(pod => subject.Matcher.IdOf(pod) == peer.Id)) && !consul.IsHealthy(peer.Id)
-            ),
-        ];
-        if (unhealthy.Length > 0)
+        IEnumerable<ObservedPeer> relevantPeers = consul.Peers!.Where(peer =>
+            peer.IsVoter || pods.Any(pod => subject.Matcher.IdOf(pod) == peer.Id)
+        );
+        ObservedPeer[] unhealthyPeers = [.. relevantPeers.Where(peer => !consul.IsHealthy(peer.Id))];
+        if (unhealthyPeers.Length > 0)
         {
-            string[] names = [.. unhealthy.Select(static peer => peer.IsNamed ? peer.Name : peer.Id)];
+            string[] names = [.. unhealthyPeers.Select(static peer => peer.IsNamed ? peer.Name : peer.Id)];
             ObservedPod? pod = pods.FirstOrDefault(pod =>
-                unhealthy.Contains(subject.Matcher.Peer(subject.Matcher.IdOf(pod)))
+                unhealthyPeers.Contains(subject.Matcher.Peer(subject.Matcher.IdOf(pod)))
             );
             return CheckVerdict.Failed(
                 $"Not healthy: {Phrases.List(names)}.",
@@ -208,25 +211,44 @@ internal static class ConsulChecks
             );
         }
 
+        if (consul.Health is null)
+        {
+            return ReportUnknownHealth(subject);
+        }
+
         string[] nonVoters = [.. pods.Where(subject.Observation.NeedsNoVote).Select(static pod => pod.Name)];
-        return consul.Health is null ? HealthUnknown(subject)
-            : nonVoters.Length > 0
-                ? CheckVerdict.Passed($"All servers are healthy. Not expected to vote: {Phrases.List(nonVoters)}.")
-            : CheckVerdict.Passed(
-                pods.Count == 1 ? "The server is a healthy voter." : $"All {pods.Count} servers are healthy voters."
-            );
+        if (nonVoters.Length > 0)
+        {
+            return CheckVerdict.Passed($"All servers are healthy. Not expected to vote: {Phrases.List(nonVoters)}.");
+        }
+
+        return CheckVerdict.Passed(
+            pods.Count == 1 ? "The server is a healthy voter." : $"All {pods.Count} servers are healthy voters."
+        );
     }
 
-    private static CheckVerdict HealthUnknown(CheckSubject subject) =>
+    private static CheckVerdict ReportMissingVotes(CheckSubject subject, ObservedPod[] pods)
+    {
+        string[] names = [.. pods.Select(static pod => pod.Name)];
+        ObservedPod? overduePod = pods.FirstOrDefault(pod => !subject.IsStarting(pod));
+        if (overduePod is not null)
+        {
+            return CheckVerdict.Failed($"Not a voter: {Phrases.List(names)}.", subject.Recover(overduePod), names);
+        }
+
+        bool areJoining = pods.All(pod => PetSetHealth.IsJoining(subject.Observation, pod));
+        string problem = areJoining ? "Not a voter yet" : "Not a voter";
+        return CheckVerdict.Warning($"{problem}: {Phrases.List(names)}.", subject.Wait(), names);
+    }
+
+    private static CheckVerdict ReportUnknownHealth(CheckSubject subject) =>
         subject.NotRead("The health of the servers is unknown.");
 
     // A server that refuses old data needs a minute to exit, and its log advises to delete the data.
-    private static Suggestion? Logs(CheckSubject subject)
+    private static Suggestion? SuggestLogsOrWait(CheckSubject subject)
     {
-        if (
-            subject.HasFailedPod
-            || (subject.Observation.Pods.Count > 0 && subject.Observation.Pods.All(subject.IsStarting))
-        )
+        bool areAllStarting = subject.Observation.Pods.Count > 0 && subject.Observation.Pods.All(subject.IsStarting);
+        if (subject.HasFailedPod || areAllStarting)
         {
             return subject.Wait();
         }
@@ -238,6 +260,6 @@ internal static class ConsulChecks
             : PodChecks.Logs(subject.Workload, pod);
     }
 
-    private static string Reason(ObservedConsul consul) =>
+    private static string DescribeProblem(ObservedConsul consul) =>
         string.IsNullOrEmpty(consul.Problem) ? string.Empty : $": {consul.Problem.TrimEnd('.')}";
 }

@@ -7,31 +7,38 @@ namespace ConsulPets.Diagnostics;
 internal sealed class FixFilter(CheckSubject subject)
 {
     private readonly PetSetObservation set = subject.Observation;
-    private readonly HashSet<string> suggested = new(StringComparer.Ordinal);
+    private readonly HashSet<string> suggestedCommands = new(StringComparer.Ordinal);
     private bool hasOperation;
 
     /// <param name="isSymptom">Whether the check fails for many causes.</param>
-    public CheckVerdict Apply(string name, bool isSymptom, CheckVerdict verdict)
+    public CheckVerdict Apply(string checkName, bool isSymptom, CheckVerdict verdict)
     {
         Func<CheckVerdict, CheckVerdict?>[] rules =
         [
-            one => Explained(name, isSymptom, one),
-            one => SameServer(name, one),
-            Advancing,
-            Runnable,
-            NotReverted,
-            Consistent,
+            candidate => WithholdIfCauseComesFirst(checkName, isSymptom, candidate),
+            candidate => WithholdRestartOfOtherServers(checkName, candidate),
+            WithholdWaitWithoutProgress,
+            WithholdIfRefused,
+            WithholdIfGitOpsReverts,
+            WithholdConflictOrDuplicate,
         ];
         foreach (Func<CheckVerdict, CheckVerdict?> rule in rules)
         {
-            verdict = verdict.Fix is null ? verdict : rule(verdict) ?? verdict;
+            if (verdict.Fix is null)
+            {
+                break;
+            }
+
+            verdict = rule(verdict) ?? verdict;
         }
 
-        // An unfinished restore refuses no operation, and can need the servers that one starts.
+        // An unfinished restore blocks no operation, and can need the servers that an operation starts.
         bool isRestore = set.Workload is { Restore: not null, Repaired: null, HasOperation: false };
-        hasOperation |=
-            verdict.Fix?.IsOperation == true
-            || (name == "Operation" && verdict.Result != CheckResult.Passed && !isRestore);
+        bool reportsOperation = checkName == "Operation" && verdict.Result != CheckResult.Passed && !isRestore;
+        if (reportsOperation || verdict.Fix is { IsOperation: true })
+        {
+            hasOperation = true;
+        }
         return verdict;
     }
 
@@ -43,66 +50,66 @@ internal sealed class FixFilter(CheckSubject subject)
         };
 
     // The symptoms of a cause keep their results, and suggest nothing. An unknown cause explains nothing.
-    private CheckVerdict? Explained(string name, bool isSymptom, CheckVerdict verdict)
+    private CheckVerdict? WithholdIfCauseComesFirst(string checkName, bool isSymptom, CheckVerdict verdict)
     {
-        if (set.Cause is not { } cause || name == cause.Check)
+        if (set.Cause is not { } cause || checkName == cause.Check)
         {
             return null;
         }
 
+        bool concernsSameServers =
+            cause.Servers.Count == 0 || verdict.Target.Count == 0 || verdict.Target.Intersect(cause.Servers).Any();
         bool isExplained = cause switch
         {
             { HasTwoClusters: true } => true,
             { Kind: CauseKind.NotKnown, NeedsOwner: false, Fix: not { IsCure: true } } => false,
-            _ when name == "Operation" => cause.NeedsOwner || cause.Fix is not (null or Suggestion.Show),
-            _ => isSymptom
-                && (
-                    cause.Servers.Count == 0
-                    || verdict.Target.Count == 0
-                    || verdict.Target.Intersect(cause.Servers).Any()
-                ),
+            _ when checkName == "Operation" => cause.NeedsOwner || cause.Fix is not (null or Suggestion.Show),
+            _ => isSymptom && concernsSameServers,
         };
         return isExplained ? Withhold(verdict, $"the cause {cause.Kind} comes first") : null;
     }
 
-    // An unknown cause takes the command of its check, which can have chosen another server. Until the cause is cured,
+    // An unknown cause takes the command of its check, which can have chosen another server. Until the cause is fixed,
     // the other servers must keep running.
-    private CheckVerdict? SameServer(string name, CheckVerdict verdict)
+    private CheckVerdict? WithholdRestartOfOtherServers(string checkName, CheckVerdict verdict)
     {
-        if (set.Cause is not { Kind: CauseKind.NotKnown, Servers: [_, ..] named } cause || verdict.Fix == cause.Fix)
+        if (
+            set.Cause is not { Kind: CauseKind.NotKnown, Servers: [_, ..] affectedServers } cause
+            || verdict.Fix == cause.Fix
+        )
         {
             return null;
         }
 
-        if (verdict.Fix is not Suggestion.Restart { Servers: { } servers } || servers.All(named.Contains))
+        if (verdict.Fix is not Suggestion.Restart { Servers: { } servers } || servers.All(affectedServers.Contains))
         {
             return null;
         }
 
-        return Withhold(verdict, $"the cause concerns {Phrases.List(named)}") with
+        return Withhold(verdict, $"the cause concerns {Phrases.List(affectedServers)}") with
         {
-            Fix = name == cause.Check ? cause.Fix : null,
+            Fix = checkName == cause.Check ? cause.Fix : null,
         };
     }
 
-    private CheckVerdict? Advancing(CheckVerdict verdict)
+    private CheckVerdict? WithholdWaitWithoutProgress(CheckVerdict verdict)
     {
-        if (verdict.Fix is not Suggestion.Wait || suggested.Contains(verdict.Fix.Text(set.Workload)))
+        if (verdict.Fix is not Suggestion.Wait || suggestedCommands.Contains(verdict.Fix.Text(set.Workload)))
         {
             return null;
         }
 
-        return set.Cause is null && Progress.Of(set) is { } progress
-            ? verdict with
-            {
-                Detail = $"{verdict.Detail} {progress}",
-            }
-            : Withhold(verdict, "nothing advances");
+        if (set.Cause is null && Progress.Of(set) is { } progress)
+        {
+            return verdict with { Detail = $"{verdict.Detail} {progress}" };
+        }
+
+        return Withhold(verdict, "nothing advances");
     }
 
-    // A command that needs -Force becomes a preview. Volumes can be expanded in any state, and the cure for memory asks
-    // by itself.
-    private CheckVerdict? Runnable(CheckVerdict verdict)
+    // A command that needs -Force becomes a preview. Volumes can be expanded in any state, and the command that raises
+    // the memory limit has already been checked.
+    private CheckVerdict? WithholdIfRefused(CheckVerdict verdict)
     {
         bool isOnDelete = subject.Surroundings.Update.IsOnDelete;
         Suggestion fix = verdict.Fix!;
@@ -111,11 +118,11 @@ internal sealed class FixFilter(CheckSubject subject)
             return null;
         }
 
-        PlanRefusal? rest =
+        PlanRefusal? remainingRefusal =
             refusal.ErrorId == ErrorId.PetSetChanged
                 ? SuggestionRules.Refusal(fix, set, isOnDelete, force: true)
                 : refusal;
-        return rest?.ErrorId switch
+        return remainingRefusal?.ErrorId switch
         {
             null => verdict with
             {
@@ -131,36 +138,41 @@ internal sealed class FixFilter(CheckSubject subject)
             or ErrorId.DataWouldBeLost
             or ErrorId.VolumesLost
             or ErrorId.PetNotFound
-            or ErrorId.PetIsJoining => Withhold(verdict, $"it would be refused: {rest.Message}"),
+            or ErrorId.PetIsJoining => Withhold(verdict, $"it would be refused: {remainingRefusal.Message}"),
             _ => null,
         };
     }
 
-    private CheckVerdict? NotReverted(CheckVerdict verdict)
+    private CheckVerdict? WithholdIfGitOpsReverts(CheckVerdict verdict)
     {
         ObservedWorkload workload = set.Workload;
         IReadOnlyList<string> writes = GitOpsRules.Writes(verdict.Fix, subject.Surroundings.Update.IsOnDelete);
-        return
-            subject.Surroundings.Controller.Value is { } controller
-            && GitOpsRules.Refusal(workload.Name, workload.Scope, controller, writes) is { } refusal
-            ? Withhold(verdict, $"{controller.Title} would revert it") with
-            {
-                Detail =
-                    $"{verdict.Detail} {controller.Title} would revert the fix ({verdict.Fix!.Text(workload)}). "
-                    + $"{refusal.RecommendedAction}",
-            }
-            : null;
+        if (subject.Surroundings.Controller.Value is not { } controller)
+        {
+            return null;
+        }
+
+        if (GitOpsRules.Refusal(workload.Name, workload.Scope, controller, writes) is not { } refusal)
+        {
+            return null;
+        }
+
+        return Withhold(verdict, $"{controller.Title} would revert it") with
+        {
+            Detail =
+                $"{verdict.Detail} {controller.Title} would revert the fix ({verdict.Fix!.Text(workload)}). "
+                + $"{refusal.RecommendedAction}",
+        };
     }
 
-    private CheckVerdict? Consistent(CheckVerdict verdict)
+    private CheckVerdict? WithholdConflictOrDuplicate(CheckVerdict verdict)
     {
         if (hasOperation && verdict.Fix!.Interferes)
         {
             return Withhold(verdict, "another operation comes first");
         }
 
-        return suggested.Add(verdict.Fix!.Text(set.Workload))
-            ? null
-            : Withhold(verdict, "an earlier check suggests it");
+        bool isNewCommand = suggestedCommands.Add(verdict.Fix!.Text(set.Workload));
+        return isNewCommand ? null : Withhold(verdict, "an earlier check suggests it");
     }
 }

@@ -16,89 +16,98 @@ internal static class NodeChecks
 
         // New sets prefer zones also in a cluster that has none.
         ObservedPlacement placement = subject.Surroundings.Placement;
-        placement = placement with
+        if (subject.Workload.IsOurs)
         {
-            Rules =
-            [
-                .. placement.Rules.Where(rule =>
-                    !subject.Workload.IsOurs || rule != new SpreadingRule(SpreadingForm.Preferred, PlacementRules.Zone)
-                ),
-            ],
-        };
+            var defaultZoneRule = new SpreadingRule(SpreadingForm.Preferred, PlacementRules.Zone);
+            placement = placement with { Rules = [.. placement.Rules.Where(rule => rule != defaultZoneRule)] };
+        }
         if (subject.Surroundings.Nodes.Value is not { } nodes)
         {
             // Running servers prove that there are enough nodes, if the current rules placed them.
-            int used = subject
-                .Observation.Pods.Where(pod =>
-                    pod is { Ready: true, Node: not null } && PetSetHealth.IsUpToDate(subject.Workload, pod) != false
-                )
+            int usedNodeCount = subject
+                .Observation.Pods.Where(pod => pod is { Ready: true, Node: not null })
+                .Where(pod => PetSetHealth.IsUpToDate(subject.Workload, pod) is true or null)
                 .Select(static pod => pod.Node)
                 .Distinct()
                 .Count();
 
-            return used >= replicas && placement.Rules.All(static rule => rule.TopologyKey == Hostname)
-                ? CheckVerdict.Passed($"The servers run on {Phrases.Count(used, "node")}.")
+            return usedNodeCount >= replicas && placement.Rules.All(static rule => rule.TopologyKey == Hostname)
+                ? CheckVerdict.Passed($"The servers run on {Phrases.Count(usedNodeCount, "node")}.")
                 : subject.Unreadable("the nodes", subject.Surroundings.Nodes.Failure);
         }
 
-        ObservedNode[] suitable = [.. nodes.Where(node => PlacementRules.Suits(node, placement))];
-        ObservedNode[] available = [.. suitable.Where(node => PlacementRules.IsOpen(node, placement))];
-        foreach (
-            SpreadingRule rule in placement
-                .Rules.DefaultIfEmpty(new SpreadingRule(SpreadingForm.Preferred, Hostname))
-                .OrderBy(static rule => rule.Form)
-        )
+        ObservedNode[] suitableNodes = [.. nodes.Where(node => PlacementRules.Suits(node, placement))];
+        ObservedNode[] availableNodes = [.. suitableNodes.Where(node => PlacementRules.IsOpen(node, placement))];
+        IEnumerable<SpreadingRule> rules = placement
+            .Rules.DefaultIfEmpty(new SpreadingRule(SpreadingForm.Preferred, Hostname))
+            .OrderBy(static rule => rule.Form);
+        foreach (SpreadingRule rule in rules)
         {
-            int places = PlacementRules.Places(rule, available);
-            if (places < replicas && !IsTolerable(rule, places, replicas))
+            int domainCount = PlacementRules.Places(rule, availableNodes);
+            if (domainCount < replicas && !SurvivesLossOfDomain(rule, domainCount, replicas))
             {
-                return TooFew(subject, rule, places, [.. suitable.Except(available)]);
+                return ReportTooFewTopologyDomains(
+                    subject,
+                    rule,
+                    domainCount,
+                    [.. suitableNodes.Except(availableNodes)]
+                );
             }
         }
 
         return CheckVerdict.Passed(
-            $"{Phrases.Count(available.Length, "node")} for {Phrases.Count(replicas, "server")}."
+            $"{Phrases.Count(availableNodes.Length, "node")} for {Phrases.Count(replicas, "server")}."
         );
     }
 
     // Five servers in three zones survive the loss of a zone.
-    private static bool IsTolerable(SpreadingRule rule, int places, int replicas) =>
-        rule.Form != SpreadingForm.Required
-        && rule.TopologyKey != Hostname
-        && places > 0
-        && (replicas + places - 1) / places <= new RaftQuorum(replicas, replicas).Tolerance;
+    private static bool SurvivesLossOfDomain(SpreadingRule rule, int domainCount, int replicas)
+    {
+        if (rule.Form == SpreadingForm.Required || rule.TopologyKey == Hostname || domainCount <= 0)
+        {
+            return false;
+        }
+
+        int maxServersPerDomain = (replicas + domainCount - 1) / domainCount;
+        return maxServersPerDomain <= new RaftQuorum(replicas, replicas).Tolerance;
+    }
 
     public static CheckVerdict Spread(CheckSubject subject)
     {
-        ObservedPod[] placed = [.. subject.Observation.Pods.Where(static pod => pod.Node is not null)];
-        if (placed.GroupBy(static pod => pod.Node).MaxBy(static node => node.Count()) is not { } largest)
+        ObservedPod[] scheduledPods = [.. subject.Observation.Pods.Where(static pod => pod.Node is not null)];
+        IGrouping<string?, ObservedPod>? busiestNode = scheduledPods
+            .GroupBy(static pod => pod.Node)
+            .MaxBy(static node => node.Count());
+        if (busiestNode is null)
         {
             return subject.Workload.Replicas > 0
                 ? CheckVerdict.Unknown("No Pod has a node yet.")
                 : CheckVerdict.Skipped("There are no Pods.");
         }
 
-        string[] names = [.. largest.Select(static pod => pod.Name)];
+        string[] names = [.. busiestNode.Select(static pod => pod.Name)];
         if (names.Length == 1)
         {
-            return CheckVerdict.Passed($"Each server has its own node.{Zones(subject)}");
+            return CheckVerdict.Passed($"Each server has its own node.{DescribeZoneRisk(subject)}");
         }
 
-        ObservedNode? free = subject.Surroundings.Nodes.Value?.FirstOrDefault(node =>
-            PlacementRules.IsOpen(node, subject.Surroundings.Placement) && !placed.Any(pod => pod.Node == node.Name)
+        ObservedNode? freeNode = subject.Surroundings.Nodes.Value?.FirstOrDefault(node =>
+            PlacementRules.IsOpen(node, subject.Surroundings.Placement)
+            && !scheduledPods.Any(pod => pod.Node == node.Name)
         );
         string detail =
-            $"{Phrases.List(names)} run on the same node {largest.Key}, and would fail together.{Zones(subject)}";
-        return free is null
-            ? CheckVerdict.Warning(detail, null, names)
-            : CheckVerdict.Warning(
-                $"{detail} {free.Name} has no server.",
-                subject.HasFailedPod ? null : new Suggestion.Restart([names[^1]]),
-                names
-            );
+            $"{Phrases.List(names)} run on the same node {busiestNode.Key}, "
+            + $"and would fail together.{DescribeZoneRisk(subject)}";
+        if (freeNode is null)
+        {
+            return CheckVerdict.Warning(detail, null, names);
+        }
+
+        Suggestion? fix = subject.HasFailedPod ? null : new Suggestion.Restart([names[^1]]);
+        return CheckVerdict.Warning($"{detail} {freeNode.Name} has no server.", fix, names);
     }
 
-    private static string? Zones(CheckSubject subject)
+    private static string? DescribeZoneRisk(CheckSubject subject)
     {
         string?[] zones =
         [
@@ -106,49 +115,69 @@ internal static class NodeChecks
                 .Observation.PodsWithNeighbors.Where(pod => !subject.Observation.NeedsNoVote(pod))
                 .Select(pod => PlacementRules.ZoneOf(pod.Node, subject.Surroundings.Nodes.Value ?? [])),
         ];
-        return
-            zones.Length > 1
-            && zones.OfType<string>().GroupBy(static zone => zone).MaxBy(static zone => zone.Count()) is { } largest
-            && !new RaftQuorum(zones.Length, zones.Length - largest.Count()).HasQuorum
-            ? string.Create(
-                CultureInfo.InvariantCulture,
-                $" The zone {largest.Key} has {largest.Count()} of {zones.Length} servers, "
-                    + $"so Consul does not survive its loss."
-            )
-            : null;
+        IGrouping<string, string>? largestZone = zones
+            .OfType<string>()
+            .GroupBy(static zone => zone)
+            .MaxBy(static zone => zone.Count());
+        if (zones.Length <= 1 || largestZone is null)
+        {
+            return null;
+        }
+
+        int serversInZone = largestZone.Count();
+        if (new RaftQuorum(zones.Length, zones.Length - serversInZone).HasQuorum)
+        {
+            return null;
+        }
+
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $" The zone {largestZone.Key} has {serversInZone} of {zones.Length} servers, "
+                + $"so Consul does not survive its loss."
+        );
     }
 
-    private static CheckVerdict TooFew(CheckSubject subject, SpreadingRule rule, int places, ObservedNode[] unavailable)
+    private static CheckVerdict ReportTooFewTopologyDomains(
+        CheckSubject subject,
+        SpreadingRule rule,
+        int domainCount,
+        ObservedNode[] unavailableNodes
+    )
     {
-        string available =
+        string capacity =
             rule.TopologyKey == Hostname
-                ? Phrases.Count(places, "node")
-                : $"{Phrases.Count(places, "value")} of {rule.TopologyKey}";
-        string[] names = [.. unavailable.Select(static node => node.Name)];
-        string detail = $"{available} for {Phrases.Count(subject.Workload.Replicas, "server")}.";
-        string closed = names.Length == 0 ? string.Empty : $" Not ready or cordoned: {Phrases.List(names)}.";
-        return rule.Form == SpreadingForm.Required
-            ? CheckVerdict.Failed(
-                $"{detail} The anti-affinity rule requires a separate "
-                    + $"{(rule.TopologyKey == Hostname ? "node" : "value")} for each server.{closed}",
-                NodeFix(unavailable),
-                names
-            )
-            : CheckVerdict.Warning(
-                $"{detail} Some servers share a {(rule.TopologyKey == Hostname ? "node" : "value")}.{closed}",
-                NodeFix(unavailable),
+                ? Phrases.Count(domainCount, "node")
+                : $"{Phrases.Count(domainCount, "value")} of {rule.TopologyKey}";
+        string[] names = [.. unavailableNodes.Select(static node => node.Name)];
+        string detail = $"{capacity} for {Phrases.Count(subject.Workload.Replicas, "server")}.";
+        string unavailableNote = names.Length == 0 ? string.Empty : $" Not ready or cordoned: {Phrases.List(names)}.";
+        string unit = rule.TopologyKey == Hostname ? "node" : "value";
+        Suggestion fix = SuggestShowNodes(unavailableNodes);
+        if (rule.Form == SpreadingForm.Required)
+        {
+            return CheckVerdict.Failed(
+                $"{detail} The anti-affinity rule requires a separate {unit} for each server.{unavailableNote}",
+                fix,
                 names
             );
+        }
+
+        return CheckVerdict.Warning($"{detail} Some servers share a {unit}.{unavailableNote}", fix, names);
     }
 
-    private static Suggestion.Show NodeFix(ObservedNode[] unavailable)
+    private static Suggestion.Show SuggestShowNodes(ObservedNode[] unavailableNodes)
     {
-        if (unavailable.Length == 0)
+        if (unavailableNodes.Length == 0)
         {
             return new Suggestion.Show($"kubectl get nodes --show-labels", IsClusterWide: true);
         }
 
-        ObservedNode? cordoned = unavailable.FirstOrDefault(static node => node is { Cordoned: true, Ready: true });
-        return new Suggestion.Show($"kubectl describe node {(cordoned ?? unavailable[0]).Name}", IsClusterWide: true);
+        ObservedNode? cordonedNode = unavailableNodes.FirstOrDefault(static node =>
+            node is { Cordoned: true, Ready: true }
+        );
+        return new Suggestion.Show(
+            $"kubectl describe node {(cordonedNode ?? unavailableNodes[0]).Name}",
+            IsClusterWide: true
+        );
     }
 }

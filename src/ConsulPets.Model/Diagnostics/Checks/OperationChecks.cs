@@ -11,10 +11,10 @@ internal static class OperationChecks
     public static CheckVerdict Operation(CheckSubject subject)
     {
         ObservedWorkload workload = subject.Workload;
-        if (workload.Repaired is { } repaired)
+        if (workload.Repaired is { } repairedServer)
         {
             return CheckVerdict.Failed(
-                $"A repair is not complete. {repaired} can form its own cluster when it restarts.",
+                $"A repair is not complete. {repairedServer} can form its own cluster when it restarts.",
                 new Suggestion.Repair()
             );
         }
@@ -32,21 +32,21 @@ internal static class OperationChecks
             return CheckVerdict.Passed("No operation is unfinished.");
         }
 
-        string? otherwise = workload.Operation is { Kind: OperationKind.Update, Purpose: not RunPurpose.Protection }
+        string? undoAdvice = workload.Operation is { Kind: OperationKind.Update, Purpose: not RunPurpose.Protection }
             ? " Otherwise, run Undo-ConsulPetSet."
             : null;
         string detail = workload.Operation?.PausedAfter is { } canary
             ? $"{operation} is paused after {canary}, as its command requested. "
-                + $"Continue it only if that server works as expected.{otherwise}"
+                + $"Continue it only if that server works as expected.{undoAdvice}"
             : $"{operation} is in progress, or was interrupted.";
-        if (!subject.HasLeader && ConsulChecks.Leader(subject).Fix is { IsCure: true } cause)
+        if (!subject.HasLeader && ConsulChecks.Leader(subject).Fix is { IsCure: true } leaderFix)
         {
-            return CheckVerdict.Warning($"{detail} The operation cannot continue without a leader.", cause);
+            return CheckVerdict.Warning($"{detail} The operation cannot continue without a leader.", leaderFix);
         }
 
         return workload switch
         {
-            { Operation: { } state } => CheckVerdict.Warning(detail, Fix(subject, state)),
+            { Operation: { } state } => CheckVerdict.Warning(detail, SuggestFix(subject, state)),
             { Restore: null, Protecting: { } goal } => CheckVerdict.Warning(detail, new Suggestion.Protect(goal)),
             _ => CheckVerdict.Warning(
                 $"{detail} If no command is running, run the same Restore-ConsulSnapshot command again.",
@@ -55,29 +55,40 @@ internal static class OperationChecks
         };
     }
 
-    private static Suggestion Fix(CheckSubject subject, OperationState state) =>
-        state.Kind switch
+    private static Suggestion SuggestFix(CheckSubject subject, OperationState state)
+    {
+        if (state.Purpose == RunPurpose.Protection)
         {
-            _ when state.Purpose == RunPurpose.Protection => OperationPlanner.Continuation(subject.Workload, state),
-            OperationKind.Update or OperationKind.Undo when PodChecks.Pods(subject).Fix is Suggestion.Update newer =>
-                newer,
+            return OperationPlanner.Continuation(subject.Workload, state);
+        }
 
-            // New servers cannot start either.
-            OperationKind.Update
-            or OperationKind.Resize
-            or OperationKind.Resume
-                when PodChecks.Pods(subject).Fix is Suggestion.Undo
-                    || PodChecks.Image(subject.Observation).Fix is Suggestion.Undo => new Suggestion.Undo(),
+        bool isRollout = state.Kind is OperationKind.Update or OperationKind.Undo;
+        if (isRollout && PodChecks.Pods(subject).Fix is Suggestion.Update update)
+        {
+            return update;
+        }
 
-            // One of two voters cannot restart without the other.
-            OperationKind.Restart
-            or OperationKind.Update
-            or OperationKind.Undo
-                when subject.Workload.Replicas == 2 && (state.Pets is not null || !state.LeavesOnTerminate) =>
-                new Suggestion.Resize(3),
+        // With a broken template, the new servers of a resize or a resume cannot start either.
+        bool needsWorkingTemplate = state.Kind is OperationKind.Update or OperationKind.Resize or OperationKind.Resume;
+        if (needsWorkingTemplate && NeedsRollback(subject))
+        {
+            return new Suggestion.Undo();
+        }
 
-            // The set works again, whatever the user wanted.
-            OperationKind.Suspend => new Suggestion.Resume(),
-            _ => OperationPlanner.Continuation(subject.Workload, state),
-        };
+        // One of two voters cannot restart without the other.
+        bool restartsServers = isRollout || state.Kind == OperationKind.Restart;
+        bool restartsAsVoter = state.Pets is not null || !state.LeavesOnTerminate;
+        if (restartsServers && restartsAsVoter && subject.Workload.Replicas == 2)
+        {
+            return new Suggestion.Resize(3);
+        }
+
+        // A fix makes the set work again, even if the user wanted to suspend it.
+        return state.Kind == OperationKind.Suspend
+            ? new Suggestion.Resume()
+            : OperationPlanner.Continuation(subject.Workload, state);
+    }
+
+    private static bool NeedsRollback(CheckSubject subject) =>
+        PodChecks.Pods(subject).Fix is Suggestion.Undo || PodChecks.Image(subject.Observation).Fix is Suggestion.Undo;
 }

@@ -3,7 +3,7 @@ namespace ConsulPets.Diagnostics;
 /// <summary>The checks of Test-ConsulPetSet.</summary>
 internal static class PetSetChecks
 {
-    // Warnings are sorted by their harm. Other results keep the order of the table.
+    // Warnings are sorted by these ranks, with the most harmful first. Other results keep the order of the table.
     private const int DataAtRisk = 0;
     private const int ApplicationsFail = 100;
     private const int QuorumAtRisk = 200;
@@ -38,7 +38,7 @@ internal static class PetSetChecks
         new("Disk", CapacityChecks.Disk, BreaksLater, IsSymptom: true),
         new("Memory", CapacityChecks.Memory, BreaksLater + 1, IsSymptom: true),
         new("CatchUp", CapacityChecks.CatchUp, BreaksLater + 2),
-        new("MeshCA", CapacityChecks.MeshCA, BreaksLater + 6),
+        new("MeshCA", MeshCACheck.Run, BreaksLater + 6),
         new("Backups", BackupChecks.Backups, BreaksLater + 8),
         new("Certificates", CertificateChecks.Servers, BreaksLater + 4),
         new("CA", CertificateChecks.CA, BreaksLater + 5),
@@ -55,16 +55,18 @@ internal static class PetSetChecks
             ColdStartCheck.Name,
             static subject => ColdStartCheck.Run(subject, subject.Surroundings.ColdStart!),
             BreaksLater + 3,
-            Needs: static read => read.ColdStart
+            Needs: static surroundings => surroundings.ColdStart
         ),
         new(
             DataCheck.Name,
             static subject => DataCheck.Run(subject, subject.Surroundings.Deep!.Data),
             DataAtRisk,
-            Needs: static read => read.Deep
+            Needs: static surroundings => surroundings.Deep
         ),
-        new(ApplicationsCheck.Name, ApplicationsCheck.Run, ApplicationsFail + 1, Needs: static read => read.Deep),
-        new(MeshCheck.Name, MeshCheck.Run, Needs: static read => read.Deep),
+        new(ApplicationsCheck.Name, ApplicationsCheck.Run, ApplicationsFail + 1, Needs: static surroundings =>
+            surroundings.Deep
+        ),
+        new(MeshCheck.Name, MeshCheck.Run, Needs: static surroundings => surroundings.Deep),
     ];
 
     /// <summary>Scripts rely on these names.</summary>
@@ -87,24 +89,27 @@ internal static class PetSetChecks
     {
         var subject = new CheckSubject(observation, surroundings);
         IEnumerable<Check> checks = Checks.Where(check => check.Needs is null || check.Needs(surroundings) is not null);
-        (Check Check, CheckVerdict Verdict)[] verdicts = [.. checks.Select(check => (check, check.Run(subject)))];
-        bool fails = verdicts.Any(static one => one.Verdict.Result is CheckResult.Failed or CheckResult.Unknown);
+        (Check Check, CheckVerdict Verdict)[] results = [.. checks.Select(check => (check, check.Run(subject)))];
+        bool hasFailedCheck = results.Any(static result =>
+            result.Verdict.Result is CheckResult.Failed or CheckResult.Unknown
+        );
+        int causeIndex = Array.FindIndex(results, result => result.Check.Name == observation.Cause?.Check);
+        if (causeIndex >= 0)
+        {
+            results[causeIndex].Verdict = ReplaceWithCause(results[causeIndex].Verdict, observation, hasFailedCheck);
+        }
+
+        IEnumerable<(Check, CheckVerdict)> sortedResults = results
+            .OrderBy(result => RankByResult(result.Check.Name, result.Verdict, observation))
+            .ThenBy(static result => RankByHarm(result.Check, result.Verdict));
         var filter = new FixFilter(subject);
-        return
-        [
-            .. verdicts
-                .Select(one =>
-                    one.Check.Name == observation.Cause?.Check
-                        ? one with
-                        {
-                            Verdict = OfCause(one.Verdict, observation, fails),
-                        }
-                        : one
-                )
-                .OrderBy(one => Rank(one.Check.Name, one.Verdict, observation))
-                .ThenBy(static one => Harm(one.Check, one.Verdict))
-                .Select(one => (one.Check.Name, filter.Apply(one.Check.Name, one.Check.IsSymptom, one.Verdict))),
-        ];
+        var filteredResults = new List<(string Name, CheckVerdict Verdict)>();
+        foreach ((Check check, CheckVerdict verdict) in sortedResults)
+        {
+            filteredResults.Add((check.Name, filter.Apply(check.Name, check.IsSymptom, verdict)));
+        }
+
+        return filteredResults;
     }
 
     /// <summary>
@@ -138,43 +143,55 @@ internal static class PetSetChecks
             Target = [.. verdict.Target],
         };
 
-    /// <param name="fails">Whether any check fails by itself.</param>
-    private static CheckVerdict OfCause(CheckVerdict own, PetSetObservation observation, bool fails)
+    /// <param name="hasFailedCheck">Whether any check fails by itself.</param>
+    private static CheckVerdict ReplaceWithCause(
+        CheckVerdict checkVerdict,
+        PetSetObservation observation,
+        bool hasFailedCheck
+    )
     {
         Cause cause = observation.Cause!;
-        bool works = cause.Kind switch
+        bool isSetWorking = cause.Kind switch
         {
             // A server that was killed can be healthy again.
             CauseKind.OutOfMemory => WaitRules.Judge(WaitCondition.Stable, observation).IsMet,
-            CauseKind.NotKnown or CauseKind.PodCannotEnd => !fails,
+            CauseKind.NotKnown or CauseKind.PodCannotEnd => !hasFailedCheck,
             _ => false,
         };
-        bool knowsMore =
+        bool checkHasBetterFix =
             cause is { Kind: CauseKind.NotKnown, NeedsOwner: false, Fix: not { IsCure: true } }
-            && own.Fix is { IsCure: true };
+            && checkVerdict.Fix is { IsCure: true };
         return CheckVerdict.Of(cause) with
         {
-            Result = works ? CheckResult.Warning : CheckResult.Failed,
-            Fix = knowsMore ? own.Fix : cause.Fix,
+            Result = isSetWorking ? CheckResult.Warning : CheckResult.Failed,
+            Fix = checkHasBetterFix ? checkVerdict.Fix : cause.Fix,
         };
     }
 
-    private static int Rank(string name, CheckVerdict verdict, PetSetObservation observation)
+    private static int RankByResult(string name, CheckVerdict verdict, PetSetObservation observation)
     {
         if (name == observation.Cause?.Check)
         {
             return -2;
         }
 
-        return name == "Operation" && verdict.Result != CheckResult.Passed
-            ? -1
-            : Array.IndexOf(
-                [CheckResult.Failed, CheckResult.Unknown, CheckResult.Warning, CheckResult.Passed, CheckResult.Skipped],
-                verdict.Result
-            );
+        if (name == "Operation" && verdict.Result != CheckResult.Passed)
+        {
+            return -1;
+        }
+
+        string[] resultOrder =
+        [
+            CheckResult.Failed,
+            CheckResult.Unknown,
+            CheckResult.Warning,
+            CheckResult.Passed,
+            CheckResult.Skipped,
+        ];
+        return Array.IndexOf(resultOrder, verdict.Result);
     }
 
-    private static int Harm(Check check, CheckVerdict verdict) =>
+    private static int RankByHarm(Check check, CheckVerdict verdict) =>
         verdict switch
         {
             { Result: CheckResult.Warning, IsMinor: false } => check.Harm,

@@ -10,82 +10,95 @@ internal static class PodChecks
     {
         ObservedWorkload workload = subject.Workload;
         IReadOnlyList<ObservedPod> pods = subject.Observation.Pods;
-        if ((PodCauses.NodeNotReady(subject.Clues) ?? LogCauses.OldData(subject.Clues)) is { } cause)
+        Cause? cause = PodCauses.NodeNotReady(subject.Clues) ?? LogCauses.OldData(subject.Clues);
+        if (cause is not null)
         {
             return CheckVerdict.Of(cause);
         }
 
-        string[] missing =
+        string[] missingPods =
         [
             .. workload
                 .WantedOrdinals.Where(ordinal => !pods.Any(pod => pod.OrdinalIn(workload) == ordinal))
                 .Select(ordinal => $"{workload.Name}-{ordinal}"),
         ];
         Cause? rejection = PodCauses.Rejected(subject.Clues);
-        ObservedPod[] failed = [.. Failed(subject).Where(static pod => ImageProblem(pod) is null)];
-        if (failed.Length > 0 && rejection is null)
+        ObservedPod[] failedPods = [.. Failed(subject).Where(static pod => FindImageProblem(pod) is null)];
+        if (failedPods.Length > 0 && rejection is null)
         {
+            IEnumerable<string> problems = failedPods
+                .Take(3)
+                .Select(static pod => Phrases.Sentence(PetSetHealth.NotReady(pod)));
+            Suggestion? fix = subject.IsAlone(failedPods[0]) ? null : SuggestFix(subject.Observation, failedPods[0]);
+            return CheckVerdict.Failed(string.Join(" ", problems), fix, Clues.Names(failedPods));
+        }
+
+        if (pods.Count < workload.Replicas || missingPods.Length > 0)
+        {
+            string detail =
+                missingPods.Length > 0
+                    ? $"Missing: {Phrases.List(missingPods)}."
+                    : $"{pods.Count} of {workload.Replicas} Pods exist.";
+            detail += rejection is null ? string.Empty : $" {rejection.Detail}";
             return CheckVerdict.Failed(
-                string.Join(" ", failed.Take(3).Select(static pod => Phrases.Sentence(PetSetHealth.NotReady(pod)))),
-                subject.IsAlone(failed[0]) ? null : Fix(subject.Observation, failed[0]),
-                Clues.Names(failed)
+                detail,
+                new Suggestion.Show($"kubectl describe {subject.KubectlName}"),
+                missingPods
             );
         }
 
-        if (pods.Count < workload.Replicas || missing.Length > 0)
-        {
-            string detail =
-                missing.Length > 0
-                    ? $"Missing: {Phrases.List(missing)}."
-                    : $"{pods.Count} of {workload.Replicas} Pods exist.";
-            detail += rejection is null ? string.Empty : $" {rejection.Detail}";
-            return CheckVerdict.Failed(detail, new Suggestion.Show($"kubectl describe {subject.KubectlName}"), missing);
-        }
-
-        ObservedPod[] notReady = [.. pods.Where(static pod => !pod.Ready)];
-        if (notReady.Length > 0)
+        ObservedPod[] unreadyPods = [.. pods.Where(static pod => !pod.Ready)];
+        if (unreadyPods.Length > 0)
         {
             string[] states =
             [
-                .. notReady.Select(static pod => pod.Phase == "Running" ? pod.Name : $"{pod.Name} ({pod.Phase})"),
+                .. unreadyPods.Select(static pod => pod.Phase == "Running" ? pod.Name : $"{pod.Name} ({pod.Phase})"),
             ];
+            bool isTemporary = unreadyPods.All(pod => pod.Deleting || subject.IsStarting(pod));
             return CheckVerdict.Warning(
                 $"Not ready yet: {Phrases.List(states)}.",
-                notReady.All(pod => pod.Deleting || subject.IsStarting(pod)) ? subject.Wait() : null,
-                Clues.Names(notReady)
+                isTemporary ? subject.Wait() : null,
+                Clues.Names(unreadyPods)
             );
         }
 
-        string? doubt = UnguardedRestarts(subject);
-        if (
-            pods.FirstOrDefault(pod =>
-                pod.Restarts
-                > ToleratedRestartsPerDay * Math.Max(1, (subject.Observation.Taken - pod.Created).TotalDays)
-            ) is
-            { } restarting
-        )
+        string? dataRiskNote = DescribeUnguardedRestarts(subject);
+        ObservedPod? restartingPod = pods.FirstOrDefault(pod => RestartsTooOften(pod, subject.Observation.Taken));
+        if (restartingPod is not null)
         {
             return CheckVerdict.Warning(
-                $"{restarting.Name} restarted {restarting.Restarts} times.{doubt}",
-                Logs(workload, restarting),
-                restarting.Name
+                $"{restartingPod.Name} restarted {restartingPod.Restarts} times.{dataRiskNote}",
+                Logs(workload, restartingPod),
+                restartingPod.Name
             );
         }
 
-        return CheckVerdict.Passed($"{pods.Count} of {workload.Replicas} Pods are ready.{doubt}") with
+        return CheckVerdict.Passed($"{pods.Count} of {workload.Replicas} Pods are ready.{dataRiskNote}") with
         {
-            IsNotable = doubt is not null,
+            IsNotable = dataRiskNote is not null,
         };
     }
 
+    private static bool RestartsTooOften(ObservedPod pod, DateTimeOffset now)
+    {
+        double ageInDays = Math.Max(1, (now - pod.Created).TotalDays);
+        return pod.Restarts > ToleratedRestartsPerDay * ageInDays;
+    }
+
+    private static bool HasUnplannedRestart(ObservedPod pod)
+    {
+        int expectedRestarts = pod.Restarted is { } plannedRestart ? plannedRestart.Restarts + 1 : 0;
+        return pod.Restarts > expectedRestarts;
+    }
+
     // A command compares the servers that it restarts in place. After a crash, nothing has done that.
-    private static string? UnguardedRestarts(CheckSubject subject)
+    private static string? DescribeUnguardedRestarts(CheckSubject subject)
     {
         IReadOnlyList<ObservedLoad> loads = subject.Surroundings.Loads.Value ?? [];
         string[] servers =
         [
             .. from pod in subject.Observation.Pods
-            where pod.Restarts > (pod.Restarted?.Restarts + 1 ?? 0)
+            where HasUnplannedRestart(pod)
             where !subject.Observation.Servers.Any(server => server.Pod == pod.Name && server.Start.IsGuarded)
             select pod.Name,
         ];
@@ -107,8 +120,8 @@ internal static class PodChecks
 
     public static CheckVerdict Image(PetSetObservation set)
     {
-        ObservedPod[] waiting = [.. set.Pods.Where(static pod => ImageProblem(pod) is not null)];
-        if (waiting.Length == 0)
+        ObservedPod[] waitingPods = [.. set.Pods.Where(static pod => FindImageProblem(pod) is not null)];
+        if (waitingPods.Length == 0)
         {
             string[] images = [.. set.Pods.Select(static pod => pod.Image).Distinct()];
             return images.Length == 0
@@ -116,64 +129,67 @@ internal static class PodChecks
                 : CheckVerdict.Passed($"Available: {Phrases.List(images)}.");
         }
 
-        ObservedWaiting problem = ImageProblem(waiting[0])!;
+        ObservedWaiting problem = FindImageProblem(waitingPods[0])!;
         return CheckVerdict.Failed(
-            $"{Phrases.List(Clues.Names(waiting))} cannot get the image {problem.Image} ({problem.Reason}).",
-            Fix(set, waiting[0]),
-            Clues.Names(waiting)
+            $"{Phrases.List(Clues.Names(waitingPods))} cannot get the image {problem.Image} ({problem.Reason}).",
+            SuggestFix(set, waitingPods[0]),
+            Clues.Names(waitingPods)
         );
     }
 
     /// <summary>Returns the Pods that do not become ready without help.</summary>
     public static IReadOnlyList<ObservedPod> Failed(CheckSubject subject) =>
-        [
-            .. subject.Observation.Pods.Where(pod =>
-                IsOnFailedNode(subject, pod)
-                || ImageProblem(pod) is not null
-                || (
-                    pod is { Ready: false, Deleting: false }
-                    && (pod.PhaseDetail is not null || !subject.IsStarting(pod))
-                    && !PetSetHealth.LacksOnlyVote(subject.Observation, pod)
-                )
-            ),
-        ];
+        [.. subject.Observation.Pods.Where(pod => HasFailed(subject, pod))];
+
+    private static bool HasFailed(CheckSubject subject, ObservedPod pod)
+    {
+        if (IsOnFailedNode(subject, pod) || FindImageProblem(pod) is not null)
+        {
+            return true;
+        }
+
+        if (pod.Ready || pod.Deleting)
+        {
+            return false;
+        }
+
+        bool isStartingNormally = pod.PhaseDetail is null && subject.IsStarting(pod);
+        return !isStartingNormally && !PetSetHealth.LacksOnlyVote(subject.Observation, pod);
+    }
 
     private static bool IsOnFailedNode(CheckSubject subject, ObservedPod pod) =>
-        subject.Surroundings.Nodes.Value?.Any(node => node.Name == pod.Node && !node.Ready) == true;
+        subject.Surroundings.Nodes.Value is { } nodes && nodes.Any(node => node.Name == pod.Node && !node.Ready);
 
-    private static ObservedWaiting? ImageProblem(ObservedPod pod) =>
-        pod.Waiting.FirstOrDefault(static waiting => waiting.IsImageProblem);
+    private static ObservedWaiting? FindImageProblem(ObservedPod pod) =>
+        pod.Waiting.FirstOrDefault(static container => container.IsImageProblem);
 
     /// <summary>
     /// Returns the command that ends a rollout whose Pod does not work. Null if the Pod is not from a rollout.
     /// </summary>
     public static Suggestion? Rollback(PetSetObservation set, ObservedPod pod)
     {
-        IReadOnlyList<ObservedPod> outdated = UpdateChecks.Outdated(set);
-        if (outdated.Contains(pod))
+        IReadOnlyList<ObservedPod> outdatedPods = UpdateChecks.Outdated(set);
+        if (outdatedPods.Contains(pod))
         {
             return null;
         }
 
-        if (
-            pod is { Running: false, Restarts: > 0 }
-            && ImageProblem(pod) is null
-            && VersionChange.Of(set, pod.Image) is { To: { } older } change
-            && older.Series < change.Servers[^1].Build.Series
-        )
+        bool isCrashing = pod is { Running: false, Restarts: > 0 } && FindImageProblem(pod) is null;
+        VersionChange? change = isCrashing ? VersionChange.Of(set, pod.Image) : null;
+        if (change?.To is { } podVersion && podVersion.Series < change.Servers[^1].Build.Series)
         {
             // An older version crashes on newer data. Another rollback would continue the one that has caused this.
             return new Suggestion.Update(change.Servers[^1].Pod.Image, UnhealthyFirst: true);
         }
 
         // If a rollback has written its template and has not helped, the rollout was not the cause.
-        bool helps = set.Workload.Operation switch
+        bool canRollbackHelp = set.Workload.Operation switch
         {
             { Kind: OperationKind.Update } => true,
             { Kind: OperationKind.Undo } undo => undo.TemplateHash != undo.Written.TemplateHash,
-            _ => outdated.Count > 0,
+            _ => outdatedPods.Count > 0,
         };
-        return helps ? new Suggestion.Undo() : null;
+        return canRollbackHelp ? new Suggestion.Undo() : null;
     }
 
     /// <summary>
@@ -181,27 +197,31 @@ internal static class PodChecks
     /// </summary>
     public static Suggestion Logs(ObservedWorkload workload, ObservedPod pod, string? container = null)
     {
-        string? other = container == pod.Container ? null : container;
-        bool previous = other is not null || (pod.Restarts > 0 && !(pod.RunningSince < pod.ReadyChanged && !pod.Ready));
+        string? otherContainer = container == pod.Container ? null : container;
+        bool becameUnreadyInThisRun =
+            pod is { Ready: false, RunningSince: { } startTime, ReadyChanged: { } unreadySince }
+            && startTime < unreadySince;
+        bool showPreviousRun = otherContainer is not null || (pod.Restarts > 0 && !becameUnreadyInThisRun);
         return new Suggestion.Show(
-            $"Get-ConsulPetLog {workload.Name} -Pet {pod.Name}{other:-Container}{previous:-Previous} -Tail 50"
+            $"Get-ConsulPetLog {workload.Name} -Pet "
+                + $"{pod.Name}{otherContainer:-Container}{showPreviousRun:-Previous} -Tail 50"
         );
     }
 
-    private static Suggestion Fix(PetSetObservation set, ObservedPod pod)
+    private static Suggestion SuggestFix(PetSetObservation set, ObservedPod pod)
     {
-        ObservedWaiting? image = ImageProblem(pod);
-        bool isConsulImage = image?.Image == pod.Image;
+        ObservedWaiting? imageProblem = FindImageProblem(pod);
+        bool isConsulImage = imageProblem?.Image == pod.Image;
         if (isConsulImage && set.Workload.Image != pod.Image)
         {
             // The template was corrected. Kubernetes does not replace a Pod that never became ready (kubernetes#67250).
             return new Suggestion.Restart([pod.Name], Waits: false);
         }
 
-        if (
-            (isConsulImage || pod is { Running: false, Restarts: > 0 } or { Node: null, PhaseDetail: not null })
-            && Rollback(set, pod) is { } rollback
-        )
+        bool isCrashing = pod is { Running: false, Restarts: > 0 };
+        bool isUnschedulable = pod is { Node: null, PhaseDetail: not null };
+        bool canBeTemplateFault = isConsulImage || isCrashing || isUnschedulable;
+        if (canBeTemplateFault && Rollback(set, pod) is { } rollback)
         {
             return rollback;
         }
@@ -211,20 +231,25 @@ internal static class PodChecks
             return new Suggestion.Update(ConsulRelease.Image, UnhealthyFirst: true);
         }
 
-        var status = new Suggestion.Show(
+        var showStatus = new Suggestion.Show(
             $"Get-ConsulPet {pod.Name} -PetSet {set.Workload.Name} | Format-List Name, Status, Message"
         );
 
         // Only events show why a volume is not mounted. During a back-off, older kubelets also omit why a pull failed.
-        var events = new Suggestion.Show($"kubectl describe pod {pod.Name}");
+        var showEvents = new Suggestion.Show($"kubectl describe pod {pod.Name}");
+        if (imageProblem is not null)
+        {
+            bool statusLacksReason =
+                imageProblem.Reason == "ImagePullBackOff"
+                && !imageProblem.Message.Contains("ErrImagePull", StringComparison.Ordinal);
+            return statusLacksReason ? showEvents : showStatus;
+        }
+
         return pod switch
         {
-            _ when image is { Reason: "ImagePullBackOff" }
-                    && !image.Message.Contains("ErrImagePull", StringComparison.Ordinal) => events,
-            _ when image is not null => status,
             { Restarts: > 0 } or { Running: true } => Logs(set.Workload, pod),
-            { PhaseDetail: not null } => status,
-            _ => events,
+            { PhaseDetail: not null } => showStatus,
+            _ => showEvents,
         };
     }
 }

@@ -15,24 +15,15 @@ internal static class SecretChecks
         ObservedWorkload workload = subject.Workload;
         bool isBusy = UnfinishedOperation.Describe(workload) is not null;
 
-        // Protect-ConsulPetSet stores the token before it turns ACLs on.
-        LostProtection[] lost =
-            subject.Surroundings.Setups.Value is [.., var now] setups
-            && workload is { Protecting: null, Operation: not { Purpose: RunPurpose.Protection } }
-                ? [.. LostProtection.Of(workload, setups, now, subject.Surroundings.GossipKeys is not null)]
-                : [];
-        if (lost.Length > 0)
+        LostProtection[] lostProtections = FindLostProtections(subject);
+        if (lostProtections.Length > 0)
         {
-            var settings = new JsonObject();
-            foreach (LostProtection protection in lost)
-            {
-                string[] path = protection.Setting.Split('.');
-                path[..^1].Aggregate((JsonNode)settings, static (parent, name) => parent[name] ??= new JsonObject())[
-                    path[^1]
-                ] = protection.SafeValue;
-            }
+            JsonObject settings = CreateSafeSettings(lostProtections);
 
-            string effects = string.Join(", and ", lost.Select(static protection => protection.Effect).Distinct());
+            string effects = string.Join(
+                ", and ",
+                lostProtections.Select(static protection => protection.Effect).Distinct()
+            );
             return CheckVerdict.Warning(
                 $"The set has lost a protection: {effects}.",
                 isBusy
@@ -41,17 +32,56 @@ internal static class SecretChecks
             );
         }
 
-        return workload.Protection is { } stages
-            ? CheckVerdict.Warning(
+        if (workload.Protection is { } stages)
+        {
+            return CheckVerdict.Warning(
                 $"The servers do not enforce {ProtectionStages.Describe(stages.Pending)} yet.",
                 isBusy ? null : new Suggestion.Show($"{stages.Command(subject.Name)} -Enforce -WhatIf")
-            )
-            : CheckVerdict.Skipped(
-                IsOpen(subject)
-                    ? "The set has no gossip encryption, TLS, or ACLs. "
-                        + "Protect-ConsulPetSet turns them on while the servers run."
-                    : "No security feature is waiting to be enforced."
             );
+        }
+
+        return CheckVerdict.Skipped(
+            IsUnsecured(subject)
+                ? "The set has no gossip encryption, TLS, or ACLs. "
+                    + "Protect-ConsulPetSet turns them on while the servers run."
+                : "No security feature is waiting to be enforced."
+        );
+    }
+
+    private static LostProtection[] FindLostProtections(CheckSubject subject)
+    {
+        // Protect-ConsulPetSet stores the token before it turns ACLs on.
+        ObservedWorkload workload = subject.Workload;
+        if (workload.Protecting is not null || workload.Operation is { Purpose: RunPurpose.Protection })
+        {
+            return [];
+        }
+
+        if (subject.Surroundings.Setups.Value is not [.., var currentSetup] setups)
+        {
+            return [];
+        }
+
+        return [.. LostProtection.Of(workload, setups, currentSetup, subject.Surroundings.GossipKeys is not null)];
+    }
+
+    private static JsonObject CreateSafeSettings(LostProtection[] protections)
+    {
+        var settings = new JsonObject();
+        foreach (LostProtection protection in protections)
+        {
+            string[] path = protection.Setting.Split('.');
+            JsonNode parent = settings;
+            foreach (string name in path[..^1])
+            {
+                parent[name] ??= new JsonObject();
+                parent = parent[name]!;
+            }
+
+            parent[path[^1]] = protection.SafeValue;
+        }
+
+        return settings;
     }
 
     public static CheckVerdict GossipKey(CheckSubject subject) =>
@@ -64,7 +94,7 @@ internal static class SecretChecks
                 "Cannot read Consul's state."
             ),
             null => CheckVerdict.Skipped("The servers read no gossip key from a Secret."),
-            { Failure: { IsDenied: true } denied } => subject.Unreadable("the gossip keys", denied),
+            { Failure: { IsDenied: true } denial } => subject.Unreadable("the gossip keys", denial),
             { Failure: { } failure } => CheckVerdict.Warning(
                 $"The gossip keys cannot be compared. {Phrases.Sentence(failure.Message)}",
                 null
@@ -77,53 +107,57 @@ internal static class SecretChecks
                 "gossip key",
                 $"Update-ConsulGossipKey {subject.Name}"
             ),
-            { Value.IsKeyringOutdated: true }
-                when subject.Observation.Consul?.Members.Any(static member => !member.IsServer) == true =>
-                CheckVerdict.Warning(
-                    "New client agents cannot join with the entry 'gossip-keyring' of the Secret, because it "
-                        + "lacks the gossip key in use. ConsulPets 0.5 and other tools do not update this entry.",
-                    new Suggestion.Configure($"Update-ConsulGossipKey {subject.Name}")
-                ),
+            { Value.IsKeyringOutdated: true } when HasClientAgents(subject.Observation) => CheckVerdict.Warning(
+                "New client agents cannot join with the entry 'gossip-keyring' of the Secret, because it "
+                    + "lacks the gossip key in use. ConsulPets 0.5 and other tools do not update this entry.",
+                new Suggestion.Configure($"Update-ConsulGossipKey {subject.Name}")
+            ),
             _ => CheckVerdict.Passed("The Secret contains the gossip key in use."),
         };
 
     /// <summary>Without an agent token, ACLs prevent a server from completing its entry in the catalog.</summary>
     public static CheckVerdict AgentTokens(CheckSubject subject)
     {
-        if (KeepLogging(subject, CatalogRules.IsUnknownToken) is [_, ..] unknown)
+        if (FindServersThatKeepLogging(subject, CatalogRules.IsUnknownToken) is [_, ..] serversWithUnknownToken)
         {
-            return UnknownTokens(subject, unknown);
+            return ReportUnknownTokens(subject, serversWithUnknownToken);
         }
 
         // After a restore, an entry is also incomplete, until the agent's next full sync. A complete entry can be from
         // before the token was lost.
         IReadOnlyList<CatalogNode>? nodes = subject.Surroundings.Catalog.Value;
-        string[] incomplete =
+        string[] serversWithIncompleteEntry =
         [
             .. CatalogRules.WithoutAgentToken(subject.Observation, nodes ?? []).Select(static pod => pod.Name),
         ];
-        IEnumerable<string> rejectedOnce =
+        IEnumerable<string> serversRejectedOnce =
             from log in subject.Surroundings.Serving.Logs
             where RepeatedLine.Current(log).Any(static line => CatalogRules.IsRejection(line.Text))
             select log.Pod;
-        string[] rejected =
+        string[] rejectedServers =
         [
-            .. incomplete.Intersect(rejectedOnce).Union(KeepLogging(subject, CatalogRules.IsRejection)),
+            .. serversWithIncompleteEntry
+                .Intersect(serversRejectedOnce)
+                .Union(FindServersThatKeepLogging(subject, CatalogRules.IsRejection)),
         ];
-        string[] starting = [.. subject.Observation.Pods.Where(subject.IsStarting).Select(static pod => pod.Name)];
-        if (rejected.Except(starting).ToArray() is [_, ..] missing)
+        string[] startingServers =
+        [
+            .. subject.Observation.Pods.Where(subject.IsStarting).Select(static pod => pod.Name),
+        ];
+        string[] serversWithoutToken = [.. rejectedServers.Except(startingServers)];
+        if (serversWithoutToken.Length > 0)
         {
             return CheckVerdict.Warning(
-                CatalogRules.DescribeMissingToken(subject.Workload, missing),
-                ShowChart(subject.Workload),
-                missing
+                CatalogRules.DescribeMissingToken(subject.Workload, serversWithoutToken),
+                SuggestShowChart(subject.Workload),
+                serversWithoutToken
             );
         }
 
-        if (rejected.Length > 0)
+        if (rejectedServers.Length > 0)
         {
             return CheckVerdict.Skipped(
-                $"These servers have just started, and have no valid agent token yet: {Phrases.List(rejected)}. "
+                $"These servers have just started, and have no valid agent token yet: {Phrases.List(rejectedServers)}. "
                     + "Check again in a minute."
             );
         }
@@ -137,7 +171,8 @@ internal static class SecretChecks
             );
         }
 
-        return incomplete.Except(starting).ToArray() is [_, ..] servers
+        string[] servers = [.. serversWithIncompleteEntry.Except(startingServers)];
+        return servers.Length > 0
             ? CheckVerdict.Skipped(
                 $"The catalog entries of these servers are not complete yet: {Phrases.List(servers)}. "
                     + "After a restore, the servers need a few minutes to update them."
@@ -147,23 +182,33 @@ internal static class SecretChecks
 
     // An agent repeats each update within 30 seconds. The first leader of a set creates the tokens only after its
     // election.
-    private static string[] KeepLogging(CheckSubject subject, Func<string, bool> matches) =>
-        [
-            .. from log in subject.Surroundings.Serving.Logs
-            where
-                RepeatedLine.Current(log).Where(line => matches(line.Text)).ToArray() is [var first, .., var last]
-                && last.Time - first.Time > TimeSpan.FromSeconds(10)
-                && subject.Observation.Taken - last.Time < LogEnd.Recent
-            select log.Pod,
-        ];
+    private static string[] FindServersThatKeepLogging(CheckSubject subject, Func<string, bool> matches)
+    {
+        return [.. subject.Surroundings.Serving.Logs.Where(KeepsLogging).Select(static log => log.Pod)];
+
+        bool KeepsLogging(LogEnd log)
+        {
+            LogLine[] lines = [.. RepeatedLine.Current(log).Where(line => matches(line.Text))];
+            if (lines is not [var firstLine, .., var lastLine])
+            {
+                return false;
+            }
+
+            return lastLine.Time - firstLine.Time > TimeSpan.FromSeconds(10)
+                && subject.Observation.Taken - lastLine.Time < LogEnd.Recent;
+        }
+    }
+
+    private static bool HasClientAgents(PetSetObservation set) =>
+        set.Consul is { } consul && consul.Members.Any(static member => !member.IsServer);
 
     // Helm does not record where a chart came from, so only the user can write the command for the upgrade.
-    private static Suggestion.Show? ShowChart(ObservedWorkload workload) =>
+    private static Suggestion.Show? SuggestShowChart(ObservedWorkload workload) =>
         workload is { IsOfChart: true, Release: { } release } ? new($"helm history {release} --max 1") : null;
 
     // The servers of the module mount a valid token, so the command needs none on its command line. A restart would not
     // help, because Consul stores the token.
-    private static CheckVerdict UnknownTokens(CheckSubject subject, string[] servers)
+    private static CheckVerdict ReportUnknownTokens(CheckSubject subject, string[] servers)
     {
         const string Script =
             "export CONSUL_HTTP_TOKEN=$(grep -oE agent.:.?.[0-9a-f-]{36} /consul/secrets/secrets.json | tail -c 37); "
@@ -178,21 +223,24 @@ internal static class SecretChecks
             || workload is not { Credentials.Token: not null, ServiceName: { } service }
         )
         {
-            return CheckVerdict.Failed($"{problem} {CatalogRules.TokenCure(workload)}", ShowChart(workload), servers);
+            return CheckVerdict.Failed(
+                $"{problem} {CatalogRules.TokenCure(workload)}",
+                SuggestShowChart(workload),
+                servers
+            );
         }
 
         IEnumerable<ShellCommand> addresses =
             from pod in subject.Observation.Pods
             where servers.Contains(pod.Name)
-            select ShellCommand.Of(
-                $" "
-                    + $"{FormattableString.Invariant($"{pod.ConsulPort.Scheme}://{pod.Name}.{service}:{pod.ConsulPort.Number}")}"
-            );
+            let port = pod.ConsulPort
+            let url = FormattableString.Invariant($"{port.Scheme}://{pod.Name}.{service}:{port.Number}")
+            select ShellCommand.Of($" {url}");
         var fix = new Suggestion.Configure($"kubectl exec {servers[0]} -- sh -c {Script} sh{addresses}");
         return CheckVerdict.Failed($"{problem} Set the token from the servers' Secret again.", fix, servers);
     }
 
-    private static bool IsOpen(CheckSubject subject) =>
+    private static bool IsUnsecured(CheckSubject subject) =>
         subject.Workload is { IsOurs: true, Tool: null, Credentials: { GossipKey: null, Token: null } }
         && subject.Observation.Pods.All(static pod => pod.TlsPort is null);
 }

@@ -5,7 +5,7 @@ namespace ConsulPets.Diagnostics;
 internal static class SizeChecks
 {
     // Consul's documentation lists no larger deployment.
-    private const int Largest = 7;
+    private const int MaxServers = 7;
 
     public static CheckVerdict Size(CheckSubject subject)
     {
@@ -27,31 +27,32 @@ internal static class SizeChecks
 
         if (size % 2 == 0)
         {
+            bool canResize = isStatefulSet && subject.HasLeader && !subject.Observation.HasNonVoters;
             return CheckVerdict.Warning(
                 SizeRules.DescribeEven(size),
-                isStatefulSet && subject.HasLeader && !subject.Observation.HasNonVoters
-                    ? new Suggestion.Resize(workload.Replicas + 1)
-                    : null
+                canResize ? new Suggestion.Resize(workload.Replicas + 1) : null
             );
         }
 
-        if (size > Largest)
+        if (size > MaxServers)
         {
-            return CheckVerdict.Warning($"{size} servers make each write slower. Use at most {Largest}.", null);
+            return CheckVerdict.Warning($"{size} servers make each write slower. Use at most {MaxServers}.", null);
+        }
+
+        if (subject.Observation.Consul is { HasLeader: true, Quorum: { } quorum } && quorum.Voters > size)
+        {
+            return CheckVerdict.Warning(
+                $"Raft has {quorum.Voters} voters for {Phrases.Count(size, "server")}.",
+                new Suggestion.Show($"Get-ConsulRaftPeer -PetSet {subject.Name}")
+            );
         }
 
         string unit = size == workload.Replicas + subject.Observation.NeighborServers ? "server" : "voter";
-        return subject.Observation.Consul is { HasLeader: true, Quorum: { } quorum } && quorum.Voters > size
-            ? CheckVerdict.Warning(
-                $"Raft has {quorum.Voters} voters for {Phrases.Count(size, "server")}.",
-                new Suggestion.Show($"Get-ConsulRaftPeer -PetSet {subject.Name}")
-            )
-            : CheckVerdict.Passed(
-                $"{Phrases.Count(size, unit)}{(subject.Observation.Neighbors.Count > 0 ? $" in {Sets(subject)}" : string.Empty)}."
-            );
+        string location = subject.Observation.Neighbors.Count > 0 ? $" in {DescribeSets(subject)}" : string.Empty;
+        return CheckVerdict.Passed($"{Phrases.Count(size, unit)}{location}.");
     }
 
-    private static string Sets(CheckSubject subject) =>
+    private static string DescribeSets(CheckSubject subject) =>
         Phrases.List([
             subject.Name,
             .. subject.Observation.Neighbors.Select(static neighbor => neighbor.Workload.Name),
@@ -66,26 +67,26 @@ internal static class SizeChecks
     {
         if (
             subject.Surroundings.Bootstrap is
-            { Value: null, Failure: not { ErrorId: ErrorId.KubernetesForbidden } } unreadable
+            { Value: null, Failure: not { ErrorId: ErrorId.KubernetesForbidden } } failedRead
         )
         {
-            return subject.Unreadable("bootstrap_expect", unreadable.Failure);
+            return subject.Unreadable("bootstrap_expect", failedRead.Failure);
         }
 
         ObservedBootstrap bootstrap = subject.Surroundings.Bootstrap.Value ?? new([], null);
-        int size = ServersOf(subject);
-        int[] values = bootstrap.Fixed is { } unchangeable ? [unchangeable] : [.. bootstrap.Configured];
+        int size = CountClusterServers(subject);
+        int[] values = bootstrap.Fixed is { } fixedValue ? [fixedValue] : [.. bootstrap.Configured];
         if (values.Length == 0)
         {
             // Without a readable file, the servers report the value that they started with.
-            values = [.. Reported(subject)];
+            values = [.. GetReportedBootstrapExpect(subject)];
             if (
                 values.Length == 0
-                && subject.Surroundings.Bootstrap.Failure is { } denied
+                && subject.Surroundings.Bootstrap.Failure is { } denial
                 && subject.ConsulUnknown(needsRaft: false) is not null
             )
             {
-                return subject.Unreadable("bootstrap_expect", denied);
+                return subject.Unreadable("bootstrap_expect", denial);
             }
         }
 
@@ -96,34 +97,27 @@ internal static class SizeChecks
             );
         }
 
-        int wrong = values.First(value => value != size);
+        int wrongValue = values.First(value => value != size);
         string consequence =
-            wrong > size
+            wrongValue > size
                 ? "If all volumes are lost, the servers cannot elect a leader."
-                : $"{Phrases.Count(wrong, "server")} without data can start a second cluster.";
-        string detail = $"bootstrap_expect is {wrong} for {Phrases.Count(size, "server")}. {consequence}";
+                : $"{Phrases.Count(wrongValue, "server")} without data can start a second cluster.";
+        string detail = $"bootstrap_expect is {wrongValue} for {Phrases.Count(size, "server")}. {consequence}";
         if (bootstrap is { Fixed: null, Configured.Count: > 0 } && subject.Workload.Kind == PetSetKind.StatefulSet)
         {
             int replicas = subject.Workload.Replicas;
-            if (HasVolumes(subject, wrong))
+            if (WasScaledDownFrom(subject, wrongValue))
             {
                 return CheckVerdict.Warning(
-                    $"{detail} Another tool has scaled the set down from {wrong}, and the volumes remain.",
-                    subject.HasLeader ? new Suggestion.Resize(wrong) : null
+                    $"{detail} Another tool has scaled the set down from {wrongValue}, and the volumes remain.",
+                    subject.HasLeader ? new Suggestion.Resize(wrongValue) : null
                 );
             }
 
             // An even number of servers has its own warning, and one command fixes both.
-            return CheckVerdict.Warning(
-                detail,
-                subject.HasLeader
-                    ? new Suggestion.Resize(
-                        subject.Observation.ExpectedVotersWithNeighbors % 2 == 0 && !subject.Observation.HasNonVoters
-                            ? replicas + 1
-                            : replicas
-                    )
-                    : null
-            );
+            bool isEven = subject.Observation.ExpectedVotersWithNeighbors % 2 == 0;
+            int desiredReplicas = isEven && !subject.Observation.HasNonVoters ? replicas + 1 : replicas;
+            return CheckVerdict.Warning(detail, subject.HasLeader ? new Suggestion.Resize(desiredReplicas) : null);
         }
 
         // With another strategy, Kubernetes replaces the servers without asking Raft as soon as the manifest is
@@ -160,43 +154,55 @@ internal static class SizeChecks
             subject.Observation.ExpectedVotersWithNeighbors,
             subject.Observation.Consul?.Quorum?.HealthyVoters ?? 0
         );
-        int required = RaftQuorum.Majority(size);
-        string current = $"MinQuorum is {autopilot.MinQuorum} for {Phrases.Count(size, "server")}.";
-        if (subject.Workload.Replicas == 0 || autopilot.MinQuorum == required)
+        int majority = RaftQuorum.Majority(size);
+        string detail = $"MinQuorum is {autopilot.MinQuorum} for {Phrases.Count(size, "server")}.";
+        if (subject.Workload.Replicas == 0 || autopilot.MinQuorum == majority)
         {
-            return CheckVerdict.Passed(current);
+            return CheckVerdict.Passed(detail);
         }
 
         string consequence = autopilot switch
         {
             { CleanupDeadServers: false } => "MinQuorum has no effect while CleanupDeadServers is off.",
-            _ when autopilot.MinQuorum < required => "Autopilot can remove too many failed servers.",
+            _ when autopilot.MinQuorum < majority => "Autopilot can remove too many failed servers.",
             _ => "Autopilot keeps failed servers as voters for too long.",
         };
-        return CheckVerdict.Warning($"{current} {consequence}", new Suggestion.SetMinQuorum(required));
+        return CheckVerdict.Warning($"{detail} {consequence}", new Suggestion.SetMinQuorum(majority));
     }
 
     // Returns whether servers are missing that had volumes. Resize-ConsulPetSet would have changed bootstrap_expect
     // too.
-    private static bool HasVolumes(CheckSubject subject, int size) =>
-        size > subject.Workload.Replicas
-        && Enumerable
-            .Range(subject.Workload.FirstOrdinal + subject.Workload.Replicas, size - subject.Workload.Replicas)
-            .All(ordinal => subject.Observation.Claims.Any(claim => claim.Ordinal == ordinal && !claim.Deleting));
+    private static bool WasScaledDownFrom(CheckSubject subject, int size)
+    {
+        ObservedWorkload workload = subject.Workload;
+        if (size <= workload.Replicas)
+        {
+            return false;
+        }
+
+        IEnumerable<int> removedOrdinals = Enumerable.Range(
+            workload.FirstOrdinal + workload.Replicas,
+            size - workload.Replicas
+        );
+        return removedOrdinals.All(ordinal =>
+            subject.Observation.Claims.Any(claim => claim.Ordinal == ordinal && !claim.Deleting)
+        );
+    }
 
     // Other pet sets and virtual machines can belong to the same cluster. For bootstrap_expect, Consul counts standby
     // servers, but no read replicas.
-    private static int ServersOf(CheckSubject subject) =>
-        Math.Max(
-            subject.Workload.Replicas
-                + subject.Observation.NeighborServers
-                - subject.Observation.PodsWithNeighbors.Count(subject.Observation.IsReadReplica),
-            (subject.Observation.Consul?.Quorum?.HealthyVoters + subject.Observation.Consul?.Standbys) ?? 0
-        );
+    private static int CountClusterServers(CheckSubject subject)
+    {
+        PetSetObservation set = subject.Observation;
+        int readReplicas = set.PodsWithNeighbors.Count(set.IsReadReplica);
+        int serversInKubernetes = set.Workload.Replicas + set.NeighborServers - readReplicas;
+        int serversInRaft = set.Consul?.Quorum is { } quorum ? quorum.HealthyVoters + set.Consul.Standbys : 0;
+        return Math.Max(serversInKubernetes, serversInRaft);
+    }
 
-    private static IEnumerable<int> Reported(CheckSubject subject) =>
+    private static IEnumerable<int> GetReportedBootstrapExpect(CheckSubject subject) =>
         from member in subject.Observation.Consul?.Members ?? []
         where member is { IsServer: true, Status: ConsulMemberStatus.Alive }
-        where member.BootstrapExpect > 1
+        where member.BootstrapExpect is > 1
         select member.BootstrapExpect!.Value;
 }

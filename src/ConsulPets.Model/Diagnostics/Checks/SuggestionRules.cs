@@ -19,27 +19,31 @@ internal static class SuggestionRules
         OperationState? state = set.Workload.Operation;
         OperationRequest? request = suggestion switch
         {
-            Suggestion.Restart restart => new() { Kind = OperationKind.Restart, Pets = restart.Servers },
-            Suggestion.Reset reset => new() { Kind = OperationKind.Reset, Pets = reset.Servers },
-            Suggestion.Resize resize => new()
+            Suggestion.Restart restart => new OperationRequest { Kind = OperationKind.Restart, Pets = restart.Servers },
+            Suggestion.Reset reset => new OperationRequest { Kind = OperationKind.Reset, Pets = reset.Servers },
+            Suggestion.Resize resize => new OperationRequest
             {
                 Kind = OperationKind.Resize,
                 Replicas = resize.Replicas,
                 Volumes = resize.Volumes,
             },
-            Suggestion.Resume resume => new() { Kind = OperationKind.Resume, Replicas = resume.Replicas },
-            Suggestion.Update { Image: null } when state?.Kind == OperationKind.Update => new()
+            Suggestion.Resume resume => new OperationRequest
+            {
+                Kind = OperationKind.Resume,
+                Replicas = resume.Replicas,
+            },
+            Suggestion.Update { Image: null } when state?.Kind == OperationKind.Update => new OperationRequest
             {
                 Kind = state.Kind,
                 TemplateHash = state.TemplateHash,
             },
-            Suggestion.Change when state is not null => new()
+            Suggestion.Change when state is not null => new OperationRequest
             {
                 Kind = OperationKind.Update,
                 TemplateHash = "changed",
                 UnhealthyFirst = true,
             },
-            Suggestion.Undo when state?.Kind == OperationKind.Undo => new()
+            Suggestion.Undo when state?.Kind == OperationKind.Undo => new OperationRequest
             {
                 Kind = state.Kind,
                 TemplateHash = state.TemplateHash,

@@ -11,71 +11,80 @@ internal static class UpdateChecks
         }
 
         bool isOnDelete = subject.Surroundings.Update.IsOnDelete;
-        IReadOnlyList<ObservedPod> outdated = Outdated(subject.Observation);
-        if (
-            outdated.Count == 0
-            && subject.Surroundings.Settings is { } settings
-            && settings.Outdated(subject.Observation.Pods).Select(static pod => pod.Name).ToArray() is [_, ..] servers
-        )
+        IReadOnlyList<ObservedPod> outdatedPods = Outdated(subject.Observation);
+        if (outdatedPods.Count == 0)
         {
-            return CheckVerdict.Warning(
-                $"A change of the ConfigMap '{settings.ConfigMap}' is not rolled out yet. "
-                    + $"These servers started before the change: {Phrases.List(servers)}.",
-                new Suggestion.Update(),
-                servers
-            );
+            return CheckPendingSettings(subject) ?? CheckFinishedRollout(subject, isOnDelete);
         }
 
-        if (outdated.Count == 0)
+        string[] names = [.. outdatedPods.Select(static pod => pod.Name)];
+        string outdatedNote = $"Still on the previous revision: {Phrases.List(names)}.";
+        ObservedPod? blockingPod = PodChecks.Failed(subject).FirstOrDefault(pod => !outdatedPods.Contains(pod));
+        if (blockingPod is not null)
         {
-            return UpToDate(subject, isOnDelete);
-        }
-
-        string[] names = [.. outdated.Select(static pod => pod.Name)];
-        string remaining = $"Still on the previous revision: {Phrases.List(names)}.";
-        if (PodChecks.Failed(subject).FirstOrDefault(pod => !outdated.Contains(pod)) is { } failed)
-        {
-            return CheckVerdict.Warning(
-                $"{failed.Name} blocks the rollout{(failed.Phase == "Running" ? null : $": {failed.Phase}")}. "
-                    + $"{remaining}",
-                null,
-                names
-            );
+            string? phase = blockingPod.Phase == "Running" ? null : $": {blockingPod.Phase}";
+            return CheckVerdict.Warning($"{blockingPod.Name} blocks the rollout{phase}. {outdatedNote}", null, names);
         }
 
         // Without other parameters, the command finishes an interrupted rollout.
-        var finish = new Suggestion.Update();
+        var finishRollout = new Suggestion.Update();
         if (workload.Operation?.PausedAfter is { } canary)
         {
-            return CheckVerdict.Warning($"The rollout is paused after {canary}. {remaining}", finish, names);
+            return CheckVerdict.Warning($"The rollout is paused after {canary}. {outdatedNote}", finishRollout, names);
         }
 
         if (isOnDelete)
         {
             return CheckVerdict.Warning(
                 "A change is not rolled out yet, because the update strategy is OnDelete. "
-                    + $"{remaining} If a Pod is replaced, it gets the change without any safety check.",
-                finish,
+                    + $"{outdatedNote} If a Pod is replaced, it gets the change without any safety check.",
+                finishRollout,
                 names
             );
         }
 
-        return
-            workload.Partition > 0
-            && outdated.All(pod => pod.OrdinalIn(workload) - workload.FirstOrdinal < workload.Partition)
-            ? CheckVerdict.Warning(
-                $"The rollout is paused by partition {workload.Partition}. {remaining}",
-                finish,
+        if (workload.Partition > 0 && outdatedPods.All(pod => IsBelowPartition(workload, pod)))
+        {
+            return CheckVerdict.Warning(
+                $"The rollout is paused by partition {workload.Partition}. {outdatedNote}",
+                finishRollout,
                 names
-            )
-            : CheckVerdict.Warning($"A rollout is in progress. {remaining}", subject.Wait(), names);
+            );
+        }
+
+        return CheckVerdict.Warning($"A rollout is in progress. {outdatedNote}", subject.Wait(), names);
+    }
+
+    /// <summary>Returns whether the partition keeps Kubernetes from updating a Pod.</summary>
+    public static bool IsBelowPartition(ObservedWorkload workload, ObservedPod pod) =>
+        pod.OrdinalIn(workload) is { } ordinal && ordinal - workload.FirstOrdinal < workload.Partition;
+
+    private static CheckVerdict? CheckPendingSettings(CheckSubject subject)
+    {
+        if (subject.Surroundings.Settings is not { } settings)
+        {
+            return null;
+        }
+
+        string[] servers = [.. settings.Outdated(subject.Observation.Pods).Select(static pod => pod.Name)];
+        if (servers.Length == 0)
+        {
+            return null;
+        }
+
+        return CheckVerdict.Warning(
+            $"A change of the ConfigMap '{settings.ConfigMap}' is not rolled out yet. "
+                + $"These servers started before the change: {Phrases.List(servers)}.",
+            new Suggestion.Update(),
+            servers
+        );
     }
 
     // Many accounts cannot read the source, so this check is never unknown.
     public static CheckVerdict Source(CheckSubject subject) =>
         subject.Surroundings.Source switch
         {
-            _ when subject.Surroundings.Controller.Value is { } controller => Source(subject, controller),
+            _ when subject.Surroundings.Controller.Value is { } controller => CheckGitOpsSource(subject, controller),
             null when subject.Surroundings.Controller.Failure is { } failure => CheckVerdict.Skipped(
                 "No label or annotation shows that another tool applies the set, "
                     + $"but Argo CD might still apply it. {failure.Message}"
@@ -84,10 +93,11 @@ internal static class UpdateChecks
             _ when UnfinishedOperation.Describe(subject.Workload) is not null => CheckVerdict.Skipped(
                 "The set is not compared with its source while an operation is unfinished."
             ),
-            { Advice: { } advice } source => CheckVerdict.Warning(
-                $"The set {(source.IsRead ? "differs" : "may differ")} from its source. {advice}",
+            { Advice: { } advice, IsRead: true } => CheckVerdict.Warning(
+                $"The set differs from its source. {advice}",
                 null
             ),
+            { Advice: { } advice } => CheckVerdict.Warning($"The set may differ from its source. {advice}", null),
             { HoldsFields: true } source => CheckVerdict.Warning(
                 $"ConsulPets still owns fields of the set, so the next update of {source.Tool} can "
                     + "fail with a conflict.",
@@ -102,9 +112,9 @@ internal static class UpdateChecks
 
     public static CheckVerdict Versions(CheckSubject subject)
     {
-        if (subject.ConsulUnknown(needsRaft: false) is { } unknown)
+        if (subject.ConsulUnknown(needsRaft: false) is { } unreadVerdict)
         {
-            return unknown;
+            return unreadVerdict;
         }
 
         ObservedMember[] servers =
@@ -127,17 +137,17 @@ internal static class UpdateChecks
                 : CheckVerdict.Passed($"{Phrases.Count(servers.Length, "server")} with version {versions[0].Key}.");
         }
 
-        string detail = string.Join(
-            "; ",
-            versions.Select(static version =>
-                $"{version.Key} on {Phrases.List([.. version.Select(static server => server.Name)])}"
-            )
+        IEnumerable<string> descriptions = versions.Select(static version =>
+            $"{version.Key} on {Phrases.List(GetNames(version))}"
         );
         return CheckVerdict.Warning(
-            $"Different versions: {detail}.",
-            RestartOldest(subject, versions[0]),
-            [.. versions[0].Select(static server => server.Name)]
+            $"Different versions: {string.Join("; ", descriptions)}.",
+            SuggestRestartOfOldVersion(subject, versions[0]),
+            GetNames(versions[0])
         );
+
+        static string[] GetNames(IEnumerable<ObservedMember> members) =>
+            [.. members.Select(static member => member.Name)];
     }
 
     /// <summary>Returns the Pods that do not run the newest revision.</summary>
@@ -145,20 +155,20 @@ internal static class UpdateChecks
     {
         if (observation.Workload.Kind == PetSetKind.StatefulSet)
         {
-            return [.. observation.Pods.Where(pod => PetSetHealth.IsUpToDate(observation.Workload, pod) == false)];
+            return [.. observation.Pods.Where(pod => PetSetHealth.IsUpToDate(observation.Workload, pod) is false)];
         }
 
         // The status of a DaemonSet counts updated Pods, but does not name the revision. The youngest Pod has it.
-        string? newest = observation.Pods.MaxBy(static pod => pod.Created)?.Revision;
+        string? newestRevision = observation.Pods.MaxBy(static pod => pod.Created)?.Revision;
         return observation.Workload.UpdatedPods switch
         {
-            { } updated when updated >= observation.Workload.Replicas => [],
+            { } updatedCount when updatedCount >= observation.Workload.Replicas => [],
             0 => observation.Pods,
-            _ => [.. observation.Pods.Where(pod => pod.Revision != newest)],
+            _ => [.. observation.Pods.Where(pod => pod.Revision != newestRevision)],
         };
     }
 
-    private static CheckVerdict UpToDate(CheckSubject subject, bool isOnDelete)
+    private static CheckVerdict CheckFinishedRollout(CheckSubject subject, bool isOnDelete)
     {
         ObservedWorkload workload = subject.Workload;
         if (isOnDelete)
@@ -190,7 +200,8 @@ internal static class UpdateChecks
             workload.Kind == PetSetKind.DaemonSet
             || workload.Replicas == 0
             || workload.UpdateRevision is null
-            || (subject.Surroundings.Update.CurrentRevision ?? workload.UpdateRevision) == workload.UpdateRevision;
+            || subject.Surroundings.Update.CurrentRevision is null
+            || subject.Surroundings.Update.CurrentRevision == workload.UpdateRevision;
         return isFinished
             ? CheckVerdict.Passed("All servers run the newest revision.")
             : CheckVerdict.Warning(
@@ -200,15 +211,15 @@ internal static class UpdateChecks
     }
 
     // Both controllers take fields from other owners, and Argo CD does not record that Git has the same value.
-    private static CheckVerdict Source(CheckSubject subject, GitOpsController controller)
+    private static CheckVerdict CheckGitOpsSource(CheckSubject subject, GitOpsController controller)
     {
+        string? readError = subject.Surroundings.Controller.Failure?.Message;
         string mode = controller.Mode switch
         {
             SyncMode.ByItself => "It reverts changes by itself.",
             SyncMode.AtNextSync => "It reverts changes at its next sync, but not by itself.",
             SyncMode.Paused => "It is paused.",
-            _ =>
-                $"Whether it reverts changes by itself is unknown. {subject.Surroundings.Controller.Failure?.Message}".TrimEnd(),
+            _ => $"Whether it reverts changes by itself is unknown. {readError}".TrimEnd(),
         };
         string detail = $"{controller.Title} applies the set. {mode}";
         if (
@@ -233,14 +244,23 @@ internal static class UpdateChecks
     }
 
     // During a rollout, the check 'Update' suggests the command. The leader restarts last.
-    private static Suggestion? RestartOldest(CheckSubject subject, IEnumerable<ObservedMember> servers)
+    private static Suggestion? SuggestRestartOfOldVersion(CheckSubject subject, IEnumerable<ObservedMember> servers)
     {
-        ObservedPod? pod = servers
-            .Select(subject.Matcher.Pod)
-            .OfType<ObservedPod>()
-            .OrderBy(pod => subject.Matcher.Role(subject.Matcher.IdOf(pod)) == RaftRole.Leader)
-            .ThenByDescending(static pod => pod.Name, PetNameOrder.Instance)
-            .FirstOrDefault();
-        return pod is null || Outdated(subject.Observation).Count > 0 ? null : subject.Recover(pod);
+        ObservedPod[] pods =
+        [
+            .. servers
+                .Select(subject.Matcher.Pod)
+                .OfType<ObservedPod>()
+                .OrderByDescending(static pod => pod.Name, PetNameOrder.Instance),
+        ];
+        if (pods.Length == 0 || Outdated(subject.Observation).Count > 0)
+        {
+            return null;
+        }
+
+        ObservedPod? follower = pods.FirstOrDefault(pod =>
+            subject.Matcher.Role(subject.Matcher.IdOf(pod)) != RaftRole.Leader
+        );
+        return subject.Recover(follower ?? pods[0]);
     }
 }

@@ -4,7 +4,7 @@ namespace ConsulPets.Diagnostics;
 
 internal static class VolumeChecks
 {
-    private static readonly TimeSpan LongestFirstStart = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MaxFirstStartDelay = TimeSpan.FromMinutes(2);
 
     public static CheckVerdict Volumes(CheckSubject subject)
     {
@@ -14,14 +14,14 @@ internal static class VolumeChecks
             return CheckVerdict.Skipped("A DaemonSet has no volume claims.");
         }
 
-        var bound = PodBoundData.Of(observation);
+        var podBoundData = PodBoundData.Of(observation);
         if (
             observation.Workload.ClaimTemplates.Count == 0
-            && bound.Pods.Count == 0
+            && podBoundData.Pods.Count == 0
             && observation.Pods.All(static pod => pod.DataClaim is null)
         )
         {
-            return WithoutClaims(subject);
+            return ReportMissingClaims(subject);
         }
 
         if (observation.ClaimsRefusal is { } refusal)
@@ -44,62 +44,66 @@ internal static class VolumeChecks
         }
 
         ObservedClaim[] claims = [.. observation.Claims.Where(claim => IsUsed(claim, observation.Workload))];
-        ObservedClaim[] unbound = [.. claims.Where(static claim => claim.Phase is "Pending" or "Lost")];
-        if (unbound.Length > 0)
+        ObservedClaim[] unboundClaims = [.. claims.Where(static claim => claim.Phase is "Pending" or "Lost")];
+        if (unboundClaims.Length > 0)
         {
+            string[] states = [.. unboundClaims.Select(static claim => $"{claim.Name} is {claim.Phase}")];
             return CheckVerdict.Failed(
-                $"{Phrases.List([.. unbound.Select(static claim => $"{claim.Name} is {claim.Phase}")])}.",
-                Describe(unbound[0]),
-                Names(unbound)
+                $"{Phrases.List(states)}.",
+                SuggestDescribeClaim(unboundClaims[0]),
+                GetNames(unboundClaims)
             );
         }
 
-        if (bound.Pods.Count > 0)
+        if (podBoundData.Pods.Count > 0)
         {
-            (string remedy, Suggestion? fix) = bound.Cure(observation.Workload);
+            (string remedy, Suggestion? fix) = podBoundData.Cure(observation.Workload);
             string result =
-                bound.Claims.Count >= observation.Workload.Replicas ? CheckResult.Failed : CheckResult.Warning;
-            return new(result, $"{bound.Detail} {remedy}", fix, bound.Claims);
+                podBoundData.Claims.Count >= observation.Workload.Replicas ? CheckResult.Failed : CheckResult.Warning;
+            return new CheckVerdict(result, $"{podBoundData.Detail} {remedy}", fix, podBoundData.Claims);
         }
 
-        if (StartRules.Emptied(observation.Workload) is { } emptied)
+        if (StartRules.Emptied(observation.Workload) is { } wipeProblem)
         {
-            return CheckVerdict.Warning($"{emptied.Detail} {emptied.Remedy}", null);
+            return CheckVerdict.Warning($"{wipeProblem.Detail} {wipeProblem.Remedy}", null);
         }
 
-        ObservedClaim[] deleting = [.. claims.Where(static claim => claim.Deleting)];
-        if (deleting.Length > 0)
+        ObservedClaim[] deletingClaims = [.. claims.Where(static claim => claim.Deleting)];
+        if (deletingClaims.Length > 0)
         {
             return CheckVerdict.Warning(
-                $"Marked for deletion: {Phrases.List(Names(deleting))}. The data is lost when the Pod stops.",
-                Describe(deleting[0]),
-                Names(deleting)
+                $"Marked for deletion: {Phrases.List(GetNames(deletingClaims))}. The data is lost when the Pod stops.",
+                SuggestDescribeClaim(deletingClaims[0]),
+                GetNames(deletingClaims)
             );
         }
 
-        string? young = YoungData(observation);
-        string[] unused =
+        string? dataAgeNote = YoungData(observation);
+        string[] unusedVolumes =
         [
             .. subject
-                .Stale.Where(static stale => stale.Kind == StalePetKind.Volume)
-                .Select(static stale => stale.Name),
+                .Stale.Where(static entry => entry.Kind == StalePetKind.Volume)
+                .Select(static entry => entry.Name),
         ];
-        return unused.Length > 0
-            ? CheckVerdict.Warning(
-                $"Not used by any server: {Phrases.List(unused)}. "
+        if (unusedVolumes.Length > 0)
+        {
+            return CheckVerdict.Warning(
+                $"Not used by any server: {Phrases.List(unusedVolumes)}. "
                     + "To delete the data, pipe the list to Remove-StalePet -IncludeVolume.",
                 new Suggestion.Show($"Find-StalePet {subject.Name} | Where-Object Kind -eq Volume"),
-                unused
+                unusedVolumes
             ) with
             {
                 IsMinor = true,
-            }
-            : CheckVerdict.Passed(
-                $"{Phrases.Count(claims.Length, "volume")} for {Phrases.Count(observation.Workload.Replicas, "server")}. {young}".TrimEnd()
-            ) with
-            {
-                IsNotable = young is not null,
             };
+        }
+
+        string volumeCount = Phrases.Count(claims.Length, "volume");
+        string serverCount = Phrases.Count(observation.Workload.Replicas, "server");
+        return CheckVerdict.Passed($"{volumeCount} for {serverCount}. {dataAgeNote}".TrimEnd()) with
+        {
+            IsNotable = dataAgeNote is not null,
+        };
     }
 
     /// <summary>
@@ -108,17 +112,26 @@ internal static class VolumeChecks
     /// </summary>
     public static string? YoungData(PetSetObservation set)
     {
-        DateTimeOffset? volumes = set.Claims.Max(static claim => claim.Created);
-        bool hasRestarted = set.Pods.All(pod =>
-            (pod.Restarts > 0 ? pod.RunningSince : pod.Created) - volumes > LongestFirstStart
-        );
-        return hasRestarted && set.Servers.Max(static server => server.Log?.Term) == RaftLog.FirstTerm
-            ? "The data is younger than the volumes. If Consul ran there before, "
-                + "something empties the data folder at each start."
-            : null;
+        DateTimeOffset? newestClaimTime = set.Claims.Max(static claim => claim.Created);
+        bool isFirstTerm = set.Servers.Max(static server => server.Log?.Term) == RaftLog.FirstTerm;
+        if (!isFirstTerm || !set.Pods.All(HasRestarted))
+        {
+            return null;
+        }
+
+        return "The data is younger than the volumes. If Consul ran there before, "
+            + "something empties the data folder at each start.";
+
+        bool HasRestarted(ObservedPod pod)
+        {
+            DateTimeOffset? startTime = pod.Restarts > 0 ? pod.RunningSince : pod.Created;
+            return startTime is not null
+                && newestClaimTime is not null
+                && startTime.Value - newestClaimTime.Value > MaxFirstStartDelay;
+        }
     }
 
-    private static CheckVerdict WithoutClaims(CheckSubject subject)
+    private static CheckVerdict ReportMissingClaims(CheckSubject subject)
     {
         bool isOnNodes = subject.Observation.Pods.Any(static pod =>
             pod is { KeepsData: true, HasTemporaryFolder: false }
@@ -137,7 +150,9 @@ internal static class VolumeChecks
     private static bool IsUsed(ObservedClaim claim, ObservedWorkload workload) =>
         claim.Ordinal is { } ordinal ? workload.Wants(ordinal) : workload.ClaimTemplates.Count == 0;
 
-    private static Suggestion.Show Describe(ObservedClaim claim) => new($"kubectl describe pvc {claim.Name}");
+    private static Suggestion.Show SuggestDescribeClaim(ObservedClaim claim) =>
+        new($"kubectl describe pvc {claim.Name}");
 
-    private static string[] Names(IEnumerable<ObservedClaim> claims) => [.. claims.Select(static claim => claim.Name)];
+    private static string[] GetNames(IEnumerable<ObservedClaim> claims) =>
+        [.. claims.Select(static claim => claim.Name)];
 }

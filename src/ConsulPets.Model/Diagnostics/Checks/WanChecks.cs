@@ -8,24 +8,29 @@ internal static partial class WanChecks
         "All servers need the same gossip key, and must reach each other with TCP and UDP on the WAN port "
         + "(8302, unless 'ports.serf_wan' sets another port).";
 
-    private const string ReplicationCure =
+    private const string ReplicationRemedy =
         "Check 'retry_join_wan' or the mesh gateways, and the token in 'acl.tokens.replication'.";
 
     /// <summary>
     /// Returns whether the servers can be a secondary datacenter with ACLs. Without a valid token, their settings are
     /// unknown.
     /// </summary>
-    public static bool CanReplicate(PetSetObservation set) =>
-        set.Consul is { HasLeader: true } consul
-        && (
-            consul.FilteredByAcls
-            || consul.IsDenied
-            || set.Servers.Any(server =>
-                server.Settings.GetValueOrDefault("ACLsEnabled") == "true"
-                && server.Settings.GetValueOrDefault("PrimaryDatacenter") is { Length: > 0 } primary
-                && primary != consul.Datacenter
-            )
-        );
+    public static bool CanReplicate(PetSetObservation set)
+    {
+        if (set.Consul is not { HasLeader: true } consul)
+        {
+            return false;
+        }
+
+        return consul.FilteredByAcls || consul.IsDenied || set.Servers.Any(IsSecondaryWithAcls);
+
+        bool IsSecondaryWithAcls(ObservedServer server)
+        {
+            bool hasAcls = server.Settings.GetValueOrDefault("ACLsEnabled") == "true";
+            string? primary = server.Settings.GetValueOrDefault("PrimaryDatacenter");
+            return hasAcls && !string.IsNullOrEmpty(primary) && primary != consul.Datacenter;
+        }
+    }
 
     /// <summary>
     /// Consul 1.8 starts the replication only after it has reached the primary, so until then only the log shows the
@@ -33,47 +38,47 @@ internal static partial class WanChecks
     /// </summary>
     public static ObservedReplication? Replication(CheckSubject subject)
     {
-        IEnumerable<ObservedReplication> logged =
+        IEnumerable<ObservedReplication> loggedFailures =
             from line in subject.Surroundings.Serving.Logs.SelectMany(RepeatedLine.Current)
             where
                 subject.Observation.Taken - line.Time < LogEnd.Recent
                 && subject.Observation.Consul is { FilteredByAcls: true } or { IsDenied: true }
-            let match = NoPath().Match(line.Text)
+            let match = NoPathPattern().Match(line.Text)
             where match.Success
             select new ObservedReplication(match.Groups["primary"].Value, "No path to datacenter");
-        return subject.Surroundings.Replication ?? logged.FirstOrDefault();
+        return subject.Surroundings.Replication ?? loggedFailures.FirstOrDefault();
     }
 
     public static CheckVerdict Wan(CheckSubject subject)
     {
-        CheckVerdict gossip = Gossip(subject);
+        CheckVerdict gossipVerdict = CheckWanGossip(subject);
         if (
-            gossip.Result == CheckResult.Failed
+            gossipVerdict.Result == CheckResult.Failed
             || Replication(subject) is not { Error: { } error, Primary: var primary }
         )
         {
-            return gossip;
+            return gossipVerdict;
         }
 
         string reason = error.Length > 0 ? $" The error is: {LogEnd.Quote(error)}" : string.Empty;
         return subject.Observation.Consul is { FilteredByAcls: true } or { IsDenied: true }
             ? CheckVerdict.Failed(
                 $"The servers cannot get the ACLs of the primary datacenter {primary}, "
-                    + $"so they cannot verify tokens.{reason} {ReplicationCure}",
+                    + $"so they cannot verify tokens.{reason} {ReplicationRemedy}",
                 null
             )
             : CheckVerdict.Warning(
                 $"New tokens and policies of the primary datacenter {primary} do not arrive "
-                    + $"here.{reason} {ReplicationCure}",
+                    + $"here.{reason} {ReplicationRemedy}",
                 null
             );
     }
 
-    private static CheckVerdict Gossip(CheckSubject subject)
+    private static CheckVerdict CheckWanGossip(CheckSubject subject)
     {
-        if (subject.ConsulUnknown(needsRaft: false) is { } unknown)
+        if (subject.ConsulUnknown(needsRaft: false) is { } unreadVerdict)
         {
-            return unknown;
+            return unreadVerdict;
         }
 
         if (subject.Surroundings.Wan.Failure is { } failure)
@@ -86,47 +91,50 @@ internal static partial class WanChecks
             return CheckVerdict.Skipped("The datacenter is not federated.");
         }
 
-        var show = new Suggestion.Show($"Get-ConsulMember -Wan -PetSet {subject.Name}");
-        string[] lost =
+        var showMembers = new Suggestion.Show($"Get-ConsulMember -Wan -PetSet {subject.Name}");
+        string[] lostDatacenters =
         [
-            .. With(WanStatus.Disconnected),
-            .. With(WanStatus.NotJoined),
-            .. With(WanStatus.Left).Where(name => name == wan.Primary),
+            .. FindDatacenters(WanStatus.Disconnected),
+            .. FindDatacenters(WanStatus.NotJoined),
+            .. FindDatacenters(WanStatus.Left).Where(name => name == wan.Primary),
         ];
-        if (lost.Length > 0)
+        if (lostDatacenters.Length > 0)
         {
             return CheckVerdict.Failed(
-                $"No server of {Phrases.List(lost)} is alive in the WAN pool. {Requirements}",
-                show,
-                lost
+                $"No server of {Phrases.List(lostDatacenters)} is alive in the WAN pool. {Requirements}",
+                showMembers,
+                lostDatacenters
             );
         }
 
-        if (wan.Others.Where(wan.Failures.ContainsKey).ToArray() is [var first, ..] silent)
+        string[] failingDatacenters = [.. wan.Others.Where(wan.Failures.ContainsKey)];
+        if (failingDatacenters is [var firstDatacenter, ..])
         {
             return CheckVerdict.Failed(
-                $"Gossip reaches {Phrases.List(silent)}, but requests fail: {Phrases.Sentence(wan.Failures[first])} "
-                    + "All servers must trust each other's certificates, and reach each other on port 8300.",
+                $"Gossip reaches {Phrases.List(failingDatacenters)}, but requests fail: "
+                    + $"{Phrases.Sentence(wan.Failures[firstDatacenter])} All servers must trust each other's "
+                    + "certificates, and reach each other on port 8300.",
                 new Suggestion.Show($"Get-ConsulDatacenter {subject.Name}"),
-                silent
+                failingDatacenters
             );
         }
 
-        if (With(WanStatus.Degraded) is [_, ..] degraded)
+        if (FindDatacenters(WanStatus.Degraded) is [_, ..] degradedDatacenters)
         {
             return CheckVerdict.Warning(
-                $"Some servers of {Phrases.List(degraded)} have failed in the WAN pool.",
-                show,
-                degraded
+                $"Some servers of {Phrases.List(degradedDatacenters)} have failed in the WAN pool.",
+                showMembers,
+                degradedDatacenters
             );
         }
 
-        if (With(WanStatus.Left) is [_, ..] left)
+        if (FindDatacenters(WanStatus.Left) is [_, ..] departedDatacenters)
         {
             return CheckVerdict.Warning(
-                $"All servers of {Phrases.List(left)} have left the WAN pool. Consul forgets them after 24 hours.",
-                show,
-                left
+                $"All servers of {Phrases.List(departedDatacenters)} have left the WAN pool. "
+                    + "Consul forgets them after 24 hours.",
+                showMembers,
+                departedDatacenters
             );
         }
 
@@ -134,16 +142,16 @@ internal static partial class WanChecks
         return wan.Others is []
             ? CheckVerdict.Warning(
                 $"The servers have not joined another datacenter through {Phrases.List(wan.Joins)}. {Requirements}",
-                show
+                showMembers
             )
             : CheckVerdict.Passed($"Connected to {Phrases.List(wan.Others)}.");
 
-        string[] With(WanStatus status) => [.. wan.Others.Where(name => wan.StatusOf(name) == status)];
+        string[] FindDatacenters(WanStatus status) => [.. wan.Others.Where(name => wan.StatusOf(name) == status)];
     }
 
     [GeneratedRegex(
         @"no path was found: datacenter=(?<primary>[\w-]+) method=ACL\.(GetPolicy|TokenRead)",
         RegexOptions.CultureInvariant
     )]
-    private static partial Regex NoPath();
+    private static partial Regex NoPathPattern();
 }

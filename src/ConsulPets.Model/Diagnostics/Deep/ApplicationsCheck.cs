@@ -24,57 +24,60 @@ internal static class ApplicationsCheck
             return CheckVerdict.Unknown(reason);
         }
 
-        Fact<ObservedApplications> fact = subject.Surroundings.Deep!.Applications;
-        if (fact.Value is not { } seen)
+        Fact<ObservedApplications> readResult = subject.Surroundings.Deep!.Applications;
+        if (readResult.Value is not { } observation)
         {
+            ObservedFailure? failure = readResult.Failure;
             return CheckVerdict.Unknown(
-                $"The check did not run. {fact.Failure?.Message} {fact.Failure?.RecommendedAction}".TrimEnd()
+                $"The check did not run. {failure?.Message} {failure?.RecommendedAction}".TrimEnd()
             );
         }
 
         // A user can have replaced the client Service with one of another name. Nothing replaces the chart's Service,
         // which has the name of the set.
-        bool exists = seen.Services.Any(service => service.Name == seen.Published);
+        bool serviceExists = observation.Services.Any(service => service.Name == observation.Published);
         bool isReplaced =
-            seen.Published != subject.Name
-            && seen.Services.Any(static service => service is { IsHeadless: false, Servers.Count: > 0 });
-        if (seen.Published is { } published && !exists && !isReplaced)
+            observation.Published != subject.Name
+            && observation.Services.Any(static service => service is { IsHeadless: false, Servers.Count: > 0 });
+        if (observation.Published is { } publishedService && !serviceExists && !isReplaced)
         {
-            return Missing(subject, published);
+            return ReportMissingService(subject, publishedService);
         }
 
-        if (seen.Obstacle is { } obstacle)
+        if (observation.Obstacle is { } obstacle)
         {
             return CheckVerdict.Unknown($"The check did not run, because {Phrases.Sentence(obstacle)}");
         }
 
-        if (
-            exists
-            && seen.Published is { } name
-            && !seen.Results.Any(result =>
-                result.Entrance.Service.Name == name && result.Entrance.Kind != EntranceKind.Dns
-            )
-        )
+        bool hasApiPort = observation.Results.Any(result =>
+            result.Entrance.Service.Name == observation.Published && result.Entrance.Kind != EntranceKind.Dns
+        );
+        if (observation.Published is { } name && serviceExists && !hasApiPort)
         {
-            return Failed(
+            return ReportServiceFault(
                 name,
                 $"Applications cannot connect, because the Service '{name}' has no port for Consul's HTTP API. "
                     + "Add that port."
             );
         }
 
-        CheckVerdict? problem = seen
-            .Results.Select(result => Problem(subject, seen, result))
-            .FirstOrDefault(static verdict => verdict is not null);
-        return problem
-            ?? (
-                seen.Results.Count == 0
-                    ? CheckVerdict.Skipped("No Service leads to the HTTP API or the DNS port of the servers.")
-                    : Passed(subject, seen)
-            );
+        if (observation.Results.Count == 0)
+        {
+            return CheckVerdict.Skipped("No Service leads to the HTTP API or the DNS port of the servers.");
+        }
+
+        foreach (EntranceResult result in observation.Results)
+        {
+            if (CheckEndpoint(subject, observation, result) is { } problem)
+            {
+                return problem;
+            }
+        }
+
+        return ReportSuccess(subject, observation);
     }
 
-    private static CheckVerdict Missing(CheckSubject subject, string service)
+    private static CheckVerdict ReportMissingService(CheckSubject subject, string service)
     {
         string detail = $"Applications cannot resolve the Service '{service}', because it does not exist.";
         return subject.Workload is { Tool: null } && service != subject.Name
@@ -86,15 +89,19 @@ internal static class ApplicationsCheck
             : CheckVerdict.Failed($"{detail} Apply {subject.Workload.Tool ?? "the manifest"} again.", null, service);
     }
 
-    private static CheckVerdict? Problem(CheckSubject subject, ObservedApplications seen, EntranceResult result)
+    private static CheckVerdict? CheckEndpoint(
+        CheckSubject subject,
+        ObservedApplications observation,
+        EntranceResult result
+    )
     {
-        Entrance entrance = result.Entrance;
-        string service = entrance.Service.Name;
+        Entrance endpoint = result.Entrance;
+        string service = endpoint.Service.Name;
         string quote = LogEnd.Quote(result.Text);
-        if (result.LacksName && service == seen.Published && PromisesName(subject.Workload))
+        if (result.LacksName && service == observation.Published && ShouldCertificateNameService(subject.Workload))
         {
             return CheckVerdict.Failed(
-                $"Applications cannot verify {entrance}, because the certificate of the servers lacks the name "
+                $"Applications cannot verify {endpoint}, because the certificate of the servers lacks the name "
                     + $"{service}.{subject.Workload.Namespace}.svc. Put a certificate with this name into the Secret "
                     + $"'{subject.Workload.Credentials.ServerCertificate!.Name}'.",
                 new Suggestion.Show($"Get-ConsulServerCertificate {subject.Name}"),
@@ -108,86 +115,96 @@ internal static class ApplicationsCheck
             EntranceOutcome.NotFound when Entrances.HasAcls(subject.Observation) => null,
             EntranceOutcome.Broken when NeedsClientCertificate(subject, result) => null,
             EntranceOutcome.NotFound => CheckVerdict.Warning(
-                $"DNS at {entrance} does not find {Entrances.Question(subject.Observation)}, although ACLs are off. "
+                $"DNS at {endpoint} does not find {Entrances.Question(subject.Observation)}, although ACLs are off. "
                     + "The catalog lists no healthy server, or the Service leads to another DNS server.",
                 new Suggestion.Show($"Invoke-ConsulApi health/service/consul {subject.Name}"),
                 service
             ),
             EntranceOutcome.NoCA => CheckVerdict.Failed(
-                $"Applications cannot verify {entrance}, because {CA(subject)} is missing or is not a "
+                $"Applications cannot verify {endpoint}, because {DescribeCA(subject)} is missing or is not a "
                     + "certificate. Restore the CA certificate there.",
                 null,
                 service
             ),
             EntranceOutcome.NotTrusted => CheckVerdict.Failed(
-                $"Applications cannot verify {entrance} with {CA(subject)}: {quote} "
+                $"Applications cannot verify {endpoint} with {DescribeCA(subject)}: {quote} "
                     + "Publish the CA that issued the servers' certificate there, or renew that certificate.",
                 new Suggestion.Show($"Get-ConsulServerCertificate {subject.Name}"),
                 service
             ),
             EntranceOutcome.Throttled => CheckVerdict.Failed(
-                $"Consul refuses a read through {entrance} with {quote} Raise 'limits.request_limits', "
+                $"Consul refuses a read through {endpoint} with {quote} Raise 'limits.request_limits', "
                     + "'limits.rpc_rate', or 'limits.http_max_conns_per_client', "
                     + "or find the client that uses up the limit.",
                 null,
                 service
             ),
-            _ => Misrouted(subject, result) ?? Unreached(subject, seen, result),
+            _ => CheckServiceRouting(subject, result) ?? ReportUnreachable(subject, observation, result),
         };
     }
 
-    private static CheckVerdict? Misrouted(CheckSubject subject, EntranceResult result)
+    private static CheckVerdict? CheckServiceRouting(CheckSubject subject, EntranceResult result)
     {
-        (ListedService service, ListedPort port, EntranceKind kind, int? listening) = result.Entrance;
+        (ListedService service, ListedPort port, EntranceKind kind, int? listeningPort) = result.Entrance;
         if (service.Servers.Count == 0)
         {
-            return Failed(
+            return ReportServiceFault(
                 service.Name,
-                $"{Step(result)}, because the Service selects no server, and so has no endpoints. "
+                $"{DescribeFailedStep(result)}, because the Service selects no server, and so has no endpoints. "
                     + $"Set its selector to {subject.Workload.Selector}."
             );
         }
 
-        if (port.Target != listening || listening is null)
+        string protocol = $"{kind}".ToUpperInvariant();
+        if (listeningPort is null)
         {
-            string protocol = $"{kind}".ToUpperInvariant();
-            string target = port.DescribeTarget();
-            return Failed(
+            return ReportServiceFault(
                 service.Name,
-                listening is null
-                    ? $"{Step(result)}, because the servers do not offer {protocol}. "
-                        + $"Remove this port from the Service, or turn on {protocol}."
-                    : string.Create(
-                        CultureInfo.InvariantCulture,
-                        $"{Step(result)}, because the Service leads to {target}, "
-                            + $"and {protocol} is at port {listening}. Correct its 'targetPort'."
-                    )
+                $"{DescribeFailedStep(result)}, because the servers do not offer {protocol}. "
+                    + $"Remove this port from the Service, or turn on {protocol}."
             );
         }
 
-        return
-            !service.IsHeadless && !subject.Observation.Pods.Any(pod => pod.Ready && service.Servers.Contains(pod.Name))
-            ? Failed(
-                service.Name,
-                $"{Step(result)}, because no server is ready, so the Service has no endpoints. "
-                    + "Find out why the readiness probe fails."
-            )
-            : null;
+        if (port.Target is null || port.Target != listeningPort)
+        {
+            string detail = string.Create(
+                CultureInfo.InvariantCulture,
+                $"{DescribeFailedStep(result)}, because the Service leads to {port.DescribeTarget()}, "
+                    + $"and {protocol} is at port {listeningPort}. Correct its 'targetPort'."
+            );
+            return ReportServiceFault(service.Name, detail);
+        }
+
+        bool hasReadyServer = subject.Observation.Pods.Any(pod => pod.Ready && service.Servers.Contains(pod.Name));
+        if (service.IsHeadless || hasReadyServer)
+        {
+            return null;
+        }
+
+        return ReportServiceFault(
+            service.Name,
+            $"{DescribeFailedStep(result)}, because no server is ready, so the Service has no endpoints. "
+                + "Find out why the readiness probe fails."
+        );
     }
 
-    private static CheckVerdict Unreached(CheckSubject subject, ObservedApplications seen, EntranceResult result)
+    private static CheckVerdict ReportUnreachable(
+        CheckSubject subject,
+        ObservedApplications observation,
+        EntranceResult result
+    )
     {
         string service = result.Entrance.Service.Name;
         if (
             result.Outcome is EntranceOutcome.NotResolved or EntranceOutcome.NotConnected
-            && seen.Policies is [_, ..] policies
+            && observation.Policies is [_, ..] policies
         )
         {
             // The policy can admit the applications, and keep out only this Pod.
-            return new(
+            string policyNames = string.Join(" or ", policies.Select(static name => $"'{name}'"));
+            return new CheckVerdict(
                 CheckResult.Unknown,
-                $"{Step(result)}, probably because of the NetworkPolicy "
-                    + $"{string.Join(" or ", policies.Select(static name => $"'{name}'"))}. "
+                $"{DescribeFailedStep(result)}, probably because of the NetworkPolicy {policyNames}. "
                     + "Allow this connection for your applications, and for this check's Pod, "
                     + "which has the label app.kubernetes.io/managed-by=consulpets.",
                 new Suggestion.Show($"kubectl describe networkpolicy {policies[0]}"),
@@ -203,80 +220,88 @@ internal static class ApplicationsCheck
             _ => "Read the servers' logs with Get-ConsulPetLog. "
                 + $"If they show nothing, check that the Service selects only the Pods of '{subject.Name}'.",
         };
-        return Failed(
+        return ReportServiceFault(
             service,
             result.Text.Length == 0
-                ? $"{Step(result)}. {advice}"
-                : $"{Step(result)}: {LogEnd.Quote(result.Text)} {advice}"
+                ? $"{DescribeFailedStep(result)}. {advice}"
+                : $"{DescribeFailedStep(result)}: {LogEnd.Quote(result.Text)} {advice}"
         );
     }
 
-    private static CheckVerdict Passed(CheckSubject subject, ObservedApplications seen)
+    private static CheckVerdict ReportSuccess(CheckSubject subject, ObservedApplications observation)
     {
-        ILookup<bool, EntranceResult> byDns = seen.Results.ToLookup(static result =>
-            result.Entrance.Kind == EntranceKind.Dns
-        );
+        EntranceResult[] apiResults =
+        [
+            .. observation.Results.Where(static result => result.Entrance.Kind != EntranceKind.Dns),
+        ];
+        EntranceResult[] dnsResults =
+        [
+            .. observation.Results.Where(static result => result.Entrance.Kind == EntranceKind.Dns),
+        ];
         bool hasCA = subject.Workload.Credentials.CACertificate is not null;
         string?[] sentences =
         [
-            Say(
-                byDns[false],
+            DescribeMatches(
+                apiResults,
                 static result => result.Outcome == EntranceOutcome.Answered,
-                static list => $"A Pod without a token reached Consul at {list}."
+                static addresses => $"A Pod without a token reached Consul at {addresses}."
             ),
-            Say(
-                byDns[false],
+            DescribeMatches(
+                apiResults,
                 static result => result.Outcome == EntranceOutcome.Broken,
-                static list =>
-                    $"A Pod connected to {list}, but did not read, because the servers require a client certificate."
+                static addresses =>
+                    $"A Pod connected to {addresses}, but did not read, "
+                    + "because the servers require a client certificate."
             ),
-            Say(
-                byDns[false],
+            DescribeMatches(
+                apiResults,
                 result => result.Entrance.Kind == EntranceKind.Https && !hasCA,
-                static list => $"The certificate at {list} was not verified, because the set publishes no CA."
+                static addresses => $"The certificate at {addresses} was not verified, because the set publishes no CA."
             ),
-            Say(
-                byDns[false],
+            DescribeMatches(
+                apiResults,
                 static result => result.LacksName,
-                static list => $"The certificate lacks the name of {list}, so clients must expect another name."
+                static addresses =>
+                    $"The certificate lacks the name of {addresses}, so clients must expect another name."
             ),
-            Say(
-                byDns[true],
+            DescribeMatches(
+                dnsResults,
                 static result => result.Outcome == EntranceOutcome.Answered,
-                static list => $"DNS answers at {list}."
+                static addresses => $"DNS answers at {addresses}."
             ),
-            Say(
-                byDns[true],
+            DescribeMatches(
+                dnsResults,
                 static result => result.Outcome == EntranceOutcome.NotAsked,
                 static _ => "DNS was not asked, because the image lacks nslookup."
             ),
-            Say(
-                byDns[true],
+            DescribeMatches(
+                dnsResults,
                 static result => result.Outcome == EntranceOutcome.NotFound,
-                list =>
-                    $"DNS at {list} answers NXDOMAIN for {Entrances.Question(subject.Observation)}, "
+                addresses =>
+                    $"DNS at {addresses} answers NXDOMAIN for {Entrances.Question(subject.Observation)}, "
                     + "because ACLs hide it. To use DNS, let the anonymous token read nodes and services, "
                     + "as docs/runbooks/connect-applications.md shows."
             ),
         ];
-        bool isDenied = seen.Results.Any(static result => result.Outcome == EntranceOutcome.NotFound);
+        bool isDenied = observation.Results.Any(static result => result.Outcome == EntranceOutcome.NotFound);
         string[] notes = [.. subject.Surroundings.Deep!.Discovery.Describe(subject.Observation)];
         return CheckVerdict.Passed(string.Join(' ', notes.Concat(sentences.OfType<string>()))) with
         {
             IsNotable = isDenied || notes.Length > 0,
         };
 
-        static string? Say(
+        static string? DescribeMatches(
             IEnumerable<EntranceResult> results,
-            Func<EntranceResult, bool> applies,
-            Func<string, string> sentence
-        ) =>
-            results.Where(applies).Select(static result => $"{result.Entrance}").ToArray() is [_, ..] list
-                ? sentence(Phrases.List(list))
-                : null;
+            Func<EntranceResult, bool> filter,
+            Func<string, string> createSentence
+        )
+        {
+            string[] addresses = [.. results.Where(filter).Select(static result => $"{result.Entrance}")];
+            return addresses.Length > 0 ? createSentence(Phrases.List(addresses)) : null;
+        }
     }
 
-    private static string Step(EntranceResult result) =>
+    private static string DescribeFailedStep(EntranceResult result) =>
         result switch
         {
             { Outcome: EntranceOutcome.NotResolved } =>
@@ -287,20 +312,21 @@ internal static class ApplicationsCheck
         };
 
     // With a certificate from elsewhere, clients often expect the name server.<datacenter>.consul.
-    private static bool PromisesName(ObservedWorkload workload) =>
+    private static bool ShouldCertificateNameService(ObservedWorkload workload) =>
         workload.Credentials is { ServerCertificate: not null } credentials
         && (credentials.IsIssuedByChart || workload.CAConfigMap is not null);
 
     private static bool NeedsClientCertificate(CheckSubject subject, EntranceResult result) =>
-        result.Entrance is { Kind: EntranceKind.Https } entrance
-        && entrance.Port.Target == entrance.Listening
-        && subject.Surroundings.Certificates.Value?.Any(static certificate => certificate.AsksForClient) == true;
+        result.Entrance is { Kind: EntranceKind.Https } endpoint
+        && endpoint.Port.Target == endpoint.Listening
+        && subject.Surroundings.Certificates.Value is { } certificates
+        && certificates.Any(static certificate => certificate.AsksForClient);
 
-    private static string CA(CheckSubject subject) =>
+    private static string DescribeCA(CheckSubject subject) =>
         subject.Workload.Credentials.CACertificate is { } ca
             ? $"the entry '{ca.Key}' of the {ca.Kind} '{ca.Name}'"
             : "the CA";
 
-    private static CheckVerdict Failed(string service, string detail) =>
+    private static CheckVerdict ReportServiceFault(string service, string detail) =>
         CheckVerdict.Failed(detail, new Suggestion.Show($"kubectl describe service {service}"), service);
 }

@@ -4,77 +4,83 @@ namespace ConsulPets.Diagnostics;
 internal static class Entrances
 {
     // The result of a Pod holds 4096 bytes.
-    private const int Most = 12;
+    private const int MaxEndpoints = 12;
 
-    /// <param name="known">
+    /// <param name="setServiceNames">
     /// The Services that belong to the set by their names. Any other Service counts only if it leads to a port of the
     /// servers.
     /// </param>
     public static IReadOnlyList<Entrance> Of(
         PetSetObservation set,
         IReadOnlyList<ListedService> services,
-        IReadOnlyList<string> known
+        IReadOnlyList<string> setServiceNames
     )
     {
         ObservedPod pod = set.Pods.First(static pod => pod.Running);
-        (EntranceKind Kind, string Name, int? Port)[] offers =
+        int? declaredHttpPort = pod.ConsulPort.Scheme == Uri.UriSchemeHttp ? pod.ConsulPort.Number : null;
+        Listener[] tcpListeners =
         [
-            (EntranceKind.Https, "https", Port(set, "HTTPSPort", pod.TlsPort)),
-            (
-                EntranceKind.Http,
-                "http",
-                Port(set, "HTTPPort", pod.ConsulPort.Scheme == Uri.UriSchemeHttp ? pod.ConsulPort.Number : null)
-            ),
-            (EntranceKind.Dns, "dns-udp", Port(set, "DNSPort", 8600)),
+            new(EntranceKind.Https, "https", FindPort(set, "HTTPSPort", pod.TlsPort)),
+            new(EntranceKind.Http, "http", FindPort(set, "HTTPPort", declaredHttpPort)),
         ];
-        var found = new List<Entrance>();
-        foreach (
-            ListedService service in services.Where(service =>
-                known.Contains(service.Name) || service.Servers.Count > 0
-            )
-        )
+        Listener[] udpListeners = [new(EntranceKind.Dns, "dns-udp", FindPort(set, "DNSPort", 8600))];
+        var endpoints = new List<Entrance>();
+        foreach (ListedService service in services)
         {
+            bool belongsToSet = setServiceNames.Contains(service.Name);
+            if (!belongsToSet && service.Servers.Count == 0)
+            {
+                continue;
+            }
+
             foreach (ListedPort port in service.Ports)
             {
-                var fitting = offers.Where(offer => (offer.Kind == EntranceKind.Dns) == port.IsUdp).ToArray();
-                found.AddRange(
-                    fitting
-                        .Where(offer => offer.Name == port.Name && known.Contains(service.Name))
-                        .Concat(fitting.Where(offer => offer.Port is not null && offer.Port == port.Target))
-                        .Take(1)
-                        .Select(offer => new Entrance(service, port, offer.Kind, offer.Port))
+                Listener[] listeners = port.IsUdp ? udpListeners : tcpListeners;
+                Listener? match = belongsToSet
+                    ? listeners.FirstOrDefault(listener => listener.PortName == port.Name)
+                    : null;
+                match ??= listeners.FirstOrDefault(listener =>
+                    listener.Number is not null && listener.Number == port.Target
                 );
+                if (match is not null)
+                {
+                    endpoints.Add(new Entrance(service, port, match.Kind, match.Number));
+                }
             }
         }
 
         // The Services of this module and of the chart keep their ports for DNS if a user turns it off.
-        found.RemoveAll(static entrance => entrance is { Kind: EntranceKind.Dns, Listening: null });
-        return
-        [
-            .. found
-                .OrderBy(static entrance => entrance.Kind == EntranceKind.Dns)
-                .ThenBy(entrance => !known.Contains(entrance.Service.Name))
-                .Take(Most),
-        ];
+        endpoints.RemoveAll(static endpoint => endpoint is { Kind: EntranceKind.Dns, Listening: null });
+        return [.. endpoints.OrderBy(RankApiFirst).ThenBy(RankSetServicesFirst).Take(MaxEndpoints)];
+
+        static int RankApiFirst(Entrance endpoint) => endpoint.Kind == EntranceKind.Dns ? 1 : 0;
+
+        int RankSetServicesFirst(Entrance endpoint) => setServiceNames.Contains(endpoint.Service.Name) ? 0 : 1;
     }
 
     /// <summary>Returns the name that DNS knows in each datacenter.</summary>
-    public static string Question(PetSetObservation set) =>
-        $"consul.service.{(Setting(set, "DNSDomain") ?? "consul").Trim('.')}";
+    public static string Question(PetSetObservation set)
+    {
+        string domain = FindSetting(set, "DNSDomain") ?? "consul";
+        return $"consul.service.{domain.Trim('.')}";
+    }
 
     /// <summary>Returns whether ACLs can hide services from DNS. Only servers with ACLs hide their settings.</summary>
-    public static bool HasAcls(PetSetObservation set) => Setting(set, "ACLsEnabled") != "false";
+    public static bool HasAcls(PetSetObservation set) => FindSetting(set, "ACLsEnabled") != "false";
 
-    private static string? Setting(PetSetObservation set, string name) =>
+    private static string? FindSetting(PetSetObservation set, string name) =>
         set
             .Servers.Select(server => server.Settings.GetValueOrDefault(name))
             .FirstOrDefault(static value => value is not null);
 
-    private static int? Port(PetSetObservation set, string setting, int? declared)
+    private static int? FindPort(PetSetObservation set, string setting, int? declaredPort)
     {
         int? port = set.Servers.Select(server => server.Number(setting))
             .FirstOrDefault(static number => number is not null)
-            ?? declared;
-        return port > 0 ? port : null;
+            ?? declaredPort;
+        return port is > 0 ? port : null;
     }
+
+    /// <param name="Number">The port of the servers. Null if the protocol is turned off.</param>
+    private sealed record Listener(EntranceKind Kind, string PortName, int? Number);
 }

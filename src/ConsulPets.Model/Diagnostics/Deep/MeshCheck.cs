@@ -7,47 +7,57 @@ internal static class MeshCheck
 {
     public const string Name = "Mesh";
 
-    private static readonly TimeSpan LongestTakeover = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan MaxLeaseTakeoverTime = TimeSpan.FromMinutes(3);
 
     public static CheckVerdict Run(CheckSubject subject)
     {
         MeshFaults? faults = subject.Surroundings.Deep!.Mesh;
         if (faults is { Exist: true })
         {
-            return Failed(faults, subject.Workload);
+            return ReportFaults(faults, subject.Workload);
         }
 
-        bool canHaveMesh = faults?.View.Pods.Count > 0 || subject.Workload.IsOfChart;
-        if (
-            canHaveMesh
-            && faults?.View.Unread.FirstOrDefault(static one =>
-                one.Failure is { IsDenied: false, ErrorId: not ErrorId.ServerLacksMemory }
-            )
-                is (var part, { } failure)
-        )
+        if (faults is not null && CheckUnreadableParts(subject, faults.View) is { } unreadVerdict)
         {
-            return subject.Unreadable(part, failure);
+            return unreadVerdict;
         }
 
         if (faults is null || !faults.View.Injectors.Any())
         {
-            return CheckVerdict.Skipped(
-                "No injector of consul-k8s "
-                    + $"{(faults?.View.HasAllPods == false ? "in this namespace " : null)}uses these servers."
-            );
+            string? scope = faults is { View.HasAllPods: false } ? "in this namespace " : null;
+            return CheckVerdict.Skipped($"No injector of consul-k8s {scope}uses these servers.");
         }
 
         string[] notes = [.. faults.Notes()];
-        string resources = faults.View is { Resources: { } all, Entries: not null }
-            ? $" and {Phrases.Count(all.Count, "custom resource")}"
+        string resources = faults.View is { Resources: { } customResources, Entries: not null }
+            ? $" and {Phrases.Count(customResources.Count, "custom resource")}"
             : string.Empty;
-        string found = $"Found no fault of the mesh in {Phrases.Count(faults.View.Pods.Count, "Pod")}{resources}.";
-        return CheckVerdict.Passed(string.Join(' ', [found, .. notes])) with { IsNotable = notes.Length > 0 };
+        string summary = $"Found no fault of the mesh in {Phrases.Count(faults.View.Pods.Count, "Pod")}{resources}.";
+        return CheckVerdict.Passed(string.Join(' ', [summary, .. notes])) with { IsNotable = notes.Length > 0 };
     }
 
-    private static CheckVerdict Failed(MeshFaults faults, ObservedWorkload set)
+    private static CheckVerdict? CheckUnreadableParts(CheckSubject subject, MeshView view)
     {
-        (string? advice, Suggestion? fix) = NextStep(faults, set);
+        bool canHaveMesh = view.Pods.Count > 0 || subject.Workload.IsOfChart;
+        if (!canHaveMesh)
+        {
+            return null;
+        }
+
+        foreach ((string part, ObservedFailure? failure) in view.Unread)
+        {
+            if (failure is { IsDenied: false, ErrorId: not ErrorId.ServerLacksMemory })
+            {
+                return subject.Unreadable(part, failure);
+            }
+        }
+
+        return null;
+    }
+
+    private static CheckVerdict ReportFaults(MeshFaults faults, ObservedWorkload set)
+    {
+        (string? advice, Suggestion? fix) = SuggestNextStep(faults, set);
         string?[] sentences = [.. faults.Sentences(), advice, .. MeshCure.Unrestartable(faults), .. faults.Notes()];
         string[] workloads = MeshFaults.Workloads([
             .. faults.Crashing,
@@ -62,7 +72,7 @@ internal static class MeshCheck
         );
     }
 
-    private static (string? Advice, Suggestion? Fix) NextStep(MeshFaults faults, ObservedWorkload set)
+    private static (string? Advice, Suggestion? Fix) SuggestNextStep(MeshFaults faults, ObservedWorkload set)
     {
         MeshView view = faults.View;
         if (view.BrokenLogins.Count > 0)
@@ -88,20 +98,22 @@ internal static class MeshCheck
         }
 
         // Another restart would begin the wait again.
-        if (
-            faults is { NeedsSync: true, IsInjectorBroken: false }
-            && view.Injectors.All(injector => view.Taken - injector.Started < LongestTakeover)
-        )
+        bool haveJustStarted = view.Injectors.All(injector =>
+            injector.Started is { } startTime && view.Taken - startTime < MaxLeaseTakeoverTime
+        );
+        if (faults is { NeedsSync: true, IsInjectorBroken: false } && haveJustStarted)
         {
             return ($"{MeshCure.LeaseNote} Check again after that time.", null);
         }
 
-        bool withInjector = faults.IsInjectorBroken || faults.NeedsSync;
-        return MeshCure.Restarts(faults, withInjector).FirstOrDefault() is { } command
-            ? (
-                $"Restart {(withInjector ? "the injector" : "these workloads")}, and check again.",
-                new Suggestion.Configure(command)
-            )
-            : (null, null);
+        bool restartsInjector = faults.IsInjectorBroken || faults.NeedsSync;
+        ShellCommand? command = MeshCure.Restarts(faults, restartsInjector).FirstOrDefault();
+        if (command is null)
+        {
+            return (null, null);
+        }
+
+        string target = restartsInjector ? "the injector" : "these workloads";
+        return ($"Restart {target}, and check again.", new Suggestion.Configure(command));
     }
 }

@@ -13,7 +13,7 @@ internal sealed record ObservedDiscovery
 
     public IReadOnlyList<ObservedSession> Sessions { get; init; } = [];
 
-    /// <summary>Why the catalog was not read. Null if the servers had room.</summary>
+    /// <summary>Why the catalog was not read. Null if the servers had enough free memory.</summary>
     public string? LackOfMemory { get; init; }
 
     /// <summary>Returns a few sentences for each problem.</summary>
@@ -24,41 +24,43 @@ internal sealed record ObservedDiscovery
             yield return $"The catalog was not searched. {LackOfMemory}";
         }
 
-        if (Unavailable is [var first, ..])
+        if (Unavailable is [var firstService, ..])
         {
             string names = Phrases.List([.. Unavailable.Select(static service => $"'{service.Name}'")]);
-            string reason = first.Output.Length == 0 ? "is critical." : $"reports: {LogEnd.Quote(first.Output)}";
-            Advice test = Advice.Run(
+            string reason =
+                firstService.Output.Length == 0 ? "is critical." : $"reports: {LogEnd.Quote(firstService.Output)}";
+            Advice testAdvice = Advice.Run(
                 "To find the cause",
-                $"Test-ConsulService {first.Name} -PetSet {set.Workload.Name}"
+                $"Test-ConsulService {firstService.Name} -PetSet {set.Workload.Name}"
             );
             yield return $"No instance of {names} is healthy. "
-                + $"The check '{first.Check}' {reason} {test.In(set.Workload.Scope)}.";
+                + $"The check '{firstService.Check}' {reason} {testAdvice.In(set.Workload.Scope)}.";
         }
 
         if (DeadInstances.Count > 0)
         {
             string names = Phrases.List([.. DeadInstances.Select(static instance => $"'{instance.Name}'")]);
-            Advice find = Advice.Run(
+            Advice findAdvice = Advice.Run(
                 "To list such instances",
                 $"Find-StalePet {set.Workload.Name} -Kind Service -SingleCluster"
             );
             yield return $"The catalog has instances whose Pods this Kubernetes cluster does not have: {names}. "
-                + $"Test-ConsulService shows whether they receive traffic. {find.In(set.Workload.Scope)}.";
+                + $"Test-ConsulService shows whether they receive traffic. {findAdvice.In(set.Workload.Scope)}.";
         }
 
         // The check of a server's node passes as long as the server runs.
-        ObservedSession[] endless =
+        ObservedSession[] endlessSessions =
         [
             .. Sessions.Where(session =>
                 !session.EndsByItself
                 && set.Consul!.Members.Any(member => member.IsServer && member.Name == session.Node)
             ),
         ];
-        if (endless.Length > 0)
+        if (endlessSessions.Length > 0)
         {
-            yield return $"The locks of {ObservedSession.Describe(endless)} outlive their owner, because such a session "
-                + "has no TTL, and belongs to a server. If the owner is gone, destroy the session.";
+            yield return $"The locks of {ObservedSession.Describe(endlessSessions)} outlive their owner, "
+                + "because such a session has no TTL, and belongs to a server. "
+                + "If the owner is gone, destroy the session.";
         }
     }
 }

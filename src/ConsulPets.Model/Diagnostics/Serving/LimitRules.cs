@@ -11,54 +11,70 @@ namespace ConsulPets.Diagnostics;
 internal static class LimitRules
 {
     // The checks send reads themselves, and a limit can be meant to slow down a few requests.
-    private const int ManyReads = 50;
-    private const int ManyWrites = 5;
+    private const int MinRefusedReads = 50;
+    private const int MinRefusedWrites = 5;
 
     /// <summary>
     /// Returns whether it is worth two seconds to measure how a server is throttled now. A start and each probe reach a
     /// small limit for a moment.
     /// </summary>
     /// <param name="sinceStart">Null if the server was too slow to report it.</param>
-    public static bool CanBeThrottled(Clues clues, ObservedPod pod, ObservedThrottling? sinceStart) =>
-        clues.IsOld(pod.RunningSince)
-        && (
-            sinceStart is null or { Share: >= 0.4 }
-            || (sinceStart.Throttled > 0 && (!pod.Ready || clues.IsUnhealthy(pod)))
-        );
+    public static bool CanBeThrottled(Clues clues, ObservedPod pod, ObservedThrottling? sinceStart)
+    {
+        if (!clues.IsOld(pod.RunningSince))
+        {
+            return false;
+        }
+
+        if (sinceStart is null || sinceStart.Share >= 0.4)
+        {
+            return true;
+        }
+
+        return sinceStart.Throttled > 0 && (!pod.Ready || clues.IsUnhealthy(pod));
+    }
 
     public static Cause? Cpu(Clues clues) => Cpu(clues.Set, clues.Evidence.Throttling, clues.Evidence.Limits);
 
-    public static Cause? Cpu(PetSetObservation set, IReadOnlyList<ObservedThrottling> now, ObservedLimits limits)
+    public static Cause? Cpu(
+        PetSetObservation set,
+        IReadOnlyList<ObservedThrottling> measurements,
+        ObservedLimits limits
+    )
     {
-        ObservedThrottling[] throttled = [.. now.Where(static server => server is { Periods: >= 15, Share: >= 0.75 })];
-        if (throttled.Length == 0 || limits.CpuLimit is not { } limit)
+        ObservedThrottling[] throttledServers =
+        [
+            .. measurements.Where(static server => server is { Periods: >= 15, Share: >= 0.75 }),
+        ];
+        if (throttledServers.Length == 0 || limits.CpuLimit is not { } limit)
         {
             return null;
         }
 
-        // A request that equals the limit follows it. Otherwise, the Pods would get another class, which needs new
+        // A request that equals the limit follows it. Otherwise, the Pods would get another QoS class, which needs new
         // Pods.
         JsonNode resources = limits.Resources!.DeepClone();
-        string before = $"{resources["limits"]!["cpu"]}";
-        string[] parts = $"{resources["requests"]?["cpu"]}" == before ? ["requests", "limits"] : ["limits"];
-        Array.ForEach(parts, part => resources[part]!["cpu"] = Invariant($"{Math.Ceiling(2 * limit)}"));
-
-        string[] servers = [.. throttled.Select(static server => server.Pod)];
-        string share = Invariant($"{throttled.Min(static throttling => throttling.Share) * 100:0}%");
-        string detail =
-            $"{Phrases.List(servers)} {(servers.Length == 1 ? "reaches" : "reach")} the CPU limit of {before} "
-            + $"in {share} of the time, ";
-        return new Cause(
-            CauseKind.CpuThrottled,
-            ServingCheck.Name,
-            $"{detail}so requests are slow, and heartbeats and probes can fail.",
-            servers
-        )
+        string currentLimit = $"{resources["limits"]!["cpu"]}";
+        string cpuRequest = $"{resources["requests"]?["cpu"]}";
+        string newLimit = Invariant($"{Math.Ceiling(2 * limit)}");
+        if (cpuRequest == currentLimit)
         {
-            Remedy =
-                "Raise the "
-                + $"limit{(set.Workload.Release is null ? null : ", also in the Helm value 'server.resources'")}, "
-                + "or reduce the load.",
+            resources["requests"]!["cpu"] = newLimit;
+        }
+
+        resources["limits"]!["cpu"] = newLimit;
+
+        string[] servers = [.. throttledServers.Select(static server => server.Pod)];
+        double percent = throttledServers.Min(static throttling => throttling.Share) * 100;
+        string share = Invariant($"{percent:0}%");
+        string verb = servers.Length == 1 ? "reaches" : "reach";
+        string detail =
+            $"{Phrases.List(servers)} {verb} the CPU limit of {currentLimit} in {share} of the time, "
+            + "so requests are slow, and heartbeats and probes can fail.";
+        string? helmNote = set.Workload.Release is null ? null : ", also in the Helm value 'server.resources'";
+        return new Cause(CauseKind.CpuThrottled, ServingCheck.Name, detail, servers)
+        {
+            Remedy = $"Raise the limit{helmNote}, or reduce the load.",
             Fix = UnfinishedOperation.Describe(set.Workload) is null
                 ? new Suggestion.Change($" -Resources {resources} -UnhealthyFirst")
                 : null,
@@ -70,15 +86,25 @@ internal static class LimitRules
     /// </summary>
     public static (string Setting, int Value)? ConnectionLimit(PetSetObservation set, ObservedClient client)
     {
-        ObservedServer? server = set.Servers.FirstOrDefault(one => one.Pod == client.Server);
-        bool isApi = client.Port == server?.Number("HTTPPort") || client.Port == server?.Number("HTTPSPort");
-        (string setting, int? value) = isApi
-            ? ("http_max_conns_per_client", server!.Number("HTTPMaxConnsPerClient"))
-            : (
-                "rpc_max_conns_per_client",
-                client.Port == server?.Number("ServerPort") ? server.Number("RPCMaxConnsPerClient") : null
-            );
-        return value is > 0 and int limit ? (setting, limit) : null;
+        ObservedServer? server = set.Servers.FirstOrDefault(server => server.Pod == client.Server);
+        if (server is null)
+        {
+            return null;
+        }
+
+        if (client.Port == server.Number("HTTPPort") || client.Port == server.Number("HTTPSPort"))
+        {
+            int httpLimit = server.Number("HTTPMaxConnsPerClient") ?? 0;
+            return httpLimit > 0 ? ("http_max_conns_per_client", httpLimit) : null;
+        }
+
+        if (client.Port == server.Number("ServerPort"))
+        {
+            int rpcLimit = server.Number("RPCMaxConnsPerClient") ?? 0;
+            return rpcLimit > 0 ? ("rpc_max_conns_per_client", rpcLimit) : null;
+        }
+
+        return null;
     }
 
     public static CheckVerdict? Connections(PetSetObservation set, ObservedServing serving)
@@ -89,66 +115,77 @@ internal static class LimitRules
             return null;
         }
 
-        string who = serving.Pods.TryGetValue(client.Address, out string? pod)
+        string clientName = serving.Pods.TryGetValue(client.Address, out string? pod)
             ? $"The Pod '{pod}'"
             : $"The client {client.Address}";
-        return CheckVerdict.Warning(
-            string.Create(
-                CultureInfo.InvariantCulture,
-                $"{who} holds {limit} connections to {client.Server}, which is the limit, "
-                    + $"so Consul refuses its further requests. "
-            ) + $"Unless the client leaks connections, raise {Setting(set, $"limits.{setting}")}.",
-            set.Workload is { IsOurs: true, Tool: null } && UnfinishedOperation.Describe(set.Workload) is null
-                ? new Suggestion.Change(
-                    $" -ServerConfig {new JsonObject { ["limits"] = new JsonObject { [setting] = 2 * limit } }}"
-                )
-                : null,
-            [.. clients.Select(static one => one.Server).Distinct()]
+        string settingDescription = DescribeSetting(set, $"limits.{setting}");
+        string detail = string.Create(
+            CultureInfo.InvariantCulture,
+            $"{clientName} holds {limit} connections to {client.Server}, which is the limit, "
+                + $"so Consul refuses its further requests. "
+                + $"Unless the client leaks connections, raise {settingDescription}."
         );
+        Suggestion? fix = null;
+        if (set.Workload is { IsOurs: true, Tool: null } && UnfinishedOperation.Describe(set.Workload) is null)
+        {
+            var config = new JsonObject { ["limits"] = new JsonObject { [setting] = 2 * limit } };
+            fix = new Suggestion.Change($" -ServerConfig {config}");
+        }
+
+        string[] servers = [.. clients.Select(static client => client.Server).Distinct()];
+        return CheckVerdict.Warning(detail, fix, servers);
     }
 
     /// <summary>Finds rate limits that the ordinary reads do not show.</summary>
     public static CheckVerdict? Rates(PetSetObservation set, IReadOnlyList<ObservedLoad> loads)
     {
-        string[] closed =
+        string[] readOnlyServers =
         [
             .. set
                 .Servers.Where(static server => IsEnforcing(server) && server.Number("RequestLimitsWriteRate") == 0)
                 .Select(static server => server.Pod),
         ];
-        if (closed.Length > 0)
+        if (readOnlyServers.Length > 0)
         {
             return CheckVerdict.Failed(
-                $"Consul refuses each write on {Phrases.List(closed)}, because its rate limit is 0. {RateCure(set)}",
+                $"Consul refuses each write on {Phrases.List(readOnlyServers)}, because its rate limit is 0. "
+                    + $"{RateCure(set)}",
                 null,
-                closed
+                readOnlyServers
             );
         }
 
-        ObservedLoad[] refusing =
+        ObservedLoad[] refusingServers =
         [
-            .. loads.Where(static load => load.RefusedWrites >= ManyWrites || load.RefusedReads >= ManyReads),
+            .. loads.Where(static load =>
+                load.RefusedWrites >= MinRefusedWrites || load.RefusedReads >= MinRefusedReads
+            ),
         ];
-        string[] servers = [.. refusing.Select(static load => load.Pod)];
-        (long reads, long writes) = (
-            refusing.Sum(static load => load.RefusedReads),
-            refusing.Sum(static load => load.RefusedWrites)
+        string[] servers = [.. refusingServers.Select(static load => load.Pod)];
+        if (servers.Length == 0)
+        {
+            return null;
+        }
+
+        long reads = refusingServers.Sum(static load => load.RefusedReads);
+        long writes = refusingServers.Sum(static load => load.RefusedWrites);
+        string refusedRequests =
+            writes >= MinRefusedWrites ? Invariant($"{writes} writes") : Invariant($"{reads} requests");
+        return CheckVerdict.Warning(
+            $"A rate limit has refused {refusedRequests} on {Phrases.List(servers)} in ten seconds. {RateCure(set)}",
+            null,
+            servers
         );
-        string refused = writes >= ManyWrites ? Invariant($"{writes} writes") : Invariant($"{reads} requests");
-        return servers.Length == 0
-            ? null
-            : CheckVerdict.Warning(
-                $"A rate limit has refused {refused} on {Phrases.List(servers)} in ten seconds. {RateCure(set)}",
-                null,
-                servers
-            );
     }
 
     /// <summary>Returns which rate limit to raise, as a sentence.</summary>
-    public static string RateCure(PetSetObservation set) =>
-        $"Raise or remove {Setting(set, set.Servers.Any(IsEnforcing) ? "limits.request_limits" : "limits.rpc_rate")}.";
+    public static string RateCure(PetSetObservation set)
+    {
+        string setting = set.Servers.Any(IsEnforcing) ? "limits.request_limits" : "limits.rpc_rate";
+        return $"Raise or remove {DescribeSetting(set, setting)}.";
+    }
 
-    private static string Setting(PetSetObservation set, string name) =>
+    private static string DescribeSetting(PetSetObservation set, string name) =>
         set.Workload switch
         {
             { Release: not null } when name == "limits.request_limits" =>

@@ -20,74 +20,81 @@ internal static class LineMeanings
     // The first row that matches decides.
     private static readonly (string Pattern, LineMeaning Meaning)[] Rows =
     [
-        Harm(
+        CreateHarmfulRow(
             "too many open files",
             "The servers refuse new connections. Raise the limit for open files, "
                 + "or find the client that leaks connections."
         ),
-        Harm(
+        CreateHarmfulRow(
             "recurse failed|all resolvers failed",
             "DNS queries for names outside of Consul fail. Correct the setting 'recursors'."
         ),
-        Harm(
+        CreateHarmfulRow(
             "is reserved by node|conflicting node ID|duplicate node ID|Conflicting address for",
             "An agent cannot register, because another node has its name or its ID. "
                 + "Deregister the old node, and let the agent keep its ID."
         ),
-        Harm(
+        CreateHarmfulRow(
             "x509: |tls: (bad|expired|unknown) certificate|tls: client didn't provide a certificate",
             "A client cannot connect with TLS. Give the client the servers' CA, "
                 + "and a valid certificate if the servers require one."
         ),
-        Harm(
+        CreateHarmfulRow(
             "Non-TLS connection attempted",
             "An agent connects without TLS, which the servers require. "
                 + "Give it the CA, and a certificate or 'auto_encrypt'."
         ),
-        Harm(
+        CreateHarmfulRow(
             "url=/v1/acl/login .*(Unauthorized|tokenreviews)",
             "Pods cannot log in, because Kubernetes rejects the auth method. Correct its 'ServiceAccountJWT', "
                 + "and the permission to create TokenReviews."
         ),
-        Harm(
+        CreateHarmfulRow(
             "too large|exceeds .* byte limit|too many operations",
             "An application cannot write. "
                 + "Split its data, or raise 'limits.kv_max_value_size' or 'limits.txn_max_req_len'."
         ),
-        Harm(
+        CreateHarmfulRow(
             "url=/v1/agent/check/.*(Unknown check|does not have associated TTL)",
             "An application sends heartbeats to a server that lacks its check. "
                 + "A Service spreads requests over all servers, so use a client agent."
         ),
-        Harm(
+        CreateHarmfulRow(
             "method=(PUT|DELETE) .*token with AccessorID '(?!00000000-)[0-9a-f-]{36}' lacks permission",
             "An application cannot write. If you intend to allow this write, "
                 + "add the permission to a policy of its token."
         ),
         // The injector looks for optional entries, and each reload repeats Consul's remarks on the settings.
-        (@"method=GET url=/v1/config/.*Config entry not found|^agent\.auto_config:", new(false, IsRoutine: true)),
+        (
+            @"method=GET url=/v1/config/.*Config entry not found|^agent\.auto_config:",
+            new LineMeaning(IsHarm: false, IsRoutine: true)
+        ),
         // The members of another cluster cause these lines too, if one of them had the address of a server.
         (
             "No installed keys could decrypt|encryption is not configured|remote state is not encrypted",
-            new(
-                false,
+            new LineMeaning(
+                IsHarm: false,
                 "If the sender is an agent of this cluster, it cannot join until it has the servers' gossip key."
             )
         ),
         (
             "part of wrong datacenter",
-            new(
-                false,
+            new LineMeaning(
+                IsHarm: false,
                 "If the sender is an agent of this cluster, it cannot join until you correct its setting 'datacenter'."
             )
         ),
         (
-            @"^(agent\.)?(http|dns|grpc|envoy|cache|proxycfg|leaf-certs|rpcclient|hcp)|^agent\.server\.(rpc|memberlist|serf|grpc|cert-manager)",
-            new(false)
+            @"^(agent\.)?(http|dns|grpc|envoy|cache|proxycfg|leaf-certs|rpcclient|hcp)"
+                + @"|^agent\.server\.(rpc|memberlist|serf|grpc|cert-manager)",
+            new LineMeaning(IsHarm: false)
         ),
-        ("yamux|memberlist:|serf:|check for updates|statsd|statsite", new(false)),
+        ("yamux|memberlist:|serf:|check for updates|statsd|statsite", new LineMeaning(IsHarm: false)),
         // Other checks report these.
-        (@"ACL not found|blocked by ACLs|^connect\.ca|^agent\.server\.(connect|replication)", new(false)),
+        (
+            @"ACL not found|blocked by ACLs|^connect\.ca|^agent\.server\.(connect|replication)",
+            new LineMeaning(IsHarm: false)
+        ),
     ];
 
     public static LineMeaning Of(RepeatedLine line)
@@ -101,9 +108,10 @@ internal static class LineMeanings
         }
 
         return line.Last.Level >= ConsulLogLevel.Error
-            ? new(true, "Consul keeps failing at a part of its own work.")
-            : new(false);
+            ? new LineMeaning(IsHarm: true, "Consul keeps failing at a part of its own work.")
+            : new LineMeaning(IsHarm: false);
     }
 
-    private static (string, LineMeaning) Harm(string pattern, string text) => (pattern, new(true, text));
+    private static (string, LineMeaning) CreateHarmfulRow(string pattern, string text) =>
+        (pattern, new LineMeaning(IsHarm: true, text));
 }

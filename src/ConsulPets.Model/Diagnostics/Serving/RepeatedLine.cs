@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace ConsulPets.Diagnostics;
 
 /// <summary>A warning or an error that servers keep logging now.</summary>
-/// <param name="Last">The newest line of this shape.</param>
+/// <param name="Last">The newest occurrence.</param>
 internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> Servers, double PerMinute)
 {
     /// <summary>How much of each log is read. Consul repeats some attempts only every four minutes.</summary>
@@ -12,62 +12,75 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
     /// <summary>The most lines that are read from each log.</summary>
     public const int MostLines = 1000;
 
-    private static readonly TimeSpan Recent = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan ShortestSeries = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RecentWindow = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MinSeriesDuration = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ToleratedPause = TimeSpan.FromSeconds(10);
 
     // After one of these lines, the earlier errors are about a state that has ended.
-    private static readonly string[] NewBeginnings =
+    private static readonly string[] RecoveryMessages =
     [
         "New leader elected",
         "Updated agent's ACL token",
         "Consul agent running",
     ];
 
-    public string Text => $"{Last.Component}{(Last.Component.Length > 0 ? ": " : null)}{Last.Text}";
+    public string Text => Last.Component.Length > 0 ? $"{Last.Component}: {Last.Text}" : Last.Text;
 
     public LineMeaning Meaning => LineMeanings.Of(this);
 
     /// <summary>The address of the client that has caused the newest line. Null if the line names none.</summary>
-    public string? Sender => NetworkAddress.Parse(From().Match(Last.Text).Groups["address"].Value)?.Value.ToString();
+    public string? Sender =>
+        NetworkAddress.Parse(SenderPattern().Match(Last.Text).Groups["address"].Value)?.Value.ToString();
 
     /// <summary>Returns whether a line of a log is worth parsing.</summary>
     public static bool Matters(string line) =>
-        !Routine().IsMatch(line) || NewBeginnings.Any(text => line.Contains(text, StringComparison.Ordinal));
+        !RoutineLevelPattern().IsMatch(line)
+        || RecoveryMessages.Any(text => line.Contains(text, StringComparison.Ordinal));
 
     /// <summary>Returns the warnings and errors that are about the present state of a server.</summary>
-    public static LogLine[] Current(LogEnd log) =>
-        [
-            .. log
-                .Lines.Reverse()
-                .TakeWhile(static line =>
-                    !NewBeginnings.Any(text => line.Text.Contains(text, StringComparison.Ordinal))
-                )
-                .Where(static line => line.Level >= ConsulLogLevel.Warning)
-                // Consul logs the trial write of a rollout if the ACLs deny it.
-                .Where(static line => !line.Text.Contains(WriteTrial.Key, StringComparison.Ordinal))
-                .Reverse(),
-        ];
+    public static LogLine[] Current(LogEnd log)
+    {
+        var lines = new List<LogLine>();
+        foreach (LogLine line in log.Lines.Reverse())
+        {
+            if (RecoveryMessages.Any(text => line.Text.Contains(text, StringComparison.Ordinal)))
+            {
+                break;
+            }
+
+            // Consul logs the test write of a rollout if the ACLs deny it.
+            if (line.Level >= ConsulLogLevel.Warning && !line.Text.Contains(WriteTrial.Key, StringComparison.Ordinal))
+            {
+                lines.Add(line);
+            }
+        }
+
+        lines.Reverse();
+        return [.. lines];
+    }
 
     /// <summary>
     /// Returns the lines that repeat: those that show harm, then errors, then warnings, and the most frequent first.
     /// </summary>
-    public static IReadOnlyList<RepeatedLine> In(IEnumerable<LogEnd> logs, DateTimeOffset now) =>
+    public static IReadOnlyList<RepeatedLine> In(IEnumerable<LogEnd> logs, DateTimeOffset now)
+    {
+        RepeatedLine[] lines =
         [
-            .. from log in logs
-            from series in Current(log).Where(line => now - line.Time < Recent).GroupBy(ShapeOf)
-            let lines = series.ToArray()
-            where Continues(lines, now)
-            group (log.Pod, Lines: lines) by series.Key into same
-            let repeated = new RepeatedLine(
-                same.Select(static one => one.Lines[^1]).MaxBy(static line => line.Time)!,
-                [.. same.Select(static one => one.Pod)],
-                same.Sum(static one => RateOf(one.Lines))
-            )
-            where !repeated.Meaning.IsRoutine
-            orderby repeated.Meaning.IsHarm descending, repeated.Last.Level descending, repeated.PerMinute descending
-            select repeated,
+            .. logs.SelectMany(log => FindOngoingSeries(log, now))
+                .GroupBy(static series => series.Signature)
+                .Select(Merge)
+                .Where(static line => !line.Meaning.IsRoutine),
         ];
+        return
+        [
+            .. lines
+                .OrderBy(RankHarmfulFirst)
+                .ThenByDescending(static line => line.Last.Level)
+                .ThenByDescending(static line => line.PerMinute),
+        ];
+
+        static int RankHarmfulFirst(RepeatedLine line) => line.Meaning.IsHarm ? 0 : 1;
+    }
 
     /// <summary>Returns the servers, the rate, the line, and what it means.</summary>
     /// <param name="pods">The names of Pods by their addresses.</param>
@@ -78,54 +91,74 @@ internal sealed partial record RepeatedLine(LogLine Last, IReadOnlyList<string> 
             Sender is { } address && pods.TryGetValue(address, out string? pod)
                 ? $" The sender is the Pod '{pod}'."
                 : null;
-        return $"{Phrases.List(Servers)} {(Servers.Count == 1 ? "logs" : "log")} {rate}: {LogEnd.Quote(Text)}{sender} {Meaning.Text}".TrimEnd();
+        string verb = Servers.Count == 1 ? "logs" : "log";
+        return $"{Phrases.List(Servers)} {verb} {rate}: {LogEnd.Quote(Text)}{sender} {Meaning.Text}".TrimEnd();
     }
 
-    // The shape consists of the message and its error. The other fields, and all numbers and names in quotes, differ
-    // from line to line.
-    private static string ShapeOf(LogLine line)
+    private static IEnumerable<LineSeries> FindOngoingSeries(LogEnd log, DateTimeOffset now) =>
+        Current(log)
+            .Where(line => now - line.Time < RecentWindow)
+            .GroupBy(GetSignature)
+            .Select(group => new LineSeries(log.Pod, group.Key, [.. group]))
+            .Where(series => IsOngoing(series.Lines, now));
+
+    private static RepeatedLine Merge(IEnumerable<LineSeries> seriesOfServers)
     {
-        string message = Fields().Replace(line.Text, string.Empty);
-        string error = Error()
+        LogLine newestLine = seriesOfServers.Select(static series => series.Lines[^1]).MaxBy(static line => line.Time)!;
+        string[] servers = [.. seriesOfServers.Select(static series => series.Pod)];
+        double linesPerMinute = seriesOfServers.Sum(static series => GetLinesPerMinute(series.Lines));
+        return new RepeatedLine(newestLine, servers, linesPerMinute);
+    }
+
+    // The signature consists of the message and its error. The other fields, and all numbers and names in quotes,
+    // differ from line to line.
+    private static string GetSignature(LogLine line)
+    {
+        string message = FieldsPattern().Replace(line.Text, string.Empty);
+        string error = ErrorPattern()
             .Match(line.Text)
             .Groups["text"]
             .Value.Replace("rpc error making call: ", string.Empty, StringComparison.Ordinal);
-        return $"{line.Component} {Values().Replace($"{message} {error}", string.Empty)}";
+        string textWithoutValues = ValuesPattern().Replace($"{message} {error}", string.Empty);
+        return $"{line.Component} {textWithoutValues}";
     }
 
     // A flood fills the part of the log that is read in less time than a series needs.
-    private static bool Continues(LogLine[] lines, DateTimeOffset now)
+    private static bool IsOngoing(LogLine[] lines, DateTimeOffset now)
     {
-        TimeSpan length = lines[^1].Time - lines[0].Time;
-        if (lines.Length < 3 || (length < ShortestSeries && lines.Length < MostLines / 4))
+        TimeSpan duration = lines[^1].Time - lines[0].Time;
+        if (lines.Length < 3 || (duration < MinSeriesDuration && lines.Length < MostLines / 4))
         {
             return false;
         }
 
         TimeSpan longestGap = lines.Zip(lines.Skip(1), static (first, second) => second.Time - first.Time).Max();
-        TimeSpan pause = now - lines[^1].Time;
-        bool isRegular = longestGap < LogEnd.Recent || longestGap < 0.75 * length;
-        return pause < ShortestPause || (isRegular && pause < 1.5 * longestGap);
+        TimeSpan timeSinceLastLine = now - lines[^1].Time;
+        bool isRegular = longestGap < LogEnd.Recent || longestGap < 0.75 * duration;
+        return timeSinceLastLine < ToleratedPause || (isRegular && timeSinceLastLine < 1.5 * longestGap);
     }
 
-    private static double RateOf(LogLine[] lines) =>
+    private static double GetLinesPerMinute(LogLine[] lines) =>
         (lines.Length - 1) / Math.Max((lines[^1].Time - lines[0].Time).TotalMinutes, 0.01);
 
     [GeneratedRegex(
         """\[(INFO|DEBUG|TRACE)\]|"@level":"(info|debug|trace)" """,
         RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace
     )]
-    private static partial Regex Routine();
+    private static partial Regex RoutineLevelPattern();
 
     [GeneratedRegex(@"\bfrom=(?<address>[0-9a-fA-F.:\[\]]{7,})", RegexOptions.CultureInvariant)]
-    private static partial Regex From();
+    private static partial Regex SenderPattern();
 
     [GeneratedRegex(@" [\w-]+=.*", RegexOptions.CultureInvariant)]
-    private static partial Regex Fields();
+    private static partial Regex FieldsPattern();
 
     [GeneratedRegex(""" err(or)?=("(?<text>(\\.|[^"\\])*)|(?<text>\S+))""", RegexOptions.CultureInvariant)]
-    private static partial Regex Error();
+    private static partial Regex ErrorPattern();
 
     [GeneratedRegex("""\\?"[^"]*"|'[^']*'|\S*\d\S*""", RegexOptions.CultureInvariant)]
-    private static partial Regex Values();
+    private static partial Regex ValuesPattern();
+
+    /// <summary>The lines of one server that have the same signature, oldest first.</summary>
+    private sealed record LineSeries(string Pod, string Signature, LogLine[] Lines);
 }

@@ -14,8 +14,15 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
 
     private readonly ObservedWorkload workload = set.Workload;
 
-    public CheckVerdict? Problem() =>
-        serving.Services is { } services ? Headless(services) ?? Client(services) ?? Ports(services) : null;
+    public CheckVerdict? Problem()
+    {
+        if (serving.Services is not { } services)
+        {
+            return null;
+        }
+
+        return CheckHeadlessService(services) ?? CheckClientService(services) ?? CheckPorts(services);
+    }
 
     /// <summary>Reports the selector that a killed command has left in the client Service.</summary>
     public CheckVerdict? AbandonedSelector()
@@ -27,9 +34,9 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
 
         string problem =
             $"An interrupted command has left the Service '{selector.Service}' with the temporary selector {selector}.";
-        IReadOnlyList<string> selected = services.First(service => service.Name == selector.Service).Servers;
-        string[] ready = [.. set.Pods.Where(static pod => pod.Ready).Select(static pod => pod.Name)];
-        if (ready.Length > 0 && !ready.Any(selected.Contains))
+        IReadOnlyList<string> selectedServers = services.First(service => service.Name == selector.Service).Servers;
+        string[] readyServers = [.. set.Pods.Where(static pod => pod.Ready).Select(static pod => pod.Name)];
+        if (readyServers.Length > 0 && !readyServers.Any(selectedServers.Contains))
         {
             return CheckVerdict.Failed(
                 $"{problem} No ready server matches it, so applications cannot reach Consul.",
@@ -38,110 +45,135 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
             );
         }
 
-        string harm = selector.OnlyServer is { } server
+        string consequence = selector.OnlyServer is { } server
             ? $"If {server} stops, applications cannot reach Consul."
             : "A server without this label gets no requests.";
-        return CheckVerdict.Warning($"{problem} {harm}", selector.Fix, selector.Service);
+        return CheckVerdict.Warning($"{problem} {consequence}", selector.Fix, selector.Service);
     }
 
     // Each StatefulSet names a Service, but the servers of a handwritten one can work without it.
-    private CheckVerdict? Headless(IReadOnlyList<ListedService> services)
+    private CheckVerdict? CheckHeadlessService(IReadOnlyList<ListedService> services)
     {
-        bool isJoined = set
+        bool isInRetryJoin = set
             .Servers.SelectMany(static server => server.Joins)
             .Any(address => JoinName.Of(address, workload) is { IsOwn: true });
-        if (workload.ServiceName is not { } name || !(isJoined || serving.ClientService is not null))
+        bool isRequired = isInRetryJoin || serving.ClientService is not null;
+        if (workload.ServiceName is not { } name || !isRequired)
         {
             return null;
         }
 
         // One server joins nobody, and applications can use another Service.
-        string harm =
+        string consequence =
             workload.Replicas > 1
                 ? "so its name does not resolve, and a new Pod cannot join the servers"
                 : "so its name does not resolve";
-        CheckVerdict? problem = Flaw(services, name, harm, "'clusterIP: None', 'publishNotReadyAddresses: true', and ");
+        CheckVerdict? problem = CheckService(
+            services,
+            name,
+            consequence,
+            "'clusterIP: None', 'publishNotReadyAddresses: true', and "
+        );
         return workload.Replicas > 1 || problem is null ? problem : problem with { Result = CheckResult.Warning };
     }
 
     // A user can have replaced the Service with one of another name.
-    private CheckVerdict? Client(IReadOnlyList<ListedService> services)
+    private CheckVerdict? CheckClientService(IReadOnlyList<ListedService> services)
     {
         if (serving.ClientService is not { } name)
         {
             return null;
         }
 
-        CheckVerdict? problem = Flaw(services, name, "so applications that use it cannot reach Consul", string.Empty);
+        CheckVerdict? problem = CheckService(
+            services,
+            name,
+            "so applications that use it cannot reach Consul",
+            string.Empty
+        );
         if (problem is null || services.Any(service => service.Name == name))
         {
             return problem;
         }
 
-        return services.Any(service => !service.IsHeadless && service.Servers.Count > 0)
-            ? null
-            : problem with
-            {
-                Result = CheckResult.Warning,
-            };
+        bool hasReplacement = services.Any(static service => !service.IsHeadless && service.Servers.Count > 0);
+        return hasReplacement ? null : problem with { Result = CheckResult.Warning };
     }
 
     /// <param name="fields">What the Service needs besides its selector.</param>
-    private CheckVerdict? Flaw(IReadOnlyList<ListedService> services, string name, string harm, string fields)
+    private CheckVerdict? CheckService(
+        IReadOnlyList<ListedService> services,
+        string name,
+        string consequence,
+        string fields
+    )
     {
-        if (services.FirstOrDefault(service => service.Name == name) is { } found)
+        ListedService? service = services.FirstOrDefault(service => service.Name == name);
+        if (service is null)
         {
-            return !found.HasSelector || found.Servers.Count > 0 || !set.Pods.Any(static pod => pod.Running)
-                ? null
-                : CheckVerdict.Failed(
-                    $"The Service '{name}' selects no server, {harm}. "
-                        + $"{Cure($"Set its selector to {workload.Selector}")}",
-                    Show(name),
-                    name
-                );
+            return ReportMissingService(name, consequence, fields);
         }
 
-        string missing = $"The Service '{name}' does not exist, {harm}.";
-        return workload.Tool is null && serving.ClientService is not null
-            ? CheckVerdict.Failed(
-                $"{missing} New-ConsulPetSet creates only what is missing.",
+        if (!service.HasSelector || service.Servers.Count > 0 || !set.Pods.Any(static pod => pod.Running))
+        {
+            return null;
+        }
+
+        string remedy = DescribeRemedy($"Set its selector to {workload.Selector}");
+        return CheckVerdict.Failed(
+            $"The Service '{name}' selects no server, {consequence}. {remedy}",
+            SuggestShowService(name),
+            name
+        );
+    }
+
+    private CheckVerdict ReportMissingService(string name, string consequence, string fields)
+    {
+        string problem = $"The Service '{name}' does not exist, {consequence}.";
+        if (workload.Tool is null && serving.ClientService is not null)
+        {
+            return CheckVerdict.Failed(
+                $"{problem} New-ConsulPetSet creates only what is missing.",
                 new Suggestion.Configure($"New-ConsulPetSet {workload.Name}"),
                 name
-            )
-            : CheckVerdict.Failed(
-                $"{missing} {Cure($"Create it with {fields}the selector {workload.Selector}")}",
-                null,
-                name
             );
+        }
+
+        string remedy = DescribeRemedy($"Create it with {fields}the selector {workload.Selector}");
+        return CheckVerdict.Failed($"{problem} {remedy}", null, name);
     }
 
     // Manifests often list ports that are turned off, so one port of a kind that works is enough. A client of a
     // headless Service chooses the port itself.
-    private CheckVerdict? Ports(IReadOnlyList<ListedService> services)
+    private CheckVerdict? CheckPorts(IReadOnlyList<ListedService> services)
     {
         foreach (ListedService service in services.Where(service => !service.IsHeadless && service.Servers.Count > 0))
         {
             foreach (PortKind kind in Kinds)
             {
                 ListedPort[] ports = [.. service.Ports.Where(kind.Includes)];
-                int[] open = kind.OpenPorts(set);
-                if (
-                    ports is [var first, ..]
-                    && open.Length > 0
-                    && !ports.Any(port => port.IsOfSidecar || open.Contains(port.Target ?? 0))
-                )
+                int[] listeningPorts = kind.OpenPorts(set);
+                bool hasWorkingPort = ports.Any(port =>
+                    port.IsOfSidecar || (port.Target is { } target && listeningPorts.Contains(target))
+                );
+                if (ports is [var firstPort, ..] && listeningPorts.Length > 0 && !hasWorkingPort)
                 {
                     // Any other Service can be unused, so its fault is only a warning.
                     string result = service.Name == serving.ClientService ? CheckResult.Failed : CheckResult.Warning;
-                    string flaw = Invariant(
-                        $"Port {first.Number} of the Service '{service.Name}' leads to {first.DescribeTarget()}"
+                    string problem = Invariant(
+                        $"Port {firstPort.Number} of the Service '{service.Name}' leads to {firstPort.DescribeTarget()}"
                     );
-                    string rest = string.Create(
+                    string explanation = string.Create(
                         CultureInfo.InvariantCulture,
-                        $"Consul's {kind.Name} listens on {open[0]}, so applications cannot connect. "
-                            + $"Set 'targetPort' to {open[0]}"
+                        $"Consul's {kind.Name} listens on {listeningPorts[0]}, so applications cannot connect. "
+                            + $"Set 'targetPort' to {listeningPorts[0]}"
                     );
-                    return new(result, $"{flaw}, but {rest}{Where}.", Show(service.Name), [service.Name]);
+                    return new CheckVerdict(
+                        result,
+                        $"{problem}, but {explanation}{SourceNote}.",
+                        SuggestShowService(service.Name),
+                        [service.Name]
+                    );
                 }
             }
         }
@@ -149,14 +181,15 @@ internal sealed class RouteRules(PetSetObservation set, ObservedServing serving)
         return null;
     }
 
-    private string Where => workload.Tool is null ? string.Empty : " in the source of the Service";
+    private string SourceNote => workload.Tool is null ? string.Empty : " in the source of the Service";
 
-    private string Cure(string byHand) =>
+    private string DescribeRemedy(string manualStep) =>
         workload.Release is { } release
             ? $"Run 'helm upgrade' for the release '{release}' with the same chart and values."
-            : $"{byHand}{Where}.";
+            : $"{manualStep}{SourceNote}.";
 
-    private static Suggestion.Show Show(string service) => new($"kubectl get service {service} --output yaml");
+    private static Suggestion.Show SuggestShowService(string service) =>
+        new($"kubectl get service {service} --output yaml");
 
     /// <param name="Words">The parts of the names of such ports.</param>
     /// <param name="Settings">The settings with Consul's ports, as <c>/v1/agent/self</c> names them.</param>

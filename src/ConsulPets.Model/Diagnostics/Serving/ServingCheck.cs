@@ -8,7 +8,7 @@ internal static class ServingCheck
     public const int MostQuotations = 2;
 
     // A request that was sent to a lost server fails only after its timeout.
-    private static readonly TimeSpan LastErrors = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan LateErrorWindow = TimeSpan.FromSeconds(15);
 
     public static CheckVerdict Run(CheckSubject subject)
     {
@@ -18,18 +18,18 @@ internal static class ServingCheck
         var routes = new RouteRules(set, serving);
         CheckVerdict?[] problems =
         [
-            Cpu(subject),
-            Refusals(subject),
-            Blocks(set, serving),
+            CheckCpu(subject),
+            CheckReads(subject),
+            CheckBlockedEndpoints(set, serving),
             routes.AbandonedSelector(),
             routes.Problem(),
             LimitRules.Rates(set, subject.Surroundings.Loads.Value ?? []),
             LimitRules.Connections(set, serving),
-            Broken(set, serving, lines),
+            CheckRepeatedErrors(set, serving, lines),
         ];
         return Array.Find(problems, static problem => problem?.Result == CheckResult.Failed)
             ?? Array.Find(problems, static problem => problem is not null)
-            ?? Summary(serving, lines);
+            ?? Summarize(serving, lines);
     }
 
     /// <summary>Returns the servers that must answer. Other checks report those that are not healthy.</summary>
@@ -40,7 +40,7 @@ internal static class ServingCheck
             && !new Clues(set, new()).IsUnhealthy(pod)
         );
 
-    private static CheckVerdict? Cpu(CheckSubject subject)
+    private static CheckVerdict? CheckCpu(CheckSubject subject)
     {
         Cause? cause = LimitRules.Cpu(
             subject.Observation,
@@ -51,19 +51,22 @@ internal static class ServingCheck
         return cause is null ? null : CheckVerdict.Of(cause) with { Result = result };
     }
 
-    private static CheckVerdict? Refusals(CheckSubject subject)
+    private static CheckVerdict? CheckReads(CheckSubject subject)
     {
-        KeyValuePair<string, ObservedReads>[] all =
+        KeyValuePair<string, ObservedReads>[] failingServers =
         [
-            .. subject.Surroundings.Serving.Reads.Where(static one => one.Value.Result != ReadResult.Answered),
+            .. subject.Surroundings.Serving.Reads.Where(static server => server.Value.Result != ReadResult.Answered),
         ];
-        if (all.Length == 0)
+        if (failingServers.Length == 0)
         {
             return null;
         }
 
-        ObservedReads reads = all.Select(static one => one.Value).MinBy(static one => one.Result)!;
-        string[] servers = [.. all.Where(one => one.Value.Result == reads.Result).Select(static one => one.Key)];
+        ObservedReads reads = failingServers.Select(static server => server.Value).MinBy(static reads => reads.Result)!;
+        string[] servers =
+        [
+            .. failingServers.Where(server => server.Value.Result == reads.Result).Select(static server => server.Key),
+        ];
         string problem = $"Ordinary reads fail on {Phrases.List(servers)}: {LogEnd.Quote(reads.Message)}";
         return reads.Result switch
         {
@@ -74,14 +77,14 @@ internal static class ServingCheck
             ),
             ReadResult.Failed => CheckVerdict.Failed(
                 $"{problem} Applications get the same error.",
-                Logs(subject.Observation),
+                SuggestLogs(subject.Observation),
                 servers
             ),
 
             // The reason can also be this machine's connection to the Pod.
             _ => CheckVerdict.Warning(
                 $"{problem} The Pods are ready, so the Services send applications there.",
-                Logs(subject.Observation),
+                SuggestLogs(subject.Observation),
                 servers
             ),
         };
@@ -89,58 +92,72 @@ internal static class ServingCheck
 
     // If all servers block the same endpoints and answer the others, the user has probably chosen that. The setting
     // does not affect client agents.
-    private static CheckVerdict? Blocks(PetSetObservation set, ObservedServing serving)
+    private static CheckVerdict? CheckBlockedEndpoints(PetSetObservation set, ObservedServing serving)
     {
-        bool hasClients = set.Consul?.Members.Any(static member => !member.IsServer) == true;
+        bool hasClients = set.Consul is { } consul && consul.Members.Any(static member => !member.IsServer);
         ObservedReads[] answers = [.. serving.Reads.Values.Where(static reads => reads.Result == ReadResult.Answered)];
-        return answers.Any(reads =>
-            (reads.BlocksAll && !hasClients) || !reads.Blocked.SequenceEqual(answers[0].Blocked)
-        )
-            ? CheckVerdict.Warning(
-                $"{string.Join(' ', DescribeBlocks(serving))} Applications get status 403 there with any token. "
-                    + "Unless you intend this, correct the setting.",
-                null,
-                [.. serving.Reads.Where(static one => one.Value.Blocked.Count > 0).Select(static one => one.Key)]
-            )
-            : null;
+        bool blocksAllAccess = !hasClients && answers.Any(static reads => reads.BlocksAll);
+        bool serversDiffer = answers.Any(reads => !reads.Blocked.SequenceEqual(answers[0].Blocked));
+        if (!blocksAllAccess && !serversDiffer)
+        {
+            return null;
+        }
+
+        string blocks = string.Join(' ', DescribeBlocks(serving));
+        string[] servers =
+        [
+            .. serving.Reads.Where(static server => server.Value.Blocked.Count > 0).Select(static server => server.Key),
+        ];
+        return CheckVerdict.Warning(
+            $"{blocks} Applications get status 403 there with any token. "
+                + "Unless you intend this, correct the setting.",
+            null,
+            servers
+        );
     }
 
     private static IEnumerable<string> DescribeBlocks(ObservedServing serving) =>
-        from one in serving.Reads
-        where one.Value.Blocked.Count > 0
-        group one.Key by Phrases.List([.. one.Value.Blocked]) into servers
+        from server in serving.Reads
+        where server.Value.Blocked.Count > 0
+        group server.Key by Phrases.List([.. server.Value.Blocked]) into servers
         select $"The setting 'http_config.block_endpoints' blocks {servers.Key} on {Phrases.List([.. servers])}.";
 
     // While a server is not healthy, the others log errors about it. So a line counts only if it has appeared since all
     // of them have recovered.
-    private static CheckVerdict? Broken(
+    private static CheckVerdict? CheckRepeatedErrors(
         PetSetObservation set,
         ObservedServing serving,
         IReadOnlyList<RepeatedLine> lines
     )
     {
-        DateTimeOffset? recovered = set
-            .Pods.Select(static pod => pod.ReadyChanged)
-            .Concat((set.Consul?.Health ?? []).Select(static health => health.StableSince))
-            .Max();
-        return
-            !Causes.NeedsEvidence(set)
-            && lines.FirstOrDefault(line => line.Meaning.IsHarm && !(line.Last.Time < recovered + LastErrors))
-                is { } found
-            ? CheckVerdict.Warning(found.Describe(serving.Pods), Logs(set), [.. found.Servers])
-            : null;
+        if (Causes.NeedsEvidence(set))
+        {
+            return null;
+        }
+
+        IEnumerable<DateTimeOffset?> readinessChanges = set.Pods.Select(static pod => pod.ReadyChanged);
+        IEnumerable<DateTimeOffset?> healthChanges = (set.Consul?.Health ?? []).Select(static health =>
+            health.StableSince
+        );
+        DateTimeOffset? recoveryTime = readinessChanges.Concat(healthChanges).Max();
+        RepeatedLine? harmfulLine = lines.FirstOrDefault(line => line.Meaning.IsHarm && IsAfterRecovery(line));
+        return harmfulLine is null
+            ? null
+            : CheckVerdict.Warning(harmfulLine.Describe(serving.Pods), SuggestLogs(set), [.. harmfulLine.Servers]);
+
+        bool IsAfterRecovery(RepeatedLine line) =>
+            recoveryTime is null || line.Last.Time >= recoveryTime.Value + LateErrorWindow;
     }
 
-    private static CheckVerdict Summary(ObservedServing serving, IReadOnlyList<RepeatedLine> lines)
+    private static CheckVerdict Summarize(ObservedServing serving, IReadOnlyList<RepeatedLine> lines)
     {
         if (serving.Reads.Count == 0)
         {
             return CheckVerdict.Skipped("No server is healthy and can be asked.");
         }
 
-        string answers =
-            $"{Phrases.Count(serving.Reads.Count, "server")} "
-            + $"{(serving.Reads.Count == 1 ? "answers" : "answer")} ordinary reads.";
+        string verb = serving.Reads.Count == 1 ? "answers" : "answer";
+        string answers = $"{Phrases.Count(serving.Reads.Count, "server")} {verb} ordinary reads.";
         string services = serving switch
         {
             { Services: null } => "The Services cannot be read.",
@@ -161,5 +178,5 @@ internal static class ServingCheck
         return CheckVerdict.Passed(string.Join(' ', sentences.OfType<string>())) with { IsNotable = lines.Count > 0 };
     }
 
-    private static Suggestion Logs(PetSetObservation set) => Suggestion.ShowWarnings(set.Workload.Name);
+    private static Suggestion SuggestLogs(PetSetObservation set) => Suggestion.ShowWarnings(set.Workload.Name);
 }

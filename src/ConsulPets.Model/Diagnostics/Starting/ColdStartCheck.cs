@@ -9,14 +9,14 @@ internal static class ColdStartCheck
 
     public static CheckVerdict Run(CheckSubject subject, ObservedStart start)
     {
-        StartProblem[] problems = [.. Problems(subject, start).OfType<StartProblem>()];
+        StartProblem[] problems = [.. FindProblems(subject, start).OfType<StartProblem>()];
         if (problems.Length > 0)
         {
             string details = string.Join(' ', problems.Select(static problem => $"{problem.Detail} {problem.Remedy}"));
             return CheckVerdict.Warning($"The set might not start again if all its Pods are deleted. {details}", null);
         }
 
-        if (NotChecked(subject, start) is { } reason)
+        if (DescribeUncheckedPart(subject, start) is { } reason)
         {
             string detail = $"The check did not run to its end, so the set might not start again. {reason}";
             return subject.Surroundings.Deep is null ? CheckVerdict.Skipped(detail) : CheckVerdict.Unknown(detail);
@@ -24,15 +24,18 @@ internal static class ColdStartCheck
 
         if (start.TemporaryData is not null && AcceptsDataLoss(subject))
         {
-            const string Empty =
+            const string Detail =
                 "A trial Pod started. A DaemonSet has no persistent volumes, so after the loss of all Pods, "
                 + "you must restore a snapshot.";
-            return CheckVerdict.Passed(Empty) with { IsNotable = true };
+            return CheckVerdict.Passed(Detail) with { IsNotable = true };
         }
 
-        if (VolumeChecks.YoungData(subject.Observation) is { } young)
+        if (VolumeChecks.YoungData(subject.Observation) is { } dataAgeNote)
         {
-            return CheckVerdict.Passed($"New Pods would start, and find each other. {young}") with { IsNotable = true };
+            return CheckVerdict.Passed($"New Pods would start, and find each other. {dataAgeNote}") with
+            {
+                IsNotable = true,
+            };
         }
 
         // A role that is bound to a namespace never reads nodes.
@@ -44,29 +47,46 @@ internal static class ColdStartCheck
         );
     }
 
-    private static IEnumerable<StartProblem?> Problems(CheckSubject subject, ObservedStart start)
+    // Yields null for each rule that finds no problem.
+    private static IEnumerable<StartProblem?> FindProblems(CheckSubject subject, ObservedStart start)
     {
         PetSetObservation set = subject.Observation;
-        StartTrial trial = start.Trial!;
-        bool waitsForOthers =
-            set.Workload is { StartsInOrder: true, Replicas: > 1 } && StartRules.IsReadyOnlyWithLeader(start);
-        return
-        [
-            AcceptsDataLoss(subject) ? null : StartRules.Data(start),
-            StartRules.Emptied(set.Workload),
-            DeletedClaims(set),
-            trial.Refusal is { } refusal ? new(refusal.Message, refusal.RecommendedAction) : null,
-            Nodes(subject),
-            .. StartRules.Entries(start),
-            Consul(set.Workload, trial),
-            .. trial.MissingImages.Select(static image => new StartProblem(
+        StartTrial dryRun = start.Trial!;
+        if (!AcceptsDataLoss(subject))
+        {
+            yield return StartRules.Data(start);
+        }
+
+        yield return StartRules.Emptied(set.Workload);
+        yield return CheckClaimsSurvive(set);
+        if (dryRun.Refusal is { } refusal)
+        {
+            yield return new StartProblem(refusal.Message, refusal.RecommendedAction);
+        }
+
+        yield return CheckNodes(subject);
+        foreach (StartProblem problem in StartRules.Entries(start))
+        {
+            yield return problem;
+        }
+
+        yield return CheckImageAndSettings(set.Workload, dryRun);
+        foreach (string image in dryRun.MissingImages)
+        {
+            yield return new StartProblem(
                 $"A node cannot get the image {image}.",
                 "Correct the image or its pull Secret."
-            )),
-            waitsForOthers ? StartRules.Order(set.Workload) : null,
-            StartRules.Probe(start),
-            new JoinRules(set, start, trial.Unresolved ?? [], isColdStart: true).Problem(JoinRules.Next(set, start)),
-        ];
+            );
+        }
+
+        if (set.Workload is { StartsInOrder: true, Replicas: > 1 } && StartRules.IsReadyOnlyWithLeader(start))
+        {
+            yield return StartRules.Order(set.Workload);
+        }
+
+        yield return StartRules.Probe(start);
+        var joinRules = new JoinRules(set, start, dryRun.Unresolved ?? [], isColdStart: true);
+        yield return joinRules.Problem(JoinRules.Next(set, start));
     }
 
     // A DaemonSet of this module has no volumes by design. Without -Deep, the check still warns about its data, because
@@ -74,7 +94,7 @@ internal static class ColdStartCheck
     private static bool AcceptsDataLoss(CheckSubject subject) =>
         subject is { Surroundings.Deep: not null, Workload: { IsOurs: true, Kind: PetSetKind.DaemonSet } };
 
-    private static string? NotChecked(CheckSubject subject, ObservedStart start) =>
+    private static string? DescribeUncheckedPart(CheckSubject subject, ObservedStart start) =>
         start switch
         {
             { Trial.Consul: { IsForbidden: true } } =>
@@ -91,49 +111,56 @@ internal static class ColdStartCheck
             _ => null,
         };
 
-    private static StartProblem? DeletedClaims(PetSetObservation set) =>
-        PodBoundData.Of(set) is { Claims: [_, ..] claims } bound
-            ? new($"These claims disappear with their Pods: {Phrases.List(claims)}.", bound.Cure(set.Workload).Remedy)
+    private static StartProblem? CheckClaimsSurvive(PetSetObservation set) =>
+        PodBoundData.Of(set) is { Claims: [_, ..] claims } podBoundData
+            ? new StartProblem(
+                $"These claims disappear with their Pods: {Phrases.List(claims)}.",
+                podBoundData.Cure(set.Workload).Remedy
+            )
             : null;
 
-    private static StartProblem? Nodes(CheckSubject subject)
+    private static StartProblem? CheckNodes(CheckSubject subject)
     {
         if (subject.Surroundings is not { Nodes.Value: { } nodes, Placement: var placement })
         {
             return null;
         }
 
-        ObservedNode[] open = [.. nodes.Where(node => PlacementRules.IsOpen(node, placement))];
-        int places = placement
-            .Rules.Where(static rule => rule.Form == SpreadingForm.Required)
-            .Select(rule => PlacementRules.Places(rule, open))
-            .Append(open.Length == 0 ? 0 : int.MaxValue)
-            .Min();
-        int required = RaftQuorum.Majority(subject.Workload.Replicas);
-        return places < required && subject.Workload.Kind == PetSetKind.StatefulSet
-            ? new(
-                $"The nodes accept only {Phrases.Count(places, "new Pod")}, and quorum needs {required}.",
+        ObservedNode[] availableNodes = [.. nodes.Where(node => PlacementRules.IsOpen(node, placement))];
+        int maxPods = availableNodes.Length == 0 ? 0 : int.MaxValue;
+        foreach (SpreadingRule rule in placement.Rules.Where(static rule => rule.Form == SpreadingForm.Required))
+        {
+            maxPods = Math.Min(maxPods, PlacementRules.Places(rule, availableNodes));
+        }
+        int majority = RaftQuorum.Majority(subject.Workload.Replicas);
+        return maxPods < majority && subject.Workload.Kind == PetSetKind.StatefulSet
+            ? new StartProblem(
+                $"The nodes accept only {Phrases.Count(maxPods, "new Pod")}, and quorum needs {majority}.",
                 "Add or uncordon nodes, or change the scheduling rules of the servers."
             )
             : null;
     }
 
-    private static StartProblem? Consul(ObservedWorkload workload, StartTrial trial)
+    private static StartProblem? CheckImageAndSettings(ObservedWorkload workload, StartTrial dryRun)
     {
-        ImageCheck? check = trial.Consul;
+        ImageCheck? check = dryRun.Consul;
         if (check is { Version: null, IsConclusive: true })
         {
-            return new(
+            return new StartProblem(
                 $"A new Pod cannot use the image {workload.Image}, because {Phrases.Sentence(check.Problem)}",
                 "Correct the image or its pull Secret."
             );
         }
 
-        return check is not null && ImageRules.RefusesFiles(check, trial.IsStartKnown)
-            ? new(
-                $"Consul refuses the present settings: {LogEnd.Quote(check.Complaint!)}",
-                $"Correct the setting in {workload.Tool ?? "its ConfigMap"}."
-            )
-            : null;
+        if (check is null || !ImageRules.RefusesFiles(check, dryRun.IsStartKnown))
+        {
+            return null;
+        }
+
+        string source = workload.Tool ?? "its ConfigMap";
+        return new StartProblem(
+            $"Consul refuses the present settings: {LogEnd.Quote(check.Complaint!)}",
+            $"Correct the setting in {source}."
+        );
     }
 }

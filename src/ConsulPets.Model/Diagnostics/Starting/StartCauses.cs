@@ -5,7 +5,10 @@ namespace ConsulPets.Diagnostics;
 /// <summary>Applies the rules for a cold start to a set that is down.</summary>
 internal static partial class StartCauses
 {
-    /// <summary>The state shows this deadlock, whatever the probe asks.</summary>
+    /// <summary>
+    /// Finds the deadlock of 'OrderedReady': a Pod needs a leader to become ready, and Kubernetes creates no further
+    /// Pod until then. The state shows this, whatever the probe asks.
+    /// </summary>
     public static Cause? Order(Clues clues)
     {
         bool waitsForOthers =
@@ -19,7 +22,7 @@ internal static partial class StartCauses
         }
 
         StartProblem problem = StartRules.Order(clues.Workload);
-        return new(CauseKind.OrderedStart, "Pods", problem.Detail, [])
+        return new Cause(CauseKind.OrderedStart, "Pods", problem.Detail, [])
         {
             Remedy = problem.Remedy,
             Occurrence = clues.Now,
@@ -34,37 +37,34 @@ internal static partial class StartCauses
             return null;
         }
 
-        string[] unresolved =
+        string[] unresolvedNames =
         [
             .. from pod in pods
             from line in clues.LogOf(pod).Start.Concat(clues.LogOf(pod).Lines)
-            from name in Unresolved().Matches(line.Text)
+            from name in UnresolvedNamePattern().Matches(line.Text)
             select name.Value,
         ];
-        var rules = new JoinRules(clues.Set, start, unresolved, isColdStart: false);
+        var rules = new JoinRules(clues.Set, start, unresolvedNames, isColdStart: false);
         string[] addresses = [.. pods.SelectMany(pod => clues.ServerOf(pod)?.Joins ?? []).Distinct()];
 
         // A server that hangs reports no addresses, although it can have some.
-        bool isKnown = addresses.Length > 0 || pods.Any(pod => clues.ServerOf(pod) is { Settings.Count: > 0 });
-        if (!isKnown || rules.Problem(addresses) is not { } problem)
+        bool areAddressesKnown =
+            addresses.Length > 0 || pods.Any(pod => clues.ServerOf(pod) is { Settings.Count: > 0 });
+        if (!areAddressesKnown || rules.Problem(addresses) is not { } problem)
         {
             return null;
         }
 
-        Suggestion? connect = Cures.Connect(clues);
-        string detail =
-            $"{Clues.List(pods)} {(pods.Length == 1 ? "runs" : "run")}, but cannot join the other servers. "
-            + $"{problem.Detail}";
-        return new(CauseKind.JoinFails, "Members", detail, clues.HasLeader ? Clues.Names(pods) : [])
+        Suggestion? fix = Cures.Connect(clues);
+        string verb = pods.Length == 1 ? "runs" : "run";
+        string detail = $"{Clues.List(pods)} {verb}, but cannot join the other servers. {problem.Detail}";
+        string? repairNote = fix is null
+            ? null
+            : " Repair-ConsulQuorum connects the servers now, but each new Pod has the same problem.";
+        return new Cause(CauseKind.JoinFails, "Members", detail, clues.HasLeader ? Clues.Names(pods) : [])
         {
-            Remedy =
-                problem.Remedy
-                + (
-                    connect is null
-                        ? null
-                        : " Repair-ConsulQuorum connects the servers now, but each new Pod has the same problem."
-                ),
-            Fix = connect,
+            Remedy = problem.Remedy + repairNote,
+            Fix = fix,
             CanFollowChange = true,
         };
     }
@@ -77,25 +77,30 @@ internal static partial class StartCauses
             return cause;
         }
 
-        bool isProbed = cause is { Kind: CauseKind.Crash, IsVague: false } && !clues.HasLeader;
-        StartProblem? problem = cause.IsVague ? StartRules.Entries(start).FirstOrDefault() : null;
-        problem ??= isProbed ? StartRules.Probe(start) : null;
+        StartProblem? problem = null;
+        if (cause.IsVague)
+        {
+            problem = StartRules.Entries(start).FirstOrDefault();
+        }
+        else if (cause.Kind == CauseKind.Crash && !clues.HasLeader)
+        {
+            problem = StartRules.Probe(start);
+        }
         if (problem is null)
         {
             return cause;
         }
 
         cause = cause with { Remedy = problem.Remedy, IsVague = false };
-        return cause.Kind == CauseKind.NotKnown
-            ? cause with
-            {
-                Kind = CauseKind.FileNotUsable,
-                Detail = $"The set is not healthy. {problem.Detail}",
-            }
-            : cause with
-            {
-                Facts = [problem.Detail],
-            };
+        if (cause.Kind == CauseKind.NotKnown)
+        {
+            return cause with { Kind = CauseKind.FileNotUsable, Detail = $"The set is not healthy. {problem.Detail}" };
+        }
+
+        return cause with
+        {
+            Facts = [problem.Detail],
+        };
     }
 
     // After another error, such as a timeout, the name can be correct.
@@ -103,5 +108,5 @@ internal static partial class StartCauses
         @"(?<=failed to resolve )[^\s:]+(?=:[^*]*no such host)",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
     )]
-    private static partial Regex Unresolved();
+    private static partial Regex UnresolvedNamePattern();
 }

@@ -9,7 +9,7 @@ namespace ConsulPets.Diagnostics;
 internal static partial class StartRules
 {
     // The time for all Pods to start, to repeat a failed join after 30 seconds, and to elect a leader.
-    private static readonly TimeSpan LongestColdStart = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan MaxColdStartTime = TimeSpan.FromMinutes(2);
 
     /// <summary>Returns whether a Pod becomes ready only if the set has a leader.</summary>
     public static bool IsReadyOnlyWithLeader(ObservedStart start) =>
@@ -20,9 +20,11 @@ internal static partial class StartRules
     {
         // Without a leader, its address is an empty text with the status 200. So only a command that reads the response
         // fails.
-        bool readsLeader = !probe.IsRequest && LeaderTest().IsMatch(probe.Text);
+        bool readsLeader = !probe.IsRequest && LeaderTestPattern().IsMatch(probe.Text);
         return readsLeader
-            || Question().Matches(probe.Text).Any(static question => !LocalQuestion().IsMatch(question.Value));
+            || RequestPattern()
+                .Matches(probe.Text)
+                .Any(static request => !LocalRequestPattern().IsMatch(request.Value));
     }
 
     /// <summary>
@@ -43,44 +45,58 @@ internal static partial class StartRules
     /// Kubernetes starts the liveness probe only after the startup probe has passed, so the first one that needs a
     /// leader decides.
     /// </summary>
-    public static StartProblem? Probe(ObservedStart start) =>
-        start
-            .Probes.Where(static probe => probe.Kind != "readiness")
-            .OrderBy(static probe => probe.Kind != "startup")
-            .FirstOrDefault(NeedsLeader)
-            is { } probe
-        && probe.Patience < LongestColdStart
-            ? new(
-                $"The {probe.Kind} probe needs a leader, "
-                    + $"and stops a server after {Phrases.Count((int)probe.Patience.TotalSeconds, "second")} without "
-                    + "one. So it can stop the servers before they have elected a leader.",
-                $"Remove the {probe.Kind} probe from the Pod template, "
-                    + "or change the probe to check only whether the agent responds."
-            )
-            : null;
+    public static StartProblem? Probe(ObservedStart start)
+    {
+        ObservedProbe[] probes =
+        [
+            .. start.Probes.Where(static probe => probe.Kind != "readiness" && NeedsLeader(probe)),
+        ];
+        ObservedProbe? probe = probes.FirstOrDefault(static probe => probe.Kind == "startup")
+            ?? probes.FirstOrDefault();
+        if (probe is null || probe.Patience >= MaxColdStartTime)
+        {
+            return null;
+        }
 
-    public static IEnumerable<StartProblem> Entries(ObservedStart start) => start.BrokenEntries.Select(Entry);
+        string timeout = Phrases.Count((int)probe.Patience.TotalSeconds, "second");
+        return new StartProblem(
+            $"The {probe.Kind} probe needs a leader, and stops a server after {timeout} without one. "
+                + "So it can stop the servers before they have elected a leader.",
+            $"Remove the {probe.Kind} probe from the Pod template, "
+                + "or change the probe to check only whether the agent responds."
+        );
+    }
 
-    public static StartProblem? Data(ObservedStart start) =>
-        start.TemporaryData is { } folder
-            ? new(
-                folder.Length == 0
-                    ? "The servers keep their data only in memory, so it is lost with the Pods."
-                    : $"The data folder {folder} is not on a persistent volume, so the data is lost with the Pods.",
-                "Save a snapshot with Save-ConsulSnapshot. "
-                    + "Then mount a persistent volume at the data folder of the servers."
-            )
-            : null;
+    public static IEnumerable<StartProblem> Entries(ObservedStart start) =>
+        start.BrokenEntries.Select(DescribeBrokenEntry);
+
+    public static StartProblem? Data(ObservedStart start)
+    {
+        if (start.TemporaryData is not { } folder)
+        {
+            return null;
+        }
+
+        string detail =
+            folder.Length == 0
+                ? "The servers keep their data only in memory, so it is lost with the Pods."
+                : $"The data folder {folder} is not on a persistent volume, so the data is lost with the Pods.";
+        return new StartProblem(
+            detail,
+            "Save a snapshot with Save-ConsulSnapshot. "
+                + "Then mount a persistent volume at the data folder of the servers."
+        );
+    }
 
     public static StartProblem? Emptied(ObservedWorkload workload) =>
         workload.EmptiedBy is { } container
-            ? new(
+            ? new StartProblem(
                 $"{EmptyReturn.Describe(container)} All data is lost if all servers restart.",
                 "Save a snapshot with Save-ConsulSnapshot. Then remove that command from the Pod template."
             )
             : null;
 
-    private static StartProblem Entry(BrokenEntry entry)
+    private static StartProblem DescribeBrokenEntry(BrokenEntry entry)
     {
         const string EncodeOnce =
             "Store the base64 text of the key under 'stringData'. Under 'data', that text must be encoded once more.";
@@ -112,22 +128,22 @@ internal static partial class StartRules
                 "Store a certificate from that CA, or add its issuer to the CA file."
             ),
         };
-        return new($"The entry '{entry.Key}' of the {entry.Kind} '{entry.Name}' {flaw}.", remedy);
+        return new StartProblem($"The entry '{entry.Key}' of the {entry.Kind} '{entry.Name}' {flaw}.", remedy);
     }
 
     [GeneratedRegex(
         @"(?s)status/leader.*(grep|jq|case|test |\[ )|(test |\[ ).*status/leader|consul info.*leader",
         RegexOptions.CultureInvariant
     )]
-    private static partial Regex LeaderTest();
+    private static partial Regex LeaderTestPattern();
 
     // A path of the API, or a command of the CLI with its options.
     [GeneratedRegex(@"/v1/[^\s""'|;]+|(?<![\w.-])consul +[a-z][^|;&\n]*", RegexOptions.CultureInvariant)]
-    private static partial Regex Question();
+    private static partial Regex RequestPattern();
 
     [GeneratedRegex(
         @"^/v1/(agent|status)/|^consul +(?!operator|kv|catalog|acl|config|intention|watch|lock|snapshot)|[?&-]stale",
         RegexOptions.CultureInvariant
     )]
-    private static partial Regex LocalQuestion();
+    private static partial Regex LocalRequestPattern();
 }

@@ -1,0 +1,208 @@
+using System.Text.RegularExpressions;
+
+namespace ConsulPets.Diagnostics;
+
+/// <summary>Finds why a container ends: it runs out of memory, crashes, or is stopped from outside.</summary>
+internal static partial class ContainerCauses
+{
+    /// <summary>How long an OOM kill is reported after the server has recovered.</summary>
+    public static readonly TimeSpan OomKillWindow = TimeSpan.FromHours(1);
+
+    private static readonly TimeSpan MaxBackOff = TimeSpan.FromMinutes(6);
+
+    public static Cause? FindOutOfMemory(Clues clues)
+    {
+        bool isStable = WaitRules.Judge(WaitCondition.Stable, clues.Set).IsMet;
+        PodContainer[] kills = FindContainers(clues, WasKilled);
+        if (kills.Length == 0)
+        {
+            return null;
+        }
+
+        (ObservedPod pod, ObservedContainer container) = kills[0];
+        if (WasResizedAfterExit(pod, container))
+        {
+            return new Cause(
+                CauseKind.OutOfMemory,
+                "Memory",
+                $"{DescribeContainers(pod, container, [pod.Name])} was killed "
+                    + "before its memory limit changed (OOMKilled).",
+                [pod.Name]
+            )
+            {
+                Remedy = "Kubernetes starts the container with the new limit within five minutes.",
+            };
+        }
+
+        string[] names =
+        [
+            .. kills.Where(kill => kill.Container.Name == container.Name).Select(static kill => kill.Pod.Name),
+        ];
+        string verb = names.Length == 1 ? "was" : "were";
+        string reason = container.MemoryLimit is { } bytes
+            ? $"at the memory limit of {Phrases.Memory(bytes)}"
+            : "because the node was out of memory";
+        string detail = $"{DescribeContainers(pod, container, names)} {verb} killed {reason} (OOMKilled).";
+        (string remedy, Suggestion? fix) = Cures.MoreMemory(clues, pod, container);
+        bool isRepeated = kills.Any(kill =>
+            kill.Pod.IsFailing(kill.Container, clues.Now) && kill.Container.Restarts >= 2
+        );
+        return new Cause(CauseKind.OutOfMemory, "Memory", detail, names)
+        {
+            Remedy = container.Name == pod.Container ? $"{CapacityChecks.WhatFills} {remedy}".TrimEnd() : remedy,
+            Fix = fix,
+            Occurrence = isRepeated ? GetLastExitTime(kills) : null,
+            CanFollowChange = !isStable && fix is not null,
+        };
+
+        bool WasKilled(ObservedPod pod, ObservedContainer container)
+        {
+            if (!isStable)
+            {
+                return container.WasKilledAfter(clues.Now - MaxBackOff);
+            }
+
+            // An earlier kill of Consul explains no other problem, so it counts only for a set that is stable again.
+            return container.Name == pod.Container
+                && container.WasKilledAfter(clues.Now - OomKillWindow)
+                && !WasResizedAfterExit(pod, container);
+        }
+    }
+
+    public static Cause? FindCrash(Clues clues)
+    {
+        PodContainer[] crashes = FindContainers(clues, (pod, container) =>
+            pod.IsFailing(container, clues.Now) && container.Restarts > 0
+        );
+        if (crashes.Length == 0)
+        {
+            return null;
+        }
+
+        (ObservedPod pod, ObservedContainer container) = crashes[0];
+        int exitCode = container.End!.Code;
+        string[] names =
+        [
+            .. crashes
+                .Where(crash => crash.Container.Name == container.Name && crash.Container.End!.Code == exitCode)
+                .Select(static crash => crash.Pod.Name),
+        ];
+        IReadOnlyList<LogLine> lines = clues.LogOf(pod, container.Name).Lines;
+        ObservedWarning? probeFailure = FindFatalProbeFailure(clues, pod, exitCode, lines);
+        string? signal = probeFailure is null ? DescribeSignal(exitCode, lines) : null;
+        string problem;
+        string remedy;
+        if (signal is null)
+        {
+            string verb = names.Length == 1 ? "exits" : "exit";
+            string reason = DescribeExitReason(container, probeFailure, lines);
+            problem = FormattableString.Invariant($"{verb} with code {exitCode}.{reason}");
+            remedy =
+                "Correct the error in the Pod template or in the files that the Pod mounts. "
+                + "Kubernetes starts the container again within five minutes.";
+        }
+        else
+        {
+            problem = names.Length == 1 ? $"was {signal}." : $"were {signal}.";
+            remedy =
+                "Kubernetes starts the container again within five minutes. "
+                + "If this repeats, find out which process on the node sends the signal.";
+        }
+
+        bool isRepeated = container.Restarts >= 2;
+        return new Cause(CauseKind.Crash, "Pods", $"{DescribeContainers(pod, container, names)} {problem}", names)
+        {
+            Remedy = remedy,
+            Fix = PodChecks.Logs(clues.Workload, pod, container.Name),
+            // Other containers often wait for something by exiting.
+            Occurrence = container.Name == pod.Container && isRepeated ? GetLastExitTime(crashes) : null,
+            IsVague = signal is null && probeFailure is null,
+            CanFollowChange = signal is null || isRepeated,
+        };
+    }
+
+    // Returns the Event of a liveness or startup probe that has made Kubernetes stop the container.
+    private static ObservedWarning? FindFatalProbeFailure(
+        Clues clues,
+        ObservedPod pod,
+        int exitCode,
+        IReadOnlyList<LogLine> lines
+    )
+    {
+        bool canFollowSignal = exitCode is 0 or 1 or 137 or 143;
+        bool hasStartError = lines.Any(static line => line.Text.Contains("Error starting", StringComparison.Ordinal));
+        if (!canFollowSignal || hasStartError)
+        {
+            return null;
+        }
+
+        return clues.WarningOf(pod.Name, static warning =>
+            warning.Reason == "Unhealthy" && !warning.Message.StartsWith("Readiness", StringComparison.Ordinal)
+        );
+    }
+
+    // No error in the log explains a signal. Consul catches those that it can, and then exits with 0 or 1.
+    private static string? DescribeSignal(int exitCode, IReadOnlyList<LogLine> lines)
+    {
+        if (exitCode == 137)
+        {
+            return "killed from outside (SIGKILL, exit code 137)";
+        }
+
+        bool hasCaughtSignal = lines.Any(static line => CaughtSignalPattern().IsMatch(line.Text));
+        return hasCaughtSignal ? "stopped from outside by a signal" : null;
+    }
+
+    private static string DescribeExitReason(
+        ObservedContainer container,
+        ObservedWarning? probeFailure,
+        IReadOnlyList<LogLine> lines
+    )
+    {
+        if (probeFailure is not null)
+        {
+            return $" Kubernetes stops the container because a probe fails: {LogEnd.Quote(probeFailure.Message)}";
+        }
+
+        LogLine? lastError = lines.LastOrDefault(static line => line.Level == ConsulLogLevel.Error)
+            ?? lines.LastOrDefault();
+        if (lastError is not null)
+        {
+            return $" Its last error is: {LogEnd.Quote(lastError.Text)}";
+        }
+
+        return container.End!.Message is { } message ? $" {LogEnd.Quote(message)}" : string.Empty;
+    }
+
+    // A Pod that is changed while it runs still shows the kill at its previous limit.
+    private static bool WasResizedAfterExit(ObservedPod pod, ObservedContainer container) =>
+        pod.ResourcesChanged is { } resizeTime && container.End is { } exit && resizeTime >= exit.Finished;
+
+    private static string DescribeContainers(ObservedPod pod, ObservedContainer container, string[] podNames)
+    {
+        if (container.Name == pod.Container)
+        {
+            return Phrases.List(podNames);
+        }
+
+        string noun = podNames.Length == 1 ? "container" : "containers";
+        return $"The {noun} '{container.Name}' of {Phrases.List(podNames)}";
+    }
+
+    private static DateTimeOffset GetLastExitTime(PodContainer[] failures) =>
+        failures.Max(static failure => failure.Container.End!.Finished);
+
+    private static PodContainer[] FindContainers(Clues clues, Func<ObservedPod, ObservedContainer, bool> filter) =>
+        [
+            .. from pod in clues.Set.Pods
+            where !pod.Deleting
+            from container in pod.Containers
+            where filter(pod, container)
+            select new PodContainer(pod, container),
+        ];
+
+    [GeneratedRegex("Graceful shutdown disabled|Gracefully shutting down agent", RegexOptions.CultureInvariant)]
+    private static partial Regex CaughtSignalPattern();
+
+    private sealed record PodContainer(ObservedPod Pod, ObservedContainer Container);
+}
