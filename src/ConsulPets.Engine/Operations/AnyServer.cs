@@ -7,16 +7,19 @@ internal sealed class AnyServer(ClusterConnection cluster, PetSetObservation set
 {
     public async Task<bool> WriteAsync(Func<ConsulClient, Task<bool>> write)
     {
-        ObservedPod first = ReadOrder.Responding(set);
-        var remaining = new Queue<ObservedPod>([first, .. ReadOrder.Healthy(set).Where(pod => pod.Uid != first.Uid)]);
+        ObservedPod firstPod = ReadOrder.Responding(set);
+        var remainingPods = new Queue<ObservedPod>([
+            firstPod,
+            .. ReadOrder.Healthy(set).Where(pod => pod.Uid != firstPod.Uid),
+        ]);
         while (true)
         {
             try
             {
-                return await write(cluster.Agent(set.Workload, remaining.Dequeue()));
+                return await write(cluster.Agent(set.Workload, remainingPods.Dequeue()));
             }
             catch (ConsulPetsException exception)
-                when (exception.InnerException is RestrictedWriteException && remaining.Count > 0)
+                when (exception.InnerException is RestrictedWriteException && remainingPods.Count > 0)
             {
                 cluster.OnDetail?.Invoke(exception.Message);
             }
@@ -26,13 +29,13 @@ internal sealed class AnyServer(ClusterConnection cluster, PetSetObservation set
     /// <exception cref="ConsulPetsException">
     /// LeaderTransferUnsupported if no server accepts our address, so that the update that corrects this can complete.
     /// </exception>
-    public async Task TransferLeaderAsync(string id, CancellationToken cancellationToken)
+    public async Task TransferLeaderAsync(string nodeId, CancellationToken cancellationToken)
     {
         try
         {
             await WriteAsync(async agent =>
             {
-                await agent.TransferLeaderAsync(id, cancellationToken);
+                await agent.TransferLeaderAsync(nodeId, cancellationToken);
                 return true;
             });
         }

@@ -12,38 +12,50 @@ internal sealed partial class DependentReader(ClusterConnection cluster)
     /// <summary>Returns what the user must know before all servers of a set stop.</summary>
     public async Task<RolloutFinding> ReadAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
-        IReadOnlyList<JoiningSet>? others = await cluster.TryAsync("cannot read which servers other sets join", () =>
-            OthersAsync(set, cancellationToken)
+        IReadOnlyList<JoiningSet>? otherSets = await cluster.TryAsync("cannot read which servers other sets join", () =>
+            ReadOtherSetsAsync(set, cancellationToken)
         );
-        return Dependents.Of(set.Workload, others ?? [], await WanAsync(set, cancellationToken));
+        ObservedWan? wan = await WanAsync(set, cancellationToken);
+        return Dependents.Of(set.Workload, otherSets ?? [], wan);
     }
 
     /// <summary>Returns the federation of a set. Null if no server responds.</summary>
-    public async Task<ObservedWan?> WanAsync(PetSetObservation set, CancellationToken cancellationToken) =>
-        set.Consul?.Datacenter is { } datacenter
-            ? await cluster.TryAsync("cannot read the other datacenters", () =>
-                cluster.Agent(set).WanAsync(datacenter, cancellationToken)
-            )
-            : null;
+    public async Task<ObservedWan?> WanAsync(PetSetObservation set, CancellationToken cancellationToken)
+    {
+        if (set.Consul?.Datacenter is not { } datacenter)
+        {
+            return null;
+        }
+
+        return await cluster.TryAsync("cannot read the other datacenters", () =>
+            cluster.Agent(set).WanAsync(datacenter, cancellationToken)
+        );
+    }
 
     // Gossip does not show the sets that join a suspended set, so all sets of the namespace count.
-    private async Task<IReadOnlyList<JoiningSet>> OthersAsync(
+    private async Task<IReadOnlyList<JoiningSet>> ReadOtherSetsAsync(
         PetSetObservation set,
         CancellationToken cancellationToken
     )
     {
-        IEnumerable<ObservedWorkload> others = (
-            await cluster.Observer.FindWorkloadsAsync(set.Workload.Namespace, null, cancellationToken)
-        )
+        IEnumerable<ObservedWorkload> setsInNamespace = await cluster.Observer.FindWorkloadsAsync(
+            set.Workload.Namespace,
+            null,
+            cancellationToken
+        );
+        IEnumerable<ObservedWorkload> otherSets = setsInNamespace
             .Concat(set.Neighbors.Select(static neighbor => neighbor.Workload))
-            .Where(other => other.Uid != set.Workload.Uid)
-            .DistinctBy(static other => other.Uid);
+            .Where(otherSet => otherSet.Uid != set.Workload.Uid)
+            .DistinctBy(static otherSet => otherSet.Uid);
         return await Task.WhenAll(
-            others.Select(async other => new JoiningSet(other, await JoinAddressesAsync(other, cancellationToken)))
+            otherSets.Select(async otherSet => new JoiningSet(
+                otherSet,
+                await ReadJoinAddressesAsync(otherSet, cancellationToken)
+            ))
         );
     }
 
-    private async Task<IReadOnlyList<string>> JoinAddressesAsync(
+    private async Task<IReadOnlyList<string>> ReadJoinAddressesAsync(
         ObservedWorkload workload,
         CancellationToken cancellationToken
     )
@@ -67,7 +79,8 @@ internal sealed partial class DependentReader(ClusterConnection cluster)
 
     // The option, and the setting in JSON or HCL with one address or a list.
     [GeneratedRegex(
-        """-retry-join[= ]["']?(?<address>[^\s"']+)|\bretry_join"?\s*[=:]\s*(?:"(?<address>[^"]*)"|\[(?:\s*"(?<address>[^"]*)"\s*,?)*)""",
+        """-retry-join[= ]["']?(?<address>[^\s"']+)|"""
+            + """\bretry_join"?\s*[=:]\s*(?:"(?<address>[^"]*)"|\[(?:\s*"(?<address>[^"]*)"\s*,?)*)""",
         RegexOptions.CultureInvariant
     )]
     private static partial Regex JoinAddress();

@@ -7,10 +7,10 @@ namespace ConsulPets.Engine.Operations;
 /// </summary>
 internal sealed class LogCompactor(ClusterConnection cluster)
 {
-    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxObservationAge = TimeSpan.FromSeconds(3);
 
     // The containers whose snapshot takes too long to repeat it after the next observation.
-    private readonly HashSet<(string Uid, string Container)> slow = [];
+    private readonly HashSet<(string Uid, string Container)> slowContainers = [];
 
     /// <returns>Whether it took so long that the observation is outdated.</returns>
     public async Task<bool> CompactAsync(OperationStep step, PetSetObservation set, CancellationToken cancellationToken)
@@ -18,25 +18,22 @@ internal sealed class LogCompactor(ClusterConnection cluster)
         ObservedPod[] pods =
         [
             .. set.Pods.Where(pod =>
-                step.SnapshotsFirst.Contains(pod.Name) && !slow.Contains((pod.Uid, pod.ContainerId))
+                step.SnapshotsFirst.Contains(pod.Name) && !slowContainers.Contains((pod.Uid, pod.ContainerId))
             ),
         ];
-        long start = cluster.Clock.GetTimestamp();
-        await Task.WhenAll(
-            pods.Select(pod =>
-                cluster.TryAsync($"{pod.Name} cannot take a snapshot before it stops", () =>
-                    cluster
-                        .Agent(set.Workload, pod)
-                        .SaveSnapshotAsync(stale: true, target: null, null, cancellationToken)
-                )
-            )
-        );
-        if (pods.Length == 0 || cluster.Clock.GetElapsedTime(start) < Fresh)
+        long startedAt = cluster.Clock.GetTimestamp();
+        await Task.WhenAll(pods.Select(TakeSnapshotAsync));
+        if (pods.Length == 0 || cluster.Clock.GetElapsedTime(startedAt) < MaxObservationAge)
         {
             return false;
         }
 
-        slow.UnionWith(pods.Select(static pod => (pod.Uid, pod.ContainerId)));
+        slowContainers.UnionWith(pods.Select(static pod => (pod.Uid, pod.ContainerId)));
         return true;
+
+        Task TakeSnapshotAsync(ObservedPod pod) =>
+            cluster.TryAsync($"{pod.Name} cannot take a snapshot before it stops", () =>
+                cluster.Agent(set.Workload, pod).SaveSnapshotAsync(stale: true, target: null, null, cancellationToken)
+            );
     }
 }

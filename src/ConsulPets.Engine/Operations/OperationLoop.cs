@@ -9,10 +9,10 @@ namespace ConsulPets.Engine.Operations;
 /// <param name="timeout">The longest time without a step.</param>
 internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout rollout, TimeSpan timeout)
 {
-    private const int MostLastSteps = 6;
-    private static readonly TimeSpan LongestCancellation = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LongestBlindWait = TimeSpan.FromSeconds(3);
-    private static readonly StepResult Outdated = StepResult.Wait("checking the set again because it changed");
+    private const int MaxCancellationSteps = 6;
+    private static readonly TimeSpan CancellationTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LoadingPollTimeout = TimeSpan.FromSeconds(3);
+    private static readonly StepResult ObserveAgain = StepResult.Wait("checking the set again because it changed");
 
     private readonly ObservedWorkload workload = rollout.Workload;
     private readonly OperationRequest operation = rollout.Operation;
@@ -29,13 +29,13 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         rollout.Comparer,
         rollout.History
     );
-    private readonly CauseWatch causes = new(cluster);
+    private readonly CauseWatch causeWatch = new(cluster);
     private readonly List<StepOutcome> outcomes = [];
     private OperationView? firstView;
     private bool isReadyForRelease;
-    private bool? canTransfer;
-    private long? refused;
-    private long? budgetRefused;
+    private bool? canTransferLeadership;
+    private long? refusedSince;
+    private long? budgetRefusedSince;
 
     /// <inheritdoc cref="OperationRunner.OnStep"/>
     public Action<OperationStep>? OnStep { get; init; }
@@ -63,42 +63,42 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
                 + HarmfulChange.Return(rollout.Workload, rollout.Operation),
         };
 
-    /// <param name="running">Ends with the Lease, which the caller holds, or with Ctrl-C.</param>
-    /// <param name="stopping">Ends only with Ctrl-C.</param>
-    public async Task RunAsync(CancellationToken running, CancellationToken stopping)
+    /// <param name="leaseToken">Ends with the Lease, which the caller holds, or with Ctrl-C.</param>
+    /// <param name="userToken">Ends only with Ctrl-C.</param>
+    public async Task RunAsync(CancellationToken leaseToken, CancellationToken userToken)
     {
         try
         {
-            await rollout.Checks.UnderLeaseAsync(rollout.Findings, running);
-            await writer.PrepareAsync(workload, running);
+            await rollout.Checks.UnderLeaseAsync(rollout.Findings, leaseToken);
+            await writer.PrepareAsync(workload, leaseToken);
             await using ClusterEvents events = new ClusterEvents(cluster, workload.Namespace)
                 .Watch(KubernetesResource.Pods, workload.Selector, null)
                 .Watch(KubernetesResource.Of(workload.Kind), null, $"metadata.name={workload.Name}");
-            await Steps(cluster, rollout).RepeatAsync(TryNextAsync, timeout, events, running);
+            await Steps(cluster, rollout).RepeatAsync(TryRunNextStepAsync, timeout, events, leaseToken);
         }
         catch (ConsulPetsException)
         {
-            await CancelAsync(running);
+            await CancelAsync(leaseToken);
             throw;
         }
-        catch (OperationCanceledException) when (operation.InPlace && stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (operation.InPlace && userToken.IsCancellationRequested)
         {
-            using var timeoutSource = new CancellationTokenSource(LongestCancellation);
+            using var timeoutSource = new CancellationTokenSource(CancellationTimeout);
             await CancelAsync(timeoutSource.Token);
             throw;
         }
     }
 
-    private async Task<StepResult> TryNextAsync(CancellationToken cancellationToken)
+    private async Task<StepResult> TryRunNextStepAsync(CancellationToken cancellationToken)
     {
         try
         {
-            return await NextAsync(cancellationToken);
+            return await RunNextStepAsync(cancellationToken);
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.LeaderTransferUnsupported)
         {
-            canTransfer = false;
-            return await TryNextAsync(cancellationToken);
+            canTransferLeadership = false;
+            return await TryRunNextStepAsync(cancellationToken);
         }
         catch (ConsulPetsException exception) when (IsTemporary(exception))
         {
@@ -106,19 +106,31 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         }
     }
 
-    private async Task<StepResult> NextAsync(CancellationToken cancellationToken)
+    private async Task<StepResult> RunNextStepAsync(CancellationToken cancellationToken)
     {
-        (OperationObservation observation, string version) = await observer.ObserveAsync(workload, cancellationToken);
+        (OperationObservation observation, string resourceVersion) = await observer.ObserveAsync(
+            workload,
+            cancellationToken
+        );
         observation = observation with
         {
-            CanTransferLeadership = canTransfer,
+            CanTransferLeadership = canTransferLeadership,
             Outcomes = [.. outcomes],
             Services = rollout.Observation.Services,
         };
-        OperationDecision decision = Decision = OperationPlanner.Decide(operation, observation);
+        OperationDecision decision = OperationPlanner.Decide(operation, observation);
+        Decision = decision;
         OnObserved?.Invoke(observation, decision);
         UpdateWarning(observation);
-        refused = decision.Refusal is null ? null : refused ?? cluster.Clock.GetTimestamp();
+        if (decision.Refusal is null)
+        {
+            refusedSince = null;
+        }
+        else
+        {
+            refusedSince ??= cluster.Clock.GetTimestamp();
+        }
+
         if (decision.LeavesWork)
         {
             cluster.OnWarning?.Invoke(decision.Message);
@@ -126,17 +138,25 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
 
         if (decision is { Kind: OperationDecisionKind.Hold } or { Step.Kind: OperationStepKind.JoinGossip })
         {
-            await EndIfPreventedAsync(observation, cancellationToken);
+            await ThrowIfBlockedAsync(observation, cancellationToken);
         }
 
-        PetSetObservation set = observation.Set;
-        return decision switch
+        if (decision.Step is { } step)
         {
-            { Step: { } step } => await WriteAsync(step, observation, version, cancellationToken),
-            { Refusal: { } refusal } when !CanPass(refusal, set) => throw refusal.ToException(workload.FullName),
-            { Kind: OperationDecisionKind.Done } => StepResult.Done,
-            _ => await WaitAsync(decision, observation, cancellationToken),
-        };
+            return await WriteAsync(step, observation, resourceVersion, cancellationToken);
+        }
+
+        if (decision.Refusal is { } refusal && !ShouldRetryRefusal(refusal, observation.Set))
+        {
+            throw refusal.ToException(workload.FullName);
+        }
+
+        if (decision.Kind == OperationDecisionKind.Done)
+        {
+            return StepResult.Done;
+        }
+
+        return await WaitAsync(decision, observation, cancellationToken);
     }
 
     private void UpdateWarning(OperationObservation observation)
@@ -156,41 +176,42 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     }
 
     private async Task<StepResult> WaitAsync(
-        OperationDecision hold,
+        OperationDecision decision,
         OperationObservation observation,
         CancellationToken cancellationToken
     )
     {
         // A large server loads its data for many seconds. One request shows the end of that, and an observation needs
         // twenty.
-        if (InPlaceReturn.Loading(observation) is { } loading)
+        if (InPlaceReturn.Loading(observation) is { } loadingPod)
         {
-            await new ClusterWaiter(cluster.Clock, LongestBlindWait)
+            var waiter = new ClusterWaiter(cluster.Clock, LoadingPollTimeout)
             {
                 Pause = static () => TimeSpan.FromMilliseconds(200),
-            }.TryWaitAsync(
+            };
+            await waiter.TryWaitAsync(
                 async () =>
-                    await cluster.ReadOptionalAsync(
-                        timeoutToken => cluster.Agent(workload, loading).RaftAddressesAsync(timeoutToken),
+                {
+                    IReadOnlyList<string>? peerAddresses = await cluster.ReadOptionalAsync(
+                        timeoutToken => cluster.Agent(workload, loadingPod).RaftAddressesAsync(timeoutToken),
                         cancellationToken
-                    )
-                        is null
-                        ? hold.Message
-                        : null,
+                    );
+                    return peerAddresses is null ? decision.Message : null;
+                },
                 cancellationToken
             );
         }
 
-        return StepResult.Wait(hold.Message) with
+        return StepResult.Wait(decision.Message) with
         {
-            EndsSoon = hold.Gate == OperationGate.Service || InPlaceReturn.IsExpected(observation),
+            EndsSoon = decision.Gate == OperationGate.Service || InPlaceReturn.IsExpected(observation),
         };
     }
 
     private async Task<StepResult> WriteAsync(
         OperationStep step,
         OperationObservation observation,
-        string version,
+        string resourceVersion,
         CancellationToken cancellationToken
     )
     {
@@ -204,10 +225,10 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
 
         OnStep?.Invoke(step);
 
-        // A failure of this write says nothing about the way of the step.
-        if (!await writer.BeginAsync(step, observation, version, cancellationToken))
+        // A failure of this write does not show whether the step's update method works, so it causes no fallback.
+        if (!await writer.BeginAsync(step, observation, resourceVersion, cancellationToken))
         {
-            return Outdated;
+            return ObserveAgain;
         }
 
         var view = new OperationView(operation, observation);
@@ -216,37 +237,43 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         {
             if (!await writer.CompleteAsync(step, observation, cancellationToken))
             {
-                return Outdated;
+                return ObserveAgain;
             }
 
             cluster.OnWritten?.Invoke($"{step.Kind} {step.Target}");
         }
         catch (ConsulPetsException exception)
-            when (exception.ErrorId == ErrorId.DisruptionBudgetExceeded && WaitsForBudget(observation.Set))
+            when (exception.ErrorId == ErrorId.DisruptionBudgetExceeded && ShouldWaitForBudget(observation.Set))
         {
             return StepResult.Wait(exception.Message);
         }
-        catch (ConsulPetsException exception) when (FailedSteps.HasAnswer(view, new(step, exception.ErrorId)))
+        catch (ConsulPetsException exception)
+            when (FailedSteps.HasAnswer(view, new StepOutcome(step, exception.ErrorId)))
         {
             // Consul quotes the setting that it rejects.
-            outcome = new(step, exception.ErrorId, SecretPatterns.Hide(exception.Message));
+            outcome = new StepOutcome(step, exception.ErrorId, SecretPatterns.Hide(exception.Message));
             if (FailedSteps.FallbackFor(view, outcome) is { } fallback)
             {
-                (fallback.IsWarning ? cluster.OnWarning : cluster.OnRemark)?.Invoke($"{fallback}");
+                Action<string>? report = fallback.IsWarning ? cluster.OnWarning : cluster.OnRemark;
+                report?.Invoke($"{fallback}");
             }
 
             cluster.OnDetail?.Invoke($"cannot {step.Description}: {outcome.Message}");
         }
 
-        // The same step again is no progress, because something reverts it.
-        if (outcomes is [.., var last] && last.Error == outcome.Error && IsSame(step, last.Step))
+        // A repeated step does not count as progress, because something reverts it.
+        if (
+            outcomes is [.., var lastOutcome]
+            && lastOutcome.Error == outcome.Error
+            && IsSameStep(step, lastOutcome.Step)
+        )
         {
             return StepResult.Wait(outcome.Error is null ? step.Description : outcome.Message);
         }
 
         outcomes.Add(outcome with { Time = cluster.Clock.GetUtcNow() });
-        budgetRefused = null;
-        causes.Reset();
+        budgetRefusedSince = null;
+        causeWatch.Reset();
         if (step.Kind != OperationStepKind.ReleaseOperation)
         {
             return StepResult.Written;
@@ -256,12 +283,10 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         return StepResult.Done;
     }
 
-    private async Task EndIfPreventedAsync(OperationObservation observation, CancellationToken cancellationToken)
+    private async Task ThrowIfBlockedAsync(OperationObservation observation, CancellationToken cancellationToken)
     {
-        if (
-            await causes.LastingAsync(observation.Set, cancellationToken) is { } cause
-            && new OperationView(operation, observation).IsPreventedBy(cause)
-        )
+        Cause? cause = await causeWatch.LastingAsync(observation.Set, cancellationToken);
+        if (cause is not null && new OperationView(operation, observation).IsPreventedBy(cause))
         {
             throw CauseWatch.Error(cause, workload, "cannot complete the operation");
         }
@@ -278,10 +303,10 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
 
         try
         {
-            var plain = new OperationObserver(cluster, operation.Kind);
-            for (int attempt = 0; attempt < MostLastSteps; attempt++)
+            var basicObserver = new OperationObserver(cluster, operation.Kind);
+            for (int attempt = 0; attempt < MaxCancellationSteps; attempt++)
             {
-                (OperationObservation observation, string version) = await plain.ObserveAsync(
+                (OperationObservation observation, string resourceVersion) = await basicObserver.ObserveAsync(
                     workload,
                     cancellationToken
                 );
@@ -291,7 +316,7 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
                     return;
                 }
 
-                await WriteCancellationAsync(step, observation, version, cancellationToken);
+                await WriteCancellationAsync(step, observation, resourceVersion, cancellationToken);
             }
         }
         catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException)
@@ -304,14 +329,14 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
     private async Task WriteCancellationAsync(
         OperationStep step,
         OperationObservation observation,
-        string version,
+        string resourceVersion,
         CancellationToken cancellationToken
     )
     {
         try
         {
             if (
-                await writer.BeginAsync(step, observation, version, cancellationToken)
+                await writer.BeginAsync(step, observation, resourceVersion, cancellationToken)
                 && await writer.CompleteAsync(step, observation, cancellationToken)
             )
             {
@@ -325,26 +350,26 @@ internal sealed class OperationLoop(ClusterConnection cluster, PreparedRollout r
         }
     }
 
-    private bool CanPass(PlanRefusal refusal, PetSetObservation set) =>
+    private bool ShouldRetryRefusal(PlanRefusal refusal, PetSetObservation set) =>
         WaitRules.CanPassSoon(refusal, set)
-        && cluster.Clock.GetElapsedTime(refused!.Value) < PetSetObserver.LongestRecovery;
+        && cluster.Clock.GetElapsedTime(refusedSince!.Value) < PetSetObserver.LongestRecovery;
 
     // A short timeout shortens the wait, because scripts expect DisruptionBudgetExceeded and not WaitTimedOut.
-    private bool WaitsForBudget(PetSetObservation set)
+    private bool ShouldWaitForBudget(PetSetObservation set)
     {
-        budgetRefused ??= cluster.Clock.GetTimestamp();
-        TimeSpan waited = cluster.Clock.GetElapsedTime(budgetRefused.Value);
-        return WaitRules.BudgetCanLag(set) && waited < WaitRules.LongestBudgetLag && waited < timeout / 2;
+        budgetRefusedSince ??= cluster.Clock.GetTimestamp();
+        TimeSpan waitTime = cluster.Clock.GetElapsedTime(budgetRefusedSince.Value);
+        return WaitRules.BudgetCanLag(set) && waitTime < WaitRules.LongestBudgetLag && waitTime < timeout / 2;
     }
 
-    // Returns whether a retry can succeed. A disruption budget fails a restart by name, because the budget can be
-    // waiting for that very server.
+    // Returns whether a retry can succeed. A restart of named servers does not wait for a disruption budget, because
+    // the budget can be waiting for one of these servers.
     private bool IsTemporary(ConsulPetsException exception) =>
         exception.IsTemporary
         || exception.ErrorId is ErrorId.KubernetesConflict or ErrorId.KubernetesNotFound
         || (exception.ErrorId == ErrorId.DisruptionBudgetExceeded && operation.Pets is not { Count: > 0 });
 
-    private static bool IsSame(OperationStep step, OperationStep last) =>
+    private static bool IsSameStep(OperationStep step, OperationStep lastStep) =>
         (step.Kind, step.Target, step.Id, step.Uid, step.Number)
-        == (last.Kind, last.Target, last.Id, last.Uid, last.Number);
+        == (lastStep.Kind, lastStep.Target, lastStep.Id, lastStep.Uid, lastStep.Number);
 }

@@ -6,27 +6,31 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>
 /// Observes what the planner of an operation needs: the set, Autopilot's settings, and the operation's state.
 /// </summary>
-internal sealed class OperationObserver(ClusterConnection cluster, OperationKind kind, DataComparer? shared = null)
+internal sealed class OperationObserver(
+    ClusterConnection cluster,
+    OperationKind kind,
+    DataComparer? sharedComparer = null
+)
 {
     // A server needs 6 to 15 s to leave (hashicorp/consul, agent/consul/server.go, Leave). If its Pod is killed before,
     // it has not left.
-    private const int ShortestGracePeriod = 15;
+    private const int MinGracePeriodSeconds = 15;
 
     // Operations that remove dead servers need the view of every agent.
-    private static readonly ConsulQuestions EveryAgent = new(EveryAgent: true, Leader: true);
-    private static readonly ConsulQuestions AndLeader = new(Leader: true);
+    private static readonly ConsulQuestions AskEveryAgent = new(EveryAgent: true, Leader: true);
+    private static readonly ConsulQuestions AskLeader = new(Leader: true);
 
-    private readonly NeighborFinder neighbors = new(cluster);
-    private readonly DataComparer comparer = shared ?? new(cluster);
-    private readonly WriteTester writes = new(cluster);
-    private readonly List<PetSetObservation> earlier = [];
-    private readonly Dictionary<string, bool?> leaves = new(StringComparer.Ordinal);
+    private readonly NeighborFinder neighborFinder = new(cluster);
+    private readonly DataComparer comparer = sharedComparer ?? new(cluster);
+    private readonly WriteTester writeTester = new(cluster);
+    private readonly List<PetSetObservation> recentObservations = [];
+    private readonly Dictionary<string, bool?> leaveSettingsByUid = new(StringComparer.Ordinal);
     private string? reloadedMap;
 
     /// <summary>The requests of the last observation, which the next one sends at once.</summary>
     public ReadHistory History { get; private init; } = new();
 
-    /// <summary>Reads what a stopped server needs to return. Null if the operation does not continue.</summary>
+    /// <summary>Checks that a stopped server can start again. Null if the operation does not continue.</summary>
     public ReturnReader? Returns { get; init; }
 
     /// <summary>Null if all servers get new Pods.</summary>
@@ -36,11 +40,11 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
     private OperationRequest? Operation { get; init; }
 
     /// <summary>Null to send no ordinary reads, and to try no writes.</summary>
-    private ServingReader? Serving { get; init; }
+    private ServingReader? ServingReader { get; init; }
 
     /// <summary>Returns the observer with everything that the planner needs to continue an operation.</summary>
-    /// <param name="planned">
-    /// The requests of the plan, for its run. Only a run finds out whether the servers serve.
+    /// <param name="planHistory">
+    /// The requests that were sent for the plan. Null while planning, which does not probe reads and writes.
     /// </param>
     public static OperationObserver For(
         ClusterConnection cluster,
@@ -48,9 +52,16 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         PreparedTemplate? template,
         InPlaceReader inPlace,
         DataComparer comparer,
-        ReadHistory? planned = null
-    ) =>
-        new(cluster, operation.Kind, comparer)
+        ReadHistory? planHistory = null
+    )
+    {
+        ServingReader? servingReader = null;
+        if (planHistory is not null && ServingGate.IsNeeded(operation))
+        {
+            servingReader = new ServingReader(cluster) { TriesConnections = operation.LimitsConnections };
+        }
+
+        return new OperationObserver(cluster, operation.Kind, comparer)
         {
             Returns = new ReturnReader(cluster, operation, template?.Template)
             {
@@ -58,12 +69,10 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
             },
             InPlace = operation.InPlace ? inPlace : null,
             Operation = operation,
-            History = planned ?? new(),
-            Serving =
-                planned is not null && ServingGate.IsNeeded(operation)
-                    ? new(cluster) { TriesConnections = operation.LimitsConnections }
-                    : null,
+            History = planHistory ?? new ReadHistory(),
+            ServingReader = servingReader,
         };
+    }
 
     /// <returns>The observation, and the workload's <c>resourceVersion</c>, which a write must specify.</returns>
     public async Task<(OperationObservation Observation, string Version)> ObserveAsync(
@@ -71,31 +80,45 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         CancellationToken cancellationToken
     )
     {
-        (OperationObservation observation, string version) = await ReadAsync(workload, cancellationToken);
-        bool compares = Operation is not null && SameData.IsNeeded(new OperationView(Operation, observation));
-        bool[] tookLong = await Task.WhenAll(
-            compares ? comparer.CompareAsync(observation.Set, cancellationToken) : Task.FromResult(false),
-            Serving?.AskAsync(observation.Set, cancellationToken) ?? Task.FromResult(false)
-        );
-        bool writesTookLong =
-            Serving is not null && await writes.TryAsync(new(Operation!, WithServing(observation)), cancellationToken);
-        if (tookLong.Contains(true) || writesTookLong)
+        (OperationObservation observation, string resourceVersion) = await ReadAsync(workload, cancellationToken);
+        bool shouldCompare = Operation is not null && SameData.IsNeeded(new OperationView(Operation, observation));
+        Task<bool> comparisonTask = shouldCompare
+            ? comparer.CompareAsync(observation.Set, cancellationToken)
+            : Task.FromResult(false);
+        Task<bool> readProbeTask = ServingReader?.AskAsync(observation.Set, cancellationToken)
+            ?? Task.FromResult(false);
+        bool[] tookLong = await Task.WhenAll(comparisonTask, readProbeTask);
+
+        bool writesTookLong = false;
+        if (ServingReader is not null)
         {
-            (observation, version) = await ReadAsync(workload, cancellationToken);
+            var view = new OperationView(Operation!, WithProbeResults(observation));
+            writesTookLong = await writeTester.TryAsync(view, cancellationToken);
         }
 
-        return (WithServing(observation) with { Data = compares ? comparer.For(observation.Set) : null }, version);
+        if (tookLong.Contains(true) || writesTookLong)
+        {
+            (observation, resourceVersion) = await ReadAsync(workload, cancellationToken);
+        }
+
+        return (
+            WithProbeResults(observation) with
+            {
+                Data = shouldCompare ? comparer.For(observation.Set) : null,
+            },
+            resourceVersion
+        );
     }
 
-    private OperationObservation WithServing(OperationObservation observation)
+    private OperationObservation WithProbeResults(OperationObservation observation)
     {
-        if (Serving is null)
+        if (ServingReader is null)
         {
             return observation;
         }
 
         var view = new OperationView(Operation!, observation);
-        return observation with { Reads = Serving.For(observation.Set), WriteTrials = writes.For(view) };
+        return observation with { Reads = ServingReader.For(observation.Set), WriteTrials = writeTester.For(view) };
     }
 
     private async Task<(OperationObservation Observation, string Version)> ReadAsync(
@@ -106,13 +129,13 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         // This can take long, so it comes before everything that must be fresh.
         IReadOnlyDictionary<string, ServerUpdate>? updates = InPlace is null
             ? null
-            : await UpdatesAsync(InPlace, workload, cancellationToken);
-        using var ahead = new ReadAhead(History, cancellationToken);
-        Task<TemporarySelector?> selector = new ClientServices(cluster, workload).TemporaryAsync(cancellationToken);
+            : await ReadUpdatesAsync(InPlace, workload, cancellationToken);
+        using var readAhead = new ReadAhead(History, cancellationToken);
+        Task<TemporarySelector?> selectorTask = new ClientServices(cluster, workload).TemporaryAsync(cancellationToken);
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
-        ObservedWorkload now = WorkloadReader.Workload(json, workload.Kind) with { Scope = workload.Scope };
+        ObservedWorkload currentWorkload = WorkloadReader.Workload(json, workload.Kind) with { Scope = workload.Scope };
         string target = workload.FullName;
-        if (now.Uid != workload.Uid)
+        if (currentWorkload.Uid != workload.Uid)
         {
             throw new ConsulPetsException(
                 ErrorId.PetSetWasReplaced,
@@ -122,56 +145,75 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
             );
         }
 
-        ConsulQuestions questions =
-            now.Kind == PetSetKind.DaemonSet
-            || kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume or OperationKind.Reset
-                ? EveryAgent
-                : AndLeader;
-        bool isRestarting =
-            InPlace is not null
-            && earlier.LastOrDefault() is { } last
-            && last.Pods.Any(pod => pod.WasSignaledLately(last.Taken));
         PetSetObservation set = await ObserveSetAsync(
-            now,
-            questions with
-            {
-                EveryServer = isRestarting,
-            },
+            currentWorkload,
+            ChooseQuestions(currentWorkload),
             cancellationToken
         );
-        set = await neighbors.AddAsync(set, cancellationToken);
+        set = await neighborFinder.AddAsync(set, cancellationToken);
+        recentObservations.Add(set);
+        PetSetObservation? confirmingObservation = FindEarlierObservation(set, OperationPlanner.ConfirmationInterval);
+        if (confirmingObservation is not null)
+        {
+            // This observation is old enough to confirm that a server is dead, so older ones are not needed.
+            recentObservations.RemoveRange(0, recentObservations.IndexOf(confirmingObservation));
+        }
+
         var observation = new OperationObservation
         {
             Set = set,
-            Earlier = Remember(set),
+            Earlier = confirmingObservation,
             Updates = updates,
-            Selector = await selector,
-            Following = InPlaceReturn.Following(
-                earlier.LastOrDefault(candidate => set.Taken - candidate.Taken >= InPlaceReturn.Interval),
-                set
-            ),
+            Selector = await selectorTask,
+            Following = InPlaceReturn.Following(FindEarlierObservation(set, InPlaceReturn.Interval), set),
             CountedAsUpdated = json.Count("status", "updatedReplicas"),
             TemplateHash = OperationAnnotation.HashOf(json.GetProperty("spec").GetProperty("template")),
             OnDelete = PlacementReader.Update(json).IsOnDelete,
             PartitionBeforePause = RolloutPause.PreviousPartition(json),
-            Autopilot = await AutopilotAsync(set, cancellationToken),
+            Autopilot = await ReadAutopilotAsync(set, cancellationToken),
             State = OperationAnnotation.Read(json.Annotations(), workload.Kind, target),
             Bootstrap =
                 kind == OperationKind.Resize
-                    ? await new ServerConfigMaps(cluster.Api).BootstrapAsync(now, json, cancellationToken)
+                    ? await new ServerConfigMaps(cluster.Api).BootstrapAsync(currentWorkload, json, cancellationToken)
                     : new([], null),
-            LeavesOnTerminate =
-                kind is OperationKind.Resize or OperationKind.Suspend
-                || now.Replicas == 2
-                || comparer.LacksMemory
-                || comparer.MeshIsChanging
-                    ? await LeavesOnTerminateAsync(set, json, cancellationToken)
-                    : null,
+            LeavesOnTerminate = NeedsLeaveSetting(currentWorkload)
+                ? await DoAllLeaveOnTerminateAsync(set, json, cancellationToken)
+                : null,
             ReloadedConfigMap = reloadedMap,
         };
-        observation = Returns is null ? observation : await Returns.AddAsync(observation, json, cancellationToken);
+        if (Returns is not null)
+        {
+            observation = await Returns.AddAsync(observation, json, cancellationToken);
+        }
+
         return (observation, json.ResourceVersion());
     }
+
+    private ConsulQuestions ChooseQuestions(ObservedWorkload workload)
+    {
+        bool removesDeadServers =
+            workload.Kind == PetSetKind.DaemonSet
+            || kind is OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume or OperationKind.Reset;
+        ConsulQuestions questions = removesDeadServers ? AskEveryAgent : AskLeader;
+        return questions with { EveryServer = IsRestartingInPlace() };
+    }
+
+    private bool IsRestartingInPlace()
+    {
+        if (InPlace is null || recentObservations.Count == 0)
+        {
+            return false;
+        }
+
+        PetSetObservation lastObservation = recentObservations[^1];
+        return lastObservation.Pods.Any(pod => pod.WasSignaledLately(lastObservation.Taken));
+    }
+
+    private bool NeedsLeaveSetting(ObservedWorkload workload) =>
+        kind is OperationKind.Resize or OperationKind.Suspend
+        || workload.Replicas == 2
+        || comparer.LacksMemory
+        || comparer.MeshIsChanging;
 
     private async Task<PetSetObservation> ObserveSetAsync(
         ObservedWorkload workload,
@@ -196,24 +238,24 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         }
     }
 
-    // After its restart, an only server denies the user's token until it has applied its log.
+    // After its restart, a single server denies the user's token until it has applied its log.
     private bool CanBeLoadingTokens(ObservedWorkload workload)
     {
-        if (Serving is null || workload.Replicas != 1 || earlier.Count == 0)
+        if (ServingReader is null || workload.Replicas != 1 || recentObservations.Count == 0)
         {
             return false;
         }
 
-        return cluster.Clock.GetUtcNow() - earlier[^1].Taken < UnknownToken.LongestDelay;
+        return cluster.Clock.GetUtcNow() - recentObservations[^1].Taken < UnknownToken.LongestDelay;
     }
 
-    private async Task<IReadOnlyDictionary<string, ServerUpdate>> UpdatesAsync(
+    private async Task<IReadOnlyDictionary<string, ServerUpdate>> ReadUpdatesAsync(
         InPlaceReader reader,
         ObservedWorkload workload,
         CancellationToken cancellationToken
     )
     {
-        if (earlier.LastOrDefault()?.Pods is not { } pods)
+        if (recentObservations.LastOrDefault()?.Pods is not { } pods)
         {
             pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
             reader.ForgetChanged(pods);
@@ -222,39 +264,32 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         return await reader.ReadAsync(workload, pods, cancellationToken);
     }
 
-    // Returns the latest observation that is old enough to confirm that a server is dead.
-    private PetSetObservation? Remember(PetSetObservation set)
-    {
-        earlier.Add(set);
-        PetSetObservation? second = earlier.LastOrDefault(candidate =>
-            set.Taken - candidate.Taken >= OperationPlanner.ConfirmationInterval
-        );
-        if (second is not null)
-        {
-            earlier.RemoveRange(0, earlier.IndexOf(second));
-        }
-
-        return second;
-    }
+    // Returns the latest observation that is old enough.
+    private PetSetObservation? FindEarlierObservation(PetSetObservation set, TimeSpan minAge) =>
+        recentObservations.LastOrDefault(observation => set.Taken - observation.Taken >= minAge);
 
     // Each agent is asked once, because servers can have different configurations during an update. Returns null if an
     // agent does not respond.
-    private async Task<bool?> LeavesOnTerminateAsync(
+    private async Task<bool?> DoAllLeaveOnTerminateAsync(
         PetSetObservation set,
-        JsonElement live,
+        JsonElement workloadJson,
         CancellationToken cancellationToken
     )
     {
         // The next observation does not need these requests.
         ReadAhead.End();
         reloadedMap = null;
-        if (live.PodSpec().Count("terminationGracePeriodSeconds") < ShortestGracePeriod)
+        if (workloadJson.PodSpec().Count("terminationGracePeriodSeconds") < MinGracePeriodSeconds)
         {
             return false;
         }
 
         // If an update turns the setting on, the new Pods do not show how their predecessors have stopped.
-        if (kind is OperationKind.Update or OperationKind.Undo && comparer.LacksMemory && leaves.ContainsValue(false))
+        if (
+            kind is OperationKind.Update or OperationKind.Undo
+            && comparer.LacksMemory
+            && leaveSettingsByUid.ContainsValue(false)
+        )
         {
             return false;
         }
@@ -262,23 +297,23 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         bool isKnown = set.Pods.Count > 0;
         foreach (ObservedPod pod in set.Pods)
         {
-            if (!leaves.TryGetValue(pod.Uid, out bool? isLeaving))
+            if (!leaveSettingsByUid.TryGetValue(pod.Uid, out bool? leavesOnTerminate) && pod.Running)
             {
-                isLeaving = pod.Running
-                    ? await cluster.TryAsync(pod.Name, () => LeavesAsync(set.Workload, live, pod, cancellationToken))
-                    : null;
-                if (isLeaving is not null)
+                leavesOnTerminate = await cluster.TryAsync(pod.Name, () =>
+                    ReadLeaveOnTerminateAsync(set.Workload, workloadJson, pod, cancellationToken)
+                );
+                if (leavesOnTerminate is not null)
                 {
-                    leaves[pod.Uid] = isLeaving;
+                    leaveSettingsByUid[pod.Uid] = leavesOnTerminate;
                 }
             }
 
-            if (isLeaving == false)
+            if (leavesOnTerminate == false)
             {
                 return false;
             }
 
-            isKnown &= isLeaving is not null;
+            isKnown &= leavesOnTerminate is not null;
         }
 
         return isKnown ? true : null;
@@ -286,26 +321,28 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
 
     // After a reload, a server reports the value in its files, but keeps the one from its start
     // (hashicorp/consul#18681). A manual reload is not detected.
-    private async Task<bool?> LeavesAsync(
+    private async Task<bool?> ReadLeaveOnTerminateAsync(
         ObservedWorkload workload,
-        JsonElement live,
+        JsonElement workloadJson,
         ObservedPod pod,
         CancellationToken cancellationToken
     )
     {
-        (bool? leavesOnTerminate, bool reloads) = await cluster
+        (bool? leavesOnTerminate, bool reloadsFiles) = await cluster
             .Agent(workload, pod)
             .LeavingAndReloadingAsync(cancellationToken);
-        if (
-            !reloads
-            || await cluster.Api.FindInListAsync(
-                KubernetesResource.Pods,
-                workload.Namespace,
-                pod.Name,
-                cancellationToken
-            )
-                is not { } json
-        )
+        if (!reloadsFiles)
+        {
+            return leavesOnTerminate;
+        }
+
+        JsonElement? livePod = await cluster.Api.FindInListAsync(
+            KubernetesResource.Pods,
+            workload.Namespace,
+            pod.Name,
+            cancellationToken
+        );
+        if (livePod is not { } json)
         {
             return leavesOnTerminate;
         }
@@ -313,7 +350,7 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         MountedFiles files = await MountedFiles.ReadAsync(
             cluster,
             workload,
-            live.Template(),
+            workloadJson.Template(),
             [json],
             null,
             cancellationToken
@@ -331,10 +368,22 @@ internal sealed class OperationObserver(ClusterConnection cluster, OperationKind
         return leavesOnTerminate;
     }
 
-    private async Task<AutopilotSettings?> AutopilotAsync(PetSetObservation set, CancellationToken cancellationToken) =>
-        set.Consul is { Leader: not null }
-            ? await cluster.TryAsync("cannot read Autopilot's configuration", async () =>
-                (await cluster.Agent(set).AutopilotConfigurationAsync(stale: false, cancellationToken)).ForQuorum
-            )
-            : null;
+    private async Task<AutopilotSettings?> ReadAutopilotAsync(
+        PetSetObservation set,
+        CancellationToken cancellationToken
+    )
+    {
+        if (set.Consul?.Leader is null)
+        {
+            return null;
+        }
+
+        return await cluster.TryAsync("cannot read Autopilot's configuration", async () =>
+        {
+            AutopilotConfiguration configuration = await cluster
+                .Agent(set)
+                .AutopilotConfigurationAsync(stale: false, cancellationToken);
+            return configuration.ForQuorum;
+        });
+    }
 }

@@ -6,7 +6,7 @@ namespace ConsulPets.Engine.Operations;
 
 /// <summary>
 /// Runs a confirmed operation under the set's Lease. If a server rejects a reload or a resize, or is harmed by it, the
-/// change is taken back.
+/// change is rolled back automatically.
 /// </summary>
 internal sealed class OperationRunner(ClusterConnection cluster)
 {
@@ -23,15 +23,19 @@ internal sealed class OperationRunner(ClusterConnection cluster)
     public async Task<string?> RunAsync(PreparedRollout rollout, TimeSpan timeout, CancellationToken cancellationToken)
     {
         OperationLoop? loop = null;
-        var agents = new AgentReconnector(cluster, rollout.Workload, rollout.Observation.Set);
-        await (
-            rollout.Operation.Purpose == RunPurpose.Protection
-                ? ChangeAsync(cancellationToken)
-                : OperationLoop.Steps(cluster, rollout).RunAsync(ChangeAsync, cancellationToken)
-        );
+        var reconnector = new AgentReconnector(cluster, rollout.Workload, rollout.Observation.Set);
+        if (rollout.Operation.Purpose == RunPurpose.Protection)
+        {
+            // PetSetProtector already holds the Lease.
+            await ChangeAsync(cancellationToken);
+        }
+        else
+        {
+            await OperationLoop.Steps(cluster, rollout).RunAsync(ChangeAsync, cancellationToken);
+        }
 
         // A warning can end the script, so it follows the release of the Lease.
-        agents.Report();
+        reconnector.Report();
         if (loop!.Warning is { } warning)
         {
             cluster.OnWarning?.Invoke(warning);
@@ -39,64 +43,82 @@ internal sealed class OperationRunner(ClusterConnection cluster)
 
         return loop.Decision!.PausedAfter;
 
-        async Task ChangeAsync(CancellationToken running)
+        async Task ChangeAsync(CancellationToken leaseToken)
         {
-            PreparedRollout current = await rollout.ConfirmAsync(running);
-            OperationRequest operation = current.Operation;
-            bool reconnects = !operation.NoWait && AgentRules.CanLoseAgents(operation.Kind, current.Observation.Set);
-            loop = new OperationLoop(cluster, current, timeout)
+            PreparedRollout confirmedRollout = await rollout.ConfirmAsync(leaseToken);
+            OperationRequest operation = confirmedRollout.Operation;
+            bool shouldReconnect =
+                !operation.NoWait && AgentRules.CanLoseAgents(operation.Kind, confirmedRollout.Observation.Set);
+            loop = new OperationLoop(cluster, confirmedRollout, timeout)
             {
                 OnStep = OnStep,
                 OnObserved = OnObserved,
-                BeforeRelease = reconnects ? agents.RunAsync : null,
+                BeforeRelease = shouldReconnect ? reconnector.RunAsync : null,
             };
             try
             {
-                await loop.RunAsync(running, cancellationToken);
+                await loop.RunAsync(leaseToken, cancellationToken);
             }
-            catch (ConsulPetsException failure)
-                when (loop.Decision is { TakeBack: { } back } last
-                    && failure.ErrorId == (last.Refusal?.ErrorId ?? ErrorId.WaitTimedOut)
-                )
+            catch (ConsulPetsException failure) when (FindRollback(loop.Decision, failure) is { } automaticRollback)
             {
-                throw await TakeBackAsync(current, back, failure, timeout, running, cancellationToken);
+                throw await RollBackAsync(
+                    confirmedRollout,
+                    automaticRollback,
+                    failure,
+                    timeout,
+                    leaseToken,
+                    cancellationToken
+                );
             }
 
             // A run that pauses after its canary, or that repairs a server for another operation, releases nothing.
-            if (reconnects)
+            if (shouldReconnect)
             {
-                await agents.RunAsync(running);
+                await reconnector.RunAsync(leaseToken);
             }
         }
     }
 
+    // The rollback of a decision applies only if that decision has caused the failure, with a refusal or a wait.
+    private static TakeBack? FindRollback(OperationDecision? decision, ConsulPetsException failure)
+    {
+        if (decision is null)
+        {
+            return null;
+        }
+
+        ErrorId expectedError = decision.Refusal?.ErrorId ?? ErrorId.WaitTimedOut;
+        return failure.ErrorId == expectedError ? decision.TakeBack : null;
+    }
+
     // Returns the error that ends the command.
-    private async Task<ConsulPetsException> TakeBackAsync(
-        PreparedRollout failed,
-        TakeBack back,
+    private async Task<ConsulPetsException> RollBackAsync(
+        PreparedRollout failedRollout,
+        TakeBack automaticRollback,
         ConsulPetsException failure,
         TimeSpan timeout,
-        CancellationToken running,
-        CancellationToken stopping
+        CancellationToken leaseToken,
+        CancellationToken userToken
     )
     {
-        (string result, Advice advice) = ("The command has taken the change back.", back.Advice);
+        string result = "The command has taken the change back.";
+        Advice advice = automaticRollback.Advice;
         try
         {
-            cluster.OnWaiting?.Invoke($"taking the change of {back.Server} back");
-            PreparedRollout rollback = await failed.TakeBackAsync(back, running);
-            await new OperationLoop(cluster, rollback, timeout) { OnStep = OnStep }.RunAsync(running, stopping);
+            cluster.OnWaiting?.Invoke($"taking the change of {automaticRollback.Server} back");
+            PreparedRollout undoRollout = await failedRollout.TakeBackAsync(automaticRollback, leaseToken);
+            await new OperationLoop(cluster, undoRollout, timeout) { OnStep = OnStep }.RunAsync(leaseToken, userToken);
         }
-        catch (ConsulPetsException problem)
+        catch (ConsulPetsException rollbackError)
         {
-            result = $"The command could not take all of the change back: {problem.Message}";
+            result = $"The command could not take all of the change back: {rollbackError.Message}";
             advice =
-                problem.ErrorId == ErrorId.ChangeRejected
+                rollbackError.ErrorId == ErrorId.ChangeRejected
                     ? Advice.Run(
                         "To complete the rollback with a new Pod",
-                        $"Undo-ConsulPetSet {failed.Workload.Name} -ReplacePods"
+                        $"Undo-ConsulPetSet {failedRollout.Workload.Name} -ReplacePods"
                     )
-                    : Advice.Run("To complete the rollback", new Suggestion.Undo().For(failed.Workload.Name));
+                    : Advice.Run("To complete the rollback", new Suggestion.Undo().For(failedRollout.Workload.Name));
         }
 
         return new ConsulPetsException(failure.ErrorId, $"{failure.Message} {result}", advice, failure.Target, failure)

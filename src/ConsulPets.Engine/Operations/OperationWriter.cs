@@ -10,7 +10,7 @@ namespace ConsulPets.Engine.Operations;
 
 /// <summary>Writes the steps of an operation.</summary>
 /// <param name="template">The new template; null for an operation that does not change it.</param>
-internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplate? template = null)
+internal sealed partial class OperationWriter(ClusterConnection cluster, PreparedTemplate? template = null)
 {
     private readonly LogCompactor compactor = new(cluster);
     private ClientServices? services;
@@ -19,10 +19,12 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
     /// <summary>Null to change the version without a snapshot.</summary>
     public UpgradeSaver? Saver { get; init; }
 
-    /// <summary>Knows what the Pods get. Null if they are all replaced.</summary>
+    /// <summary>The source of each Pod's in-place change. Null if all Pods are replaced.</summary>
     public InPlaceReader? InPlace { get; init; }
 
-    /// <summary>Updates the backups, and adds what a set lacks that an earlier version created.</summary>
+    /// <summary>
+    /// Updates the backups, and adds a recovery token if an earlier version of the module omitted it.
+    /// </summary>
     public async Task PrepareAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
         if (template?.Backups is { } backups)
@@ -50,7 +52,7 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
     public async Task<bool> BeginAsync(
         OperationStep step,
         OperationObservation observation,
-        string version,
+        string resourceVersion,
         CancellationToken cancellationToken
     )
     {
@@ -60,32 +62,18 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         }
 
         await RecordImageAsync(observation.Set.Workload, cancellationToken);
-        switch (step.Kind)
+        if (!await PrepareStepAsync(step, observation, cancellationToken))
         {
-            case OperationStepKind.ReleaseOperation
-                when observation.State?.Kind == OperationKind.Reset
-                    && !await CorrectCatalogAsync(observation, cancellationToken):
-            case OperationStepKind.SetReplicas
-            or OperationStepKind.SetPartition
-                when await compactor.CompactAsync(step, observation.Set, cancellationToken):
-            case OperationStepKind.WriteTemplate when await RecordResourcesAsync(observation, cancellationToken):
-                return false;
-            case OperationStepKind.WriteTemplate when template!.ConfigMap is { } configMap:
-                await new ServerConfigWriter(cluster.Api).CreateAsync(
-                    observation.Set.Workload,
-                    configMap,
-                    cancellationToken
-                );
-                break;
-            case OperationStepKind.AcceptVolumes:
-                await AcceptVolumesAsync(step, observation, cancellationToken);
-                break;
-            default:
-                break;
+            return false;
         }
 
         bool writesWorkload = step.State is not null || step.Kind == OperationStepKind.ReleaseOperation;
-        return !writesWorkload || await PatchAsync(step, observation, version, cancellationToken);
+        if (!writesWorkload)
+        {
+            return true;
+        }
+
+        return await PatchAsync(step, observation, resourceVersion, cancellationToken);
     }
 
     /// <summary>Writes the rest of a step.</summary>
@@ -96,53 +84,33 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         CancellationToken cancellationToken
     )
     {
+        bool stopsServer = step.Kind is OperationStepKind.DeletePod or OperationStepKind.RestartInPlace;
+        if (stopsServer && await compactor.CompactAsync(step, observation.Set, cancellationToken))
+        {
+            return false;
+        }
+
         switch (step.Kind)
         {
-            case OperationStepKind.DeletePod
-            or OperationStepKind.RestartInPlace
-                when await compactor.CompactAsync(step, observation.Set, cancellationToken):
-                return false;
             case OperationStepKind.DeletePod:
                 return await DeletePodAsync(step, observation.Set, cancellationToken);
             case OperationStepKind.UpdateRunning
             or OperationStepKind.PrepareRestart
             or OperationStepKind.RestartInPlace:
                 return await ChangeInPlaceAsync(step, observation, cancellationToken);
-            case OperationStepKind.LeaveService or OperationStepKind.ReturnToService:
+            case OperationStepKind.LeaveService:
                 services ??= new ClientServices(cluster, observation.Set.Workload);
-                return step.Kind == OperationStepKind.LeaveService
-                    ? await services.LeaveAsync(step, observation.Services!.Leavable, cancellationToken)
-                    : await services.ReturnAsync(
-                        step,
-                        observation.Set.Pods.First(pod => pod.Uid == step.Uid),
-                        cancellationToken
-                    );
+                return await services.LeaveAsync(step, observation.Services!.Leavable, cancellationToken);
+            case OperationStepKind.ReturnToService:
+                services ??= new ClientServices(cluster, observation.Set.Workload);
+                return await services.ReturnAsync(step, GetTargetPod(step, observation.Set), cancellationToken);
             case OperationStepKind.RestoreSelector:
                 return await new ClientServices(cluster, observation.Set.Workload).RestoreAsync(
                     observation.Selector!,
                     cancellationToken
                 );
             case OperationStepKind.DeleteClaim:
-                // Otherwise, a disruption budget could prevent the restart after the volume is deleted.
-                ObservedPod? server = observation.Set.Pods.FirstOrDefault(pod => pod.DataClaim == step.Target);
-                if (server is { Running: true } && !step.IgnoresDisruptionBudget)
-                {
-                    await EvictAsync(
-                        server.Name,
-                        server.Uid,
-                        observation.Set.Workload.Namespace,
-                        dryRun: true,
-                        cancellationToken
-                    );
-                }
-
-                return await cluster.Api.DeleteAsync(
-                    KubernetesResource.Claims,
-                    observation.Set.Workload.Namespace,
-                    step.Target,
-                    step.Uid,
-                    cancellationToken
-                );
+                return await DeleteClaimAsync(step, observation.Set, cancellationToken);
             case OperationStepKind.TransferLeadership:
                 await new AnyServer(cluster, observation.Set).TransferLeaderAsync(step.Id!, cancellationToken);
                 return true;
@@ -159,23 +127,7 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
             or OperationStepKind.PauseCleanup
             or OperationStepKind.ResumeCleanup
             or OperationStepKind.SetUpgradeMigration:
-                ConsulClient agent = cluster.Agent(observation.Set);
-                AutopilotConfiguration settings = await agent.AutopilotConfigurationAsync(
-                    stale: false,
-                    cancellationToken
-                );
-                settings = step.Kind switch
-                {
-                    OperationStepKind.SetMinQuorum => settings with { MinQuorum = step.Number!.Value },
-                    OperationStepKind.SetUpgradeMigration => settings with
-                    {
-                        DisableUpgradeMigration = step.Number == 0,
-                    },
-                    _ => settings with { CleanupDeadServers = step.Kind == OperationStepKind.ResumeCleanup },
-                };
-                return await new AnyServer(cluster, observation.Set).WriteAsync(server =>
-                    server.SetAutopilotConfigurationAsync(settings, cancellationToken)
-                );
+                return await ConfigureAutopilotAsync(step, observation.Set, cancellationToken);
             case OperationStepKind.SetBootstrapExpect:
                 return await new ServerConfigWriter(cluster.Api).SetBootstrapExpectAsync(
                     observation.Set.Workload,
@@ -216,13 +168,52 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         }
     }
 
+    private static ObservedPod GetTargetPod(OperationStep step, PetSetObservation set) =>
+        set.Pods.First(pod => pod.Uid == step.Uid);
+
+    // Does the work that must precede the patch of the workload. Returns false if the set must be observed again.
+    private async Task<bool> PrepareStepAsync(
+        OperationStep step,
+        OperationObservation observation,
+        CancellationToken cancellationToken
+    )
+    {
+        switch (step.Kind)
+        {
+            case OperationStepKind.ReleaseOperation when observation.State?.Kind == OperationKind.Reset:
+                return await CorrectCatalogAsync(observation, cancellationToken);
+            case OperationStepKind.SetReplicas or OperationStepKind.SetPartition:
+                bool tookLong = await compactor.CompactAsync(step, observation.Set, cancellationToken);
+                return !tookLong;
+            case OperationStepKind.WriteTemplate:
+                bool hasChangedPods = await RecordResourcesAsync(observation, cancellationToken);
+                if (hasChangedPods)
+                {
+                    return false;
+                }
+
+                if (template!.ConfigMap is { } configMap)
+                {
+                    var configWriter = new ServerConfigWriter(cluster.Api);
+                    await configWriter.CreateAsync(observation.Set.Workload, configMap, cancellationToken);
+                }
+
+                return true;
+            case OperationStepKind.AcceptVolumes:
+                await AcceptVolumesAsync(step, observation, cancellationToken);
+                return true;
+            default:
+                return true;
+        }
+    }
+
     private async Task<bool> ChangeInPlaceAsync(
         OperationStep step,
         OperationObservation observation,
         CancellationToken cancellationToken
     )
     {
-        ObservedPod pod = observation.Set.Pods.First(one => one.Uid == step.Uid);
+        ObservedPod pod = GetTargetPod(step, observation.Set);
         var writer = new InPlaceWriter(cluster, observation.Set.Workload, pod, InPlace!.ChangeOf(pod));
         try
         {
@@ -250,29 +241,16 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
 
     private async Task<bool> RecordResourcesAsync(OperationObservation observation, CancellationToken cancellationToken)
     {
-        IReadOnlyList<ObservedPod> recorded = await new UnrecordedResources(cluster, observation.Set).RecordAsync(
+        IReadOnlyList<ObservedPod> recordedPods = await new UnrecordedResources(cluster, observation.Set).RecordAsync(
             observation.State!.Run,
             cancellationToken
         );
-        foreach (ObservedPod pod in recorded)
+        foreach (ObservedPod pod in recordedPods)
         {
             InPlace?.Forget(pod);
         }
 
-        return recorded.Count > 0;
-    }
-
-    private async Task RejoinAsync(OperationStep step, PetSetObservation set, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await cluster.Agent(set.Workload, set.Pods.First(pod => pod.Uid == step.Uid)).LeaveAsync(cancellationToken);
-        }
-        catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ConsulPermissionDenied)
-        {
-            string message = $"Cannot {step.Description}: {step.Reason}. {exception.Message}";
-            throw new ConsulPetsException(exception.ErrorId, message, exception.Advice, step.Target, exception);
-        }
+        return recordedPods.Count > 0;
     }
 
     // Before the first step, because any later one can start a server with the image, and the command can be killed at
@@ -291,21 +269,24 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
     private Task<bool> PatchAsync(
         OperationStep step,
         OperationObservation observation,
-        string version,
+        string resourceVersion,
         CancellationToken cancellationToken
     )
     {
         PetSetObservation set = observation.Set;
         ObservedWorkload workload = set.Workload;
-        JsonObject patch = Patch(step, workload.Kind, version);
-        IReadOnlyList<string> incomplete = RevisionHistory.IncompleteAfterChange(set);
-        if (step.Kind == OperationStepKind.WriteTemplate && !incomplete.SequenceEqual(workload.IncompleteRevisions))
+        JsonObject patch = Patch(step, workload.Kind, resourceVersion);
+        IReadOnlyList<string> incompleteRevisions = RevisionHistory.IncompleteAfterChange(set);
+        if (
+            step.Kind == OperationStepKind.WriteTemplate
+            && !incompleteRevisions.SequenceEqual(workload.IncompleteRevisions)
+        )
         {
             patch["metadata"]!["annotations"]![ObservedWorkload.IncompleteAnnotation] =
-                incomplete.Count == 0 ? null : string.Join(',', incomplete);
+                incompleteRevisions.Count == 0 ? null : string.Join(',', incompleteRevisions);
         }
 
-        // The state of the update has taken over the previous strategy.
+        // The operation's state now records the update strategy from before the pause.
         if (observation.PartitionBeforePause is not null && step.State?.TemplateHash is not null)
         {
             patch["metadata"]!["annotations"]![PausedRollout.AnnotationName] = null;
@@ -328,29 +309,32 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
     {
         ObservedWorkload workload = observation.Set.Workload;
         JsonElement json = await cluster.GetAsync(workload, cancellationToken);
-        IEnumerable<string> added = step.State!.Accepted.Except(observation.State!.Accepted);
+        IEnumerable<string> addedClaimUids = step.State!.Accepted.Except(observation.State!.Accepted);
+        IEnumerable<ObservedClaim> claims = observation.Set.Claims.Where(claim => addedClaimUids.Contains(claim.Uid));
         await new VolumeAccepter(cluster).AcceptAsync(
             workload.Namespace,
             json.GetProperty("spec").GetProperty("template"),
-            [.. observation.Set.Claims.Where(claim => added.Contains(claim.Uid)).Select(static claim => claim.Name)],
+            [.. claims.Select(static claim => claim.Name)],
             cancellationToken
         );
     }
 
     // Consul can keep the entry of the server that had the old volume.
-    private async Task<bool> CorrectCatalogAsync(
-        OperationObservation observation,
-        CancellationToken cancellationToken
-    ) => (await new CatalogCorrector(cluster, observation.Set.Workload).NextAsync(cancellationToken)).IsDone;
+    private async Task<bool> CorrectCatalogAsync(OperationObservation observation, CancellationToken cancellationToken)
+    {
+        var corrector = new CatalogCorrector(cluster, observation.Set.Workload);
+        StepResult result = await corrector.NextAsync(cancellationToken);
+        return result.IsDone;
+    }
 
     /// <summary>Returns the patch that changes the workload and stores the operation's state in one request.</summary>
-    internal JsonObject Patch(OperationStep step, PetSetKind kind, string version)
+    internal JsonObject Patch(OperationStep step, PetSetKind kind, string resourceVersion)
     {
         var patch = new JsonObject
         {
             ["metadata"] = new JsonObject
             {
-                ["resourceVersion"] = version,
+                ["resourceVersion"] = resourceVersion,
                 ["annotations"] = new JsonObject
                 {
                     [OperationAnnotation.Name] = step.State is null ? null : OperationAnnotation.Write(step.State),
@@ -358,7 +342,7 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
             },
         };
 
-        // The user has turned back, so nothing may suggest continuing.
+        // The user is rolling back, so no message may suggest continuing Protect-ConsulPetSet.
         if (step.State?.Kind == OperationKind.Undo)
         {
             patch["metadata"]!["annotations"]![ProtectionGoal.AnnotationName] = null;
@@ -384,85 +368,5 @@ internal sealed class OperationWriter(ClusterConnection cluster, PreparedTemplat
         }
 
         return patch;
-    }
-
-    // Before Kubernetes 1.27, a disruption budget can forbid evicting a Pod that does not run (KEP 3017). So such a Pod
-    // is deleted.
-    private async Task<bool> DeletePodAsync(
-        OperationStep step,
-        PetSetObservation observation,
-        CancellationToken cancellationToken
-    )
-    {
-        string place = observation.Workload.Namespace;
-        if (
-            step.IgnoresDisruptionBudget
-            || observation.Pods.FirstOrDefault(pod => pod.Name == step.Target) is not { Running: true }
-            || step.Uid is null
-        )
-        {
-            return await cluster.Api.DeleteAsync(
-                KubernetesResource.Pods,
-                place,
-                step.Target,
-                step.Uid,
-                cancellationToken
-            );
-        }
-
-        await EvictAsync(step.Target, step.Uid, place, dryRun: false, cancellationToken);
-        return true;
-    }
-
-    private async Task EvictAsync(
-        string pod,
-        string uid,
-        string namespaceName,
-        bool dryRun,
-        CancellationToken cancellationToken
-    )
-    {
-        // Kubernetes 1.21 serves policy/v1 only for disruption budgets. Every cluster that serves v1beta1 accepts it
-        // for evictions.
-        IReadOnlyList<string> versions = await cluster.Api.ServedVersionsAsync("policy", cancellationToken);
-        await cluster.Api.EvictAsync(
-            namespaceName,
-            pod,
-            uid,
-            versions.Contains("v1beta1") ? "v1beta1" : "v1",
-            dryRun,
-            cancellationToken
-        );
-    }
-
-    // Joins through the members that can list the server as leaving. So the server learns their message, and announces
-    // itself with a newer one.
-    private async Task<bool> JoinGossipAsync(
-        string server,
-        PetSetObservation observation,
-        CancellationToken cancellationToken
-    )
-    {
-        ObservedMember[] members =
-        [
-            .. observation.Consul!.Members.Where(member =>
-                member.Name != server
-                && (
-                    member.NodeId == observation.Consul.Leader?.Id
-                    || new ServerMatcher(observation).Pod(member)?.Name == observation.Consul.AnsweredBy
-                )
-            ),
-        ];
-        if (observation.Pods.FirstOrDefault(pod => pod.Name == server) is not { } pod || members.Length == 0)
-        {
-            return false;
-        }
-
-        foreach (ObservedMember member in members)
-        {
-            await cluster.Agent(observation.Workload, pod).JoinAsync(member.GossipAddress, cancellationToken);
-        }
-
-        return true;
     }
 }

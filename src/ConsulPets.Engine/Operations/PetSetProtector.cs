@@ -18,7 +18,7 @@ internal sealed class PetSetProtector(
     ProtectionRequest request
 )
 {
-    private readonly StepRunner steps = new(cluster, workload, "The protection of");
+    private readonly StepRunner stepRunner = new(cluster, workload, "The protection of");
     private readonly PetSetSecrets secrets = new(cluster.Api) { OnWritten = cluster.OnWritten };
 
     /// <summary>Returns the remaining steps and writes nothing.</summary>
@@ -28,25 +28,28 @@ internal sealed class PetSetProtector(
     )
     {
         (ProtectionObservation observation, PetSetObjects objects) = await ObserveAsync(cancellationToken);
-        ProtectionStages last = ProtectionPlanner.Rollouts(request, observation) is [.., var final]
-            ? final
-            : observation.Stages;
-        string ports = last.Tls == ProtectionStage.Required ? "only HTTPS" : "HTTP and HTTPS";
+        IReadOnlyList<ProtectionStages> rollouts = ProtectionPlanner.Rollouts(request, observation);
+        ProtectionStages finalStages = rollouts.Count > 0 ? rollouts[^1] : observation.Stages;
+        string ports = finalStages.Tls == ProtectionStage.Required ? "only HTTPS" : "HTTP and HTTPS";
         List<ConsulPetStep> plan =
         [
             .. ProtectionPlanner.Outline(request, observation),
-            .. ServicePatches(objects, last)
+            .. CreateServicePatches(objects, finalStages)
                 .Select(change => new ConsulPetStep("change the ports of Service", change.Service, ports)),
         ];
-        if (last.Acl == ProtectionStage.Accepted)
+        if (finalStages.Acl == ProtectionStage.Accepted)
         {
-            plan.Add(new("check the ACLs of", workload.Name, "so that nobody else can bootstrap them"));
+            plan.Add(new ConsulPetStep("check the ACLs of", workload.Name, "so that nobody else can bootstrap them"));
         }
 
         if (plan.Count == 0 && observation.Set.Workload.Protecting is not null)
         {
             plan.Add(
-                new("finish the protection of", workload.Name, "the command was interrupted after its last change")
+                new ConsulPetStep(
+                    "finish the protection of",
+                    workload.Name,
+                    "the command was interrupted after its last change"
+                )
             );
         }
 
@@ -54,23 +57,24 @@ internal sealed class PetSetProtector(
     }
 
     /// <summary>
-    /// Returns what the checks find for a restart of all servers, which each stage is. The stages themselves can be
-    /// prepared only when their Secrets exist.
+    /// Returns what the checks find for a restart of all servers, because each stage restarts them. The stages
+    /// themselves can be prepared only when their Secrets exist.
     /// </summary>
-    public async Task<RolloutFinding> CheckAsync(
-        ProtectionObservation observation,
-        CancellationToken cancellationToken
-    ) =>
-        ProtectionPlanner.Rollouts(request, observation).Count == 0
-            ? RolloutFinding.None
-            : (
-                await preparer.PrepareAsync(
-                    observation.Set.Workload,
-                    Stage(OperationKind.Restart),
-                    null,
-                    cancellationToken
-                )
-            ).Findings;
+    public async Task<RolloutFinding> CheckAsync(ProtectionObservation observation, CancellationToken cancellationToken)
+    {
+        if (ProtectionPlanner.Rollouts(request, observation).Count == 0)
+        {
+            return RolloutFinding.None;
+        }
+
+        PreparedRollout restart = await preparer.PrepareAsync(
+            observation.Set.Workload,
+            CreateStageRequest(OperationKind.Restart),
+            null,
+            cancellationToken
+        );
+        return restart.Findings;
+    }
 
     /// <param name="createRunner">Returns the runner for a rollout and its purpose.</param>
     /// <param name="timeout">The longest time without a step.</param>
@@ -81,104 +85,109 @@ internal sealed class PetSetProtector(
     )
     {
         string goal = new ProtectionGoal(request.Features, request.Enforce).Arguments;
-        return steps.RunAsync(NextAsync, timeout, cancellationToken);
+        return stepRunner.RunAsync(RunNextStageAsync, timeout, cancellationToken);
 
-        async Task<StepResult> NextAsync(CancellationToken running)
+        async Task<StepResult> RunNextStageAsync(CancellationToken leaseToken)
         {
-            (ProtectionObservation observation, PetSetObjects objects) = await ObserveAsync(running);
+            (ProtectionObservation observation, PetSetObjects objects) = await ObserveAsync(leaseToken);
             ProtectionStages stages = observation.Stages;
-            ProtectionStages? next = ProtectionPlanner.Rollouts(request, observation) is [var first, ..] ? first : null;
+            IReadOnlyList<ProtectionStages> rollouts = ProtectionPlanner.Rollouts(request, observation);
+            ProtectionStages? nextStages = rollouts.Count > 0 ? rollouts[0] : null;
 
             // Between two rollouts, nothing else shows that the command is not complete.
-            if (next is not null && observation.Set.Workload.Protecting?.Arguments != goal)
+            if (nextStages is not null && observation.Set.Workload.Protecting?.Arguments != goal)
             {
                 await cluster.AnnotateAsync(
                     workload,
                     new JsonObject { [ProtectionGoal.AnnotationName] = goal },
-                    running
+                    leaseToken
                 );
             }
 
-            if (next != stages && await CompleteStageAsync(observation, objects, running) is { } problem)
+            if (nextStages != stages && await CompleteStageAsync(observation, objects, leaseToken) is { } problem)
             {
                 return StepResult.Wait(problem);
             }
 
-            if (next is null)
+            if (nextStages is null)
             {
                 await cluster.AnnotateAsync(
                     workload,
                     new JsonObject { [ProtectionGoal.AnnotationName] = null },
-                    running
+                    leaseToken
                 );
                 return StepResult.Done;
             }
 
             PetSetSpecification specification = ExpectedObjects.SpecificationOf(observation.Set.Workload, objects) with
             {
-                Security = stages.AddedBy(next),
+                Security = stages.AddedBy(nextStages),
             };
             if (specification.Security.IsAny)
             {
-                await AddSecretsAsync(specification, running);
+                await AddSecretsAsync(specification, leaseToken);
             }
 
             // Backups and requests find the token and the CA through the new annotations.
-            ObservedWorkload current = await cluster.Observer.ReadAgainAsync(workload, running);
+            ObservedWorkload currentWorkload = await cluster.Observer.ReadAgainAsync(workload, leaseToken);
             PreparedTemplate template = await new TemplatePreparer(cluster).ForProtectionAsync(
-                current,
+                currentWorkload,
                 objects,
                 stages,
-                next,
-                running
+                nextStages,
+                leaseToken
             );
             PreparedRollout rollout = await preparer.PrepareAsync(
-                current,
-                Stage(OperationKind.Update),
+                currentWorkload,
+                CreateStageRequest(OperationKind.Update),
                 template,
-                running
+                leaseToken
             );
-            await createRunner(rollout, ProtectionPlanner.Describe(stages, next)).RunAsync(rollout, timeout, running);
+            OperationRunner runner = createRunner(rollout, ProtectionPlanner.Describe(stages, nextStages));
+            await runner.RunAsync(rollout, timeout, leaseToken);
             return StepResult.Written;
         }
     }
 
-    private static OperationRequest Stage(OperationKind kind) => new() { Kind = kind, Purpose = RunPurpose.Protection };
+    private static OperationRequest CreateStageRequest(OperationKind kind) =>
+        new() { Kind = kind, Purpose = RunPurpose.Protection };
 
     private async Task<(ProtectionObservation Observation, PetSetObjects Objects)> ObserveAsync(
         CancellationToken cancellationToken
     )
     {
-        (ProtectionObservation Observation, PetSetObjects Objects) found = await cluster.Observer.RepeatAsync(
+        (ProtectionObservation Observation, PetSetObjects Objects) result = await cluster.Observer.RepeatAsync(
             () => ReadAsync(cancellationToken),
-            read => WaitRules.CanPassSoon(ProtectionPlanner.Refusal(request, read.Observation), read.Observation.Set),
+            attempt =>
+                WaitRules.CanPassSoon(ProtectionPlanner.Refusal(request, attempt.Observation), attempt.Observation.Set),
             cancellationToken
         );
-        return ProtectionPlanner.Refusal(request, found.Observation) is { } refusal
-            ? throw refusal.ToException(workload.FullName)
-            : found;
+        ProtectionPlanner.Refusal(request, result.Observation)?.Throw(workload.FullName);
+        return result;
     }
 
     private async Task<(ProtectionObservation Observation, PetSetObjects Objects)> ReadAsync(
         CancellationToken cancellationToken
     )
     {
-        if (
-            workload is { Tool: not null, Controller: null }
-            || !ExpectedObjects.IsFromParameters(workload)
-            || await new PetSetObjectReader(cluster).ReadAsync(workload, withSecrets: false, cancellationToken)
-                is not { } objects
-            || ExpectedObjects.ConfigMap(objects) is not { } configMap
-        )
+        if (workload is { Tool: not null, Controller: null } || !ExpectedObjects.IsFromParameters(workload))
         {
-            throw ProtectionAdvice.ForOtherSource(workload, request.Features).ToException(workload.FullName);
+            throw CreateNotManagedError();
         }
 
-        ObservedWorkload current = (
-            await new PetSetWaiter(cluster).WaitForControllerAsync(workload, cancellationToken)
-        ).Workload;
+        PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(
+            workload,
+            withSecrets: false,
+            cancellationToken
+        );
+        LiveObject configMap = ExpectedObjects.ConfigMap(objects) ?? throw CreateNotManagedError();
+        PetSetObservation settledSet = await new PetSetWaiter(cluster).WaitForControllerAsync(
+            workload,
+            cancellationToken
+        );
+        ObservedWorkload currentWorkload = settledSet.Workload;
         PetSetObservation set = await cluster.Observer.ObserveAsync(
-            current,
+            currentWorkload,
             new ConsulQuestions(Wan: true),
             cancellationToken
         );
@@ -189,31 +198,35 @@ internal sealed class PetSetProtector(
             SecretNames.ServerSecrets(workload.Name),
             cancellationToken
         );
-        bool hasKey = SecretData.Configuration(secret ?? default)["encrypt"] is not null;
-        var security = new PetSetSecurity(
-            hasKey,
-            current.CAConfigMap is not null && ApiPorts.Of(container).Tls is not null,
-            current.TokenSecret is not null
-                && ServerConfiguration.Find(configuration, "acl.enabled")?.ToString() == "true"
-        );
-        ProtectionStages stages = current.Protection
-            ?? ProtectionStages.Of(container.Texts("args").Contains(PodTemplate.SecretsArgument) ? security : default);
+        bool hasGossipKey = SecretData.Configuration(secret ?? default)["encrypt"] is not null;
+        bool hasTls = currentWorkload.CAConfigMap is not null && ApiPorts.Of(container).Tls is not null;
+        bool hasAcls =
+            currentWorkload.TokenSecret is not null
+            && ServerConfiguration.Find(configuration, "acl.enabled")?.ToString() == "true";
+        bool loadsSecrets = container.Texts("args").Contains(PodTemplate.SecretsArgument);
+        PetSetSecurity security = loadsSecrets ? new PetSetSecurity(hasGossipKey, hasTls, hasAcls) : default;
+        ProtectionStages stages = currentWorkload.Protection ?? ProtectionStages.Of(security);
+
         List<string> conflicts = [.. ProtectionSettings.Conflicts(configuration, stages, request.Features)];
-        if (
-            request.Features.Where(feature => stages[feature] != ProtectionStage.Required).ToList() is
-            { Count: > 0 } changed
-        )
+        List<SecurityFeature> pendingFeatures =
+        [
+            .. request.Features.Where(feature => stages[feature] != ProtectionStage.Required),
+        ];
+        if (pendingFeatures.Count > 0)
         {
-            conflicts.AddRange(ProtectedObjects.Conflicts(container, changed.Contains(SecurityFeature.Tls)));
-            conflicts.AddRange(
-                NewServerConfiguration.OtherPrimary(ExpectedObjects.SpecificationOf(current, objects)) is null
-                    ? []
-                    : ["primary_datacenter"]
-            );
+            conflicts.AddRange(ProtectedObjects.Conflicts(container, pendingFeatures.Contains(SecurityFeature.Tls)));
+            PetSetSpecification specification = ExpectedObjects.SpecificationOf(currentWorkload, objects);
+            if (NewServerConfiguration.OtherPrimary(specification) is not null)
+            {
+                conflicts.Add("primary_datacenter");
+            }
         }
 
-        return (new ProtectionObservation(set, stages) { HasGossipKey = hasKey, Conflicts = conflicts }, objects);
+        return (new ProtectionObservation(set, stages) { HasGossipKey = hasGossipKey, Conflicts = conflicts }, objects);
     }
+
+    private ConsulPetsException CreateNotManagedError() =>
+        ProtectionAdvice.ForOtherSource(workload, request.Features).ToException(workload.FullName);
 
     private async Task AddSecretsAsync(PetSetSpecification specification, CancellationToken cancellationToken)
     {
@@ -240,17 +253,16 @@ internal sealed class PetSetProtector(
     )
     {
         (PetSetObservation set, ProtectionStages stages) = observation;
-        foreach ((string service, JsonObject patch) in ServicePatches(objects, stages))
+        foreach ((string service, JsonObject patch) in CreateServicePatches(objects, stages))
         {
-            if (
-                !await cluster.Api.TryMergeAsync(
-                    KubernetesResource.Services,
-                    workload.Namespace,
-                    service,
-                    patch,
-                    cancellationToken
-                )
-            )
+            bool isWritten = await cluster.Api.TryMergeAsync(
+                KubernetesResource.Services,
+                workload.Namespace,
+                service,
+                patch,
+                cancellationToken
+            );
+            if (!isWritten)
             {
                 return $"another client changed the Service '{service}'";
             }
@@ -271,14 +283,15 @@ internal sealed class PetSetProtector(
                 }
             }
 
+            if (stages.Gossip != ProtectionStage.Accepted)
+            {
+                return null;
+            }
+
             // A node can give a new Pod an outdated copy of the Secret.
-            IEnumerable<string> plain =
-                stages.Gossip == ProtectionStage.Accepted
-                    ? await cluster.Agent(set).MembersWithoutKeyAsync(cancellationToken)
-                    : [];
-            return set.Pods.FirstOrDefault(pod => plain.Contains(pod.Name)) is { } server
-                ? $"{server.Name} has no gossip key, and needs a restart"
-                : null;
+            IEnumerable<string> membersWithoutKey = await cluster.Agent(set).MembersWithoutKeyAsync(cancellationToken);
+            ObservedPod? server = set.Pods.FirstOrDefault(pod => membersWithoutKey.Contains(pod.Name));
+            return server is null ? null : $"{server.Name} has no gossip key, and needs a restart";
         }
         catch (ConsulPetsException exception)
             when (exception.ErrorId is ErrorId.ConsulRequestFailed or ErrorId.TokenNotYetValid)
@@ -288,7 +301,7 @@ internal sealed class PetSetProtector(
         }
     }
 
-    private IEnumerable<(string Service, JsonObject Patch)> ServicePatches(
+    private IEnumerable<(string Service, JsonObject Patch)> CreateServicePatches(
         PetSetObjects objects,
         ProtectionStages stages
     ) => request.Features.Contains(SecurityFeature.Tls) ? ProtectedObjects.ServicePatches(objects, stages.Tls) : [];

@@ -5,7 +5,7 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>Finds the clients that can lose access when a set requires its security features.</summary>
 internal sealed class PlainClientReader(ClusterConnection cluster, PetSetObservation set)
 {
-    private const int MostNames = 50;
+    private const int MaxNames = 50;
 
     /// <summary>Returns a line for each kind of client. There are none if no feature is pending.</summary>
     public async Task<IReadOnlyList<string>> DescribeAsync(CancellationToken cancellationToken)
@@ -18,67 +18,71 @@ internal sealed class PlainClientReader(ClusterConnection cluster, PetSetObserva
         IEnumerable<string>? agents = set
             .Consul?.Members.Where(static member => !member.IsServer && member.Status != ConsulMemberStatus.Left)
             .Select(static member => member.Name);
-        List<string> lines = [Line("Client agents (their certificates and tokens are not visible)", agents)];
+        List<string> lines = [FormatLine("Client agents (their certificates and tokens are not visible)", agents)];
         if (stages.Gossip == ProtectionStage.Accepted)
         {
-            await AddAsync("Agents without a gossip key", () =>
+            await AddLineAsync("Agents without a gossip key", () =>
                 cluster.Agent(set).MembersWithoutKeyAsync(cancellationToken)
             );
         }
 
         if (stages.Pending.Contains(SecurityFeature.Tls))
         {
-            await AddAsync("Recent connections to port 8500 (including the connection of this command)", async () =>
-                (
-                    await Task.WhenAll(
-                        set.Pods.Where(static pod => pod.Running).Select(pod => CallersAsync(pod, cancellationToken))
-                    )
-                ).SelectMany(static all => all)
+            await AddLineAsync("Recent connections to port 8500 (including the connection of this command)", () =>
+                ReadAllClientAddressesAsync(cancellationToken)
             );
         }
 
         if (stages.Acl == ProtectionStage.Accepted)
         {
-            await AddAsync("Accessor IDs of other management tokens", async () =>
-                (await cluster.Agent(set).ManagementAccessorsAsync(cancellationToken)).Except([
-                    await cluster.Agent(set).OwnAccessorAsync(cancellationToken),
-                ])
+            await AddLineAsync("Accessor IDs of other management tokens", () =>
+                ReadOtherManagementAccessorsAsync(cancellationToken)
             );
         }
 
         return [.. lines, "Clients without a token, and clients that rarely connect, can be missing from this list."];
 
-        async Task AddAsync(string title, Func<Task<IEnumerable<string>>> read) =>
-            lines.Add(Line(title, await cluster.TryAsync(title, read)));
+        async Task AddLineAsync(string title, Func<Task<IEnumerable<string>>> read)
+        {
+            IEnumerable<string>? names = await cluster.TryAsync(title, read);
+            lines.Add(FormatLine(title, names));
+        }
     }
 
     /// <summary>Returns the addresses that are or just were connected to the plain HTTP port of a Pod.</summary>
     /// <param name="table">The content of /proc/net/tcp and /proc/net/tcp6.</param>
     internal static IEnumerable<string> Callers(string table, string? podIP)
     {
+        // The table has ports and states in hexadecimal. 0x2134 is 8500.
         const string HttpPort = "2134";
         const string Listening = "0A";
         foreach (string line in table.Split('\n'))
         {
-            if (
-                line.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries)
-                    is [_, var local, HttpPort, var remote, _, not Listening, ..]
-                && Address(local) == podIP
-            )
+            string[] fields = line.Split([' ', ':'], StringSplitOptions.RemoveEmptyEntries);
+            if (fields is not [_, var localAddress, var localPort, var remoteAddress, _, var state, ..])
             {
-                yield return Address(remote);
+                continue;
+            }
+
+            if (localPort == HttpPort && state != Listening && ParseAddress(localAddress) == podIP)
+            {
+                yield return ParseAddress(remoteAddress);
             }
         }
 
         // Linux prints words of four bytes in the processor's order.
-        static string Address(string hex)
+        static string ParseAddress(string hex)
         {
-            var address = new IPAddress(Convert.FromHexString(hex).Chunk(4).SelectMany(Enumerable.Reverse).ToArray());
+            byte[] bytes = [.. Convert.FromHexString(hex).Chunk(4).SelectMany(Enumerable.Reverse)];
+            var address = new IPAddress(bytes);
             return (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();
         }
     }
 
-    private async Task<IEnumerable<string>> CallersAsync(ObservedPod pod, CancellationToken cancellationToken)
+    private async Task<IEnumerable<string>> ReadClientAddressesAsync(
+        ObservedPod pod,
+        CancellationToken cancellationToken
+    )
     {
         string output = await cluster
             .CommandIn(set.Workload, pod)
@@ -86,14 +90,39 @@ internal sealed class PlainClientReader(ClusterConnection cluster, PetSetObserva
         return Callers(output, pod.PodIP);
     }
 
-    private static string Line(string title, IEnumerable<string>? names) =>
-        names?.Distinct().Order(StringComparer.Ordinal).ToArray() switch
+    private async Task<IEnumerable<string>> ReadAllClientAddressesAsync(CancellationToken cancellationToken)
+    {
+        IEnumerable<ObservedPod> runningPods = set.Pods.Where(static pod => pod.Running);
+        IEnumerable<string>[] addressesPerPod = await Task.WhenAll(
+            runningPods.Select(pod => ReadClientAddressesAsync(pod, cancellationToken))
+        );
+        return addressesPerPod.SelectMany(static addresses => addresses);
+    }
+
+    private async Task<IEnumerable<string>> ReadOtherManagementAccessorsAsync(CancellationToken cancellationToken)
+    {
+        IEnumerable<string> accessors = await cluster.Agent(set).ManagementAccessorsAsync(cancellationToken);
+        string ownAccessor = await cluster.Agent(set).OwnAccessorAsync(cancellationToken);
+        return accessors.Except([ownAccessor]);
+    }
+
+    private static string FormatLine(string title, IEnumerable<string>? names)
+    {
+        if (names is null)
         {
-            null => $"{title}: unknown (-Verbose shows why)",
-            [] => $"{title}: none",
-            { Length: > MostNames } all => FormattableString.Invariant(
-                $"{title}: {string.Join(", ", all[..MostNames])}, and {all.Length - MostNames} more"
-            ),
-            var all => $"{title}: {string.Join(", ", all)}",
-        };
+            return $"{title}: unknown (-Verbose shows why)";
+        }
+
+        string[] sortedNames = [.. names.Distinct().Order(StringComparer.Ordinal)];
+        if (sortedNames.Length == 0)
+        {
+            return $"{title}: none";
+        }
+
+        string list = string.Join(", ", sortedNames.Take(MaxNames));
+        int omittedCount = sortedNames.Length - MaxNames;
+        return omittedCount > 0
+            ? FormattableString.Invariant($"{title}: {list}, and {omittedCount} more")
+            : $"{title}: {list}";
+    }
 }

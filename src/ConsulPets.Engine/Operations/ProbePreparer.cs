@@ -6,30 +6,30 @@ using ConsulPets.Manifests;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Creates the probe that waits for the vote, for an existing set.</summary>
+/// <summary>Creates the readiness probe that passes only when a server is a voter, for an existing set.</summary>
 internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedWorkload workload)
 {
     /// <summary>
-    /// Returns the YAML patch that makes the Pods of another tool wait for their vote. Null if they have a probe that
-    /// does.
+    /// Returns the YAML patch that adds the probe to a set that another tool manages. Null if the set has a working
+    /// probe of this kind.
     /// </summary>
     public async Task<string?> PatchAsync(CancellationToken cancellationToken)
     {
-        JsonElement pod = (await cluster.GetAsync(workload, cancellationToken)).PodSpec();
-        JsonElement container = ConsulContainer.Find(pod);
-        ApiPorts ports = await ApiPorts.ReadAsync(cluster, workload.Namespace, pod, cancellationToken);
+        JsonElement podSpec = (await cluster.GetAsync(workload, cancellationToken)).PodSpec();
+        JsonElement container = ConsulContainer.Find(podSpec);
+        ApiPorts ports = await ApiPorts.ReadAsync(cluster, workload.Namespace, podSpec, cancellationToken);
         if (workload.IsReadyWhenVoting && !ReadinessProbe.IsCutOff(container, ports))
         {
             return null;
         }
 
-        await CheckStartAsync(cancellationToken);
+        await EnsureColdStartWorksAsync(cancellationToken);
         return ManifestWriter.Write(ReadinessProbe.Patch(workload, container.Text("name"), ports.Port));
     }
 
     /// <summary>
-    /// Returns whether the probe can read the vote. Consul does not report whether it has a recovery token, so the
-    /// mounted files decide.
+    /// Returns whether the probe is allowed to read which servers are voters. Consul does not report whether it has a
+    /// recovery token, so the mounted files decide.
     /// </summary>
     public async Task<ProbeAccess> AccessAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
@@ -40,19 +40,29 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
         }
 
         ProbeAccess? access = await cluster.TryAsync<ProbeAccess?>("cannot check the token of the probe", async () =>
-            await cluster.Agent(set).DeniesByDefaultAsync(cancellationToken) && !await HasTokenAsync(cancellationToken)
-                ? ProbeAccess.Denied
-                : ProbeAccess.Allowed
-        );
+        {
+            bool needsToken = await cluster.Agent(set).DeniesByDefaultAsync(cancellationToken);
+            if (!needsToken)
+            {
+                return ProbeAccess.Allowed;
+            }
+
+            bool hasToken = await HasRecoveryTokenAsync(cancellationToken);
+            return hasToken ? ProbeAccess.Allowed : ProbeAccess.Denied;
+        });
         return access ?? ProbeAccess.Unknown;
     }
 
-    public async Task<JsonObject> ProbeAsync(JsonElement live, CancellationToken cancellationToken)
+    public async Task<JsonObject> ProbeAsync(JsonElement workloadJson, CancellationToken cancellationToken)
     {
-        await CheckStartAsync(cancellationToken);
-        ConsulPort port = (
-            await ApiPorts.ReadAsync(cluster, workload.Namespace, live.PodSpec(), cancellationToken)
-        ).Port;
+        await EnsureColdStartWorksAsync(cancellationToken);
+        ApiPorts ports = await ApiPorts.ReadAsync(
+            cluster,
+            workload.Namespace,
+            workloadJson.PodSpec(),
+            cancellationToken
+        );
+        ConsulPort port = ports.Port;
         if (!ExpectedObjects.IsFromParameters(workload))
         {
             return ReadinessProbe.For(port);
@@ -63,33 +73,33 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
             withSecrets: false,
             cancellationToken
         );
-        PetSetSpecification own = ExpectedObjects.SpecificationOf(workload, objects);
+        PetSetSpecification specification = ExpectedObjects.SpecificationOf(workload, objects);
         return ReadinessProbe.For(
-            own with
+            specification with
             {
                 ReadyWhenVoting = true,
-                Security = own.Security with { Tls = port.Scheme == Uri.UriSchemeHttps },
+                Security = specification.Security with { Tls = port.Scheme == Uri.UriSchemeHttps },
             }
         );
     }
 
-    private async Task<bool> HasTokenAsync(CancellationToken cancellationToken)
+    private async Task<bool> HasRecoveryTokenAsync(CancellationToken cancellationToken)
     {
-        JsonElement pod = (await cluster.GetAsync(workload, cancellationToken)).PodSpec();
+        JsonElement podSpec = (await cluster.GetAsync(workload, cancellationToken)).PodSpec();
         IEnumerable<JsonElement> sources =
-            from mount in ConsulContainer.Find(pod).Items("volumeMounts")
+            from mount in ConsulContainer.Find(podSpec).Items("volumeMounts")
             where ReadinessProbe.SearchesForToken(mount.Text("mountPath"))
-            from volume in pod.Items("volumes")
+            from volume in podSpec.Items("volumes")
             where volume.Text("name") == mount.Text("name")
             from source in volume.Items("projected", "sources").Prepend(volume)
             select source;
         foreach (JsonElement source in sources)
         {
-            if (
-                (await FilesAsync(source, cancellationToken)).Any(static file =>
-                    file.Key.EndsWith(".json", StringComparison.Ordinal) && Token().IsMatch(file.Value)
-                )
-            )
+            Dictionary<string, string> files = await ReadFilesAsync(source, cancellationToken);
+            bool hasToken = files.Any(static file =>
+                file.Key.EndsWith(".json", StringComparison.Ordinal) && Token().IsMatch(file.Value)
+            );
+            if (hasToken)
             {
                 return true;
             }
@@ -98,20 +108,30 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
         return false;
     }
 
-    private async Task<Dictionary<string, string>> FilesAsync(JsonElement source, CancellationToken cancellationToken)
+    private async Task<Dictionary<string, string>> ReadFilesAsync(
+        JsonElement source,
+        CancellationToken cancellationToken
+    )
     {
-        if (source.TextOrNull("configMap", "name") is { } map)
+        if (source.TextOrNull("configMap", "name") is { } configMapName)
         {
-            return (
-                await cluster.Api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, map, cancellationToken)
-                ?? default
-            ).Map("data");
+            JsonElement? configMap = await cluster.Api.FindAsync(
+                KubernetesResource.ConfigMaps,
+                workload.Namespace,
+                configMapName,
+                cancellationToken
+            );
+            return configMap.GetValueOrDefault().Map("data");
         }
 
         string? name = source.TextOrNull("secret", "secretName") ?? source.TextOrNull("secret", "name");
-        JsonElement secret = name is null
-            ? default
-            : await new ServerSecret(cluster.Api, workload.Namespace, name).FindAsync(cancellationToken) ?? default;
+        if (name is null)
+        {
+            return [];
+        }
+
+        JsonElement secret = await new ServerSecret(cluster.Api, workload.Namespace, name).FindAsync(cancellationToken)
+            ?? default;
         return secret
             .Map("data")
             .Keys.ToDictionary(static file => file, file => SecretData.Entry(secret, file) ?? string.Empty);
@@ -121,7 +141,7 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
     private static partial Regex Token();
 
     // After the loss of all Pods, no server is ready until a majority runs and is connected.
-    private async Task CheckStartAsync(CancellationToken cancellationToken)
+    private async Task EnsureColdStartWorksAsync(CancellationToken cancellationToken)
     {
         JsonElement? service = workload.ServiceName is { } name
             ? await cluster.Api.FindInListAsync(
@@ -131,26 +151,28 @@ internal sealed partial class ProbePreparer(ClusterConnection cluster, ObservedW
                 cancellationToken
             )
             : null;
-        (string Problem, string Action)? obstacle =
-            workload.StartsInOrder
-                ? (
-                    "Kubernetes starts its Pods only one after another",
-                    "Create the StatefulSet again with 'podManagementPolicy: Parallel'."
-                )
-            : service?.Is("spec", "publishNotReadyAddresses") == false
-                ? (
-                    $"its Service '{workload.ServiceName}' lists only ready Pods",
-                    "Set 'publishNotReadyAddresses: true' in that Service, then retry."
-                )
-            : null;
-        if (obstacle is var (problem, action))
+        if (workload.StartsInOrder)
         {
-            throw new ConsulPetsException(
-                ErrorId.ProbeNotSupported,
-                $"With this probe, '{workload.Name}' could not start after the loss of all Pods, because {problem}.",
-                action,
-                workload.FullName
+            throw CreateNotSupportedError(
+                "Kubernetes starts its Pods only one after another",
+                "Create the StatefulSet again with 'podManagementPolicy: Parallel'."
+            );
+        }
+
+        if (service is not null && !service.Value.Is("spec", "publishNotReadyAddresses"))
+        {
+            throw CreateNotSupportedError(
+                $"its Service '{workload.ServiceName}' lists only ready Pods",
+                "Set 'publishNotReadyAddresses: true' in that Service, then retry."
             );
         }
     }
+
+    private ConsulPetsException CreateNotSupportedError(string problem, string action) =>
+        new(
+            ErrorId.ProbeNotSupported,
+            $"With this probe, '{workload.Name}' could not start after the loss of all Pods, because {problem}.",
+            action,
+            workload.FullName
+        );
 }

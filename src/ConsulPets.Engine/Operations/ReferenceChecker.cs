@@ -8,8 +8,10 @@ namespace ConsulPets.Engine.Operations;
 /// Checks whether the Secrets and ConfigMaps of a Pod template exist. Kubernetes accepts a Pod without them, but the
 /// kubelet does not start it.
 /// </summary>
-/// <param name="created">The name of a ConfigMap that the operation creates together with the template.</param>
-internal sealed class ReferenceChecker(ClusterConnection cluster, string? created)
+/// <param name="newConfigMapName">
+/// The name of a ConfigMap that the operation creates together with the template.
+/// </param>
+internal sealed class ReferenceChecker(ClusterConnection cluster, string? newConfigMapName)
 {
     public async Task<PlanRefusal?> RefusalAsync(
         ObservedWorkload workload,
@@ -18,11 +20,10 @@ internal sealed class ReferenceChecker(ClusterConnection cluster, string? create
     )
     {
         JsonObject owner = new() { ["spec"] = new JsonObject { ["template"] = JsonObject.Create(template) } };
-        IEnumerable<IGrouping<(KubernetesResource, string), RequiredEntry>> references = new TemplateReferences(
-            JsonSerializer.SerializeToElement(owner)
-        )
+        var templateReferences = new TemplateReferences(JsonSerializer.SerializeToElement(owner));
+        IEnumerable<IGrouping<(KubernetesResource, string), RequiredEntry>> references = templateReferences
             .Required.Where(reference =>
-                reference.Resource != KubernetesResource.ConfigMaps || reference.Name != created
+                reference.Resource != KubernetesResource.ConfigMaps || reference.Name != newConfigMapName
             )
             .GroupBy(static reference => (reference.Resource, reference.Name));
         foreach (IGrouping<(KubernetesResource Resource, string Name), RequiredEntry> reference in references)
@@ -30,15 +31,25 @@ internal sealed class ReferenceChecker(ClusterConnection cluster, string? create
             (KubernetesResource resource, string name) = reference.Key;
             try
             {
-                JsonElement? found = await cluster.Api.FindAsync(resource, workload.Namespace, name, cancellationToken);
-                string[] entries = found is { } item ? [.. item.Map("data").Keys, .. item.Map("binaryData").Keys] : [];
-                string? missing = reference
+                JsonElement? referencedObject = await cluster.Api.FindAsync(
+                    resource,
+                    workload.Namespace,
+                    name,
+                    cancellationToken
+                );
+                if (referencedObject is not { } json)
+                {
+                    return PodRejection.OfMissing(workload, resource.Kind, name, null);
+                }
+
+                string[] entries = [.. json.Map("data").Keys, .. json.Map("binaryData").Keys];
+                string? missingEntry = reference
                     .Select(static entry => entry.Entry)
                     .OfType<string>()
                     .FirstOrDefault(entry => !entries.Contains(entry));
-                if (found is null || missing is not null)
+                if (missingEntry is not null)
                 {
-                    return PodRejection.OfMissing(workload, resource.Kind, name, found is null ? null : missing);
+                    return PodRejection.OfMissing(workload, resource.Kind, name, missingEntry);
                 }
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)

@@ -8,7 +8,7 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>
-/// Reads what a stopped server needs to return, besides the other servers: Kubernetes accepts its Pod, its Secrets
+/// Reads what a stopped server needs to start again, besides the other servers: Kubernetes accepts its Pod, its Secrets
 /// exist, and its gossip key fits. It asks again only if the template or the Pods have changed.
 /// </summary>
 /// <param name="template">The Pod template that the operation writes. Null if it does not change.</param>
@@ -17,65 +17,67 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
     /// <summary>The name of the ConfigMap that the operation creates together with the template.</summary>
     public string? CreatedConfigMap { get; init; }
 
-    private string? asked;
+    private string? checkedFingerprint;
     private PlanRefusal? refusal;
-    private Fact<GossipKeyUse>? keys;
+    private Fact<GossipKeyUse>? gossipKeys;
 
-    /// <param name="live">The StatefulSet or DaemonSet.</param>
+    /// <param name="workloadJson">The StatefulSet or DaemonSet.</param>
     public async Task<OperationObservation> AddAsync(
         OperationObservation observation,
-        JsonElement live,
+        JsonElement workloadJson,
         CancellationToken cancellationToken
     )
     {
         PetSetObservation set = observation.Set;
-        string state = string.Join(
-            ' ',
-            set.Pods.Select(static pod => pod.Uid).Prepend(operation.TemplateHash ?? observation.TemplateHash)
-        );
+        string templateHash = operation.TemplateHash ?? observation.TemplateHash;
+        IEnumerable<string> podUids = set.Pods.Select(static pod => pod.Uid);
+        string fingerprint = string.Join(' ', podUids.Prepend(templateHash));
 
         // While a Pod is being replaced, the quota can still count the previous one.
         bool isSettled = set.Pods.Count == set.Workload.Replicas && !set.Pods.Any(static pod => pod.Deleting);
-        if (asked is null || (isSettled && asked != state))
+        if (checkedFingerprint is null || (isSettled && checkedFingerprint != fingerprint))
         {
             refusal = OperationGates.CreatesPods(operation, set.Workload.Replicas)
-                ? await PodRefusalAsync(set, live, cancellationToken)
+                ? await PodRefusalAsync(set, workloadJson, cancellationToken)
                 : null;
-            keys = OperationGates.EmptiesServers(operation, set)
+            gossipKeys = OperationGates.EmptiesServers(operation, set)
                 ? await new GossipKeyReader(cluster).ReadAsync(set, cancellationToken)
                 : null;
-            asked = state;
+            checkedFingerprint = fingerprint;
         }
 
         return observation with
         {
             PodRefusal = refusal,
-            GossipKeys = keys,
+            GossipKeys = gossipKeys,
         };
     }
 
-    /// <summary>Returns why Kubernetes would reject a new Pod, or would not start it. Null if it would.</summary>
+    /// <summary>
+    /// Returns why Kubernetes would reject a new Pod, or would not start it. Null if the Pod can start.
+    /// </summary>
     public async Task<PlanRefusal?> PodRefusalAsync(
         PetSetObservation set,
-        JsonElement live,
+        JsonElement workloadJson,
         CancellationToken cancellationToken
     )
     {
         PlanRefusal?[] refusals = await Task.WhenAll(
-            AdmissionRefusalAsync(set, live, cancellationToken),
+            CheckAdmissionAsync(set, workloadJson, cancellationToken),
             new ReferenceChecker(cluster, CreatedConfigMap).RefusalAsync(
                 set.Workload,
-                Template(live),
+                GetDesiredTemplate(workloadJson),
                 cancellationToken
             ),
-            NodeRefusalAsync(set, PlacementReader.Placement(live), cancellationToken)
+            CheckNodesAsync(set, PlacementReader.Placement(workloadJson), cancellationToken)
         );
-        return StartGuard.Refusal(set.Workload, Template(live)) ?? refusals.OfType<PlanRefusal>().FirstOrDefault();
+        return StartGuard.Refusal(set.Workload, GetDesiredTemplate(workloadJson))
+            ?? refusals.OfType<PlanRefusal>().FirstOrDefault();
     }
 
-    private async Task<PlanRefusal?> AdmissionRefusalAsync(
+    private async Task<PlanRefusal?> CheckAdmissionAsync(
         PetSetObservation set,
-        JsonElement live,
+        JsonElement workloadJson,
         CancellationToken cancellationToken
     )
     {
@@ -84,7 +86,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
         {
             await cluster.Api.TryOutCreateAsync(
                 KubernetesResource.Pods,
-                Pod(workload, live, Template(live)),
+                Pod(workload, workloadJson, GetDesiredTemplate(workloadJson)),
                 cancellationToken
             );
         }
@@ -94,11 +96,9 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
                 rejection.Quota.Count == 0
                     ? []
                     : await QuotaAsync(cluster, workload, rejection.Quota, cancellationToken);
-            int servers = Math.Max(
-                set.Pods.Count,
-                operation.Kind == OperationKind.Resize ? workload.Replicas + 1 : workload.Replicas
-            );
-            return PodRejection.Refusal(workload, rejection.Reason, quota, servers);
+            int replicas = operation.Kind == OperationKind.Resize ? workload.Replicas + 1 : workload.Replicas;
+            int serverCount = Math.Max(set.Pods.Count, replicas);
+            return PodRejection.Refusal(workload, rejection.Reason, quota, serverCount);
         }
         catch (ConsulPetsException exception)
             when (exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid)
@@ -111,42 +111,62 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
         return null;
     }
 
-    private async Task<PlanRefusal?> NodeRefusalAsync(
+    private async Task<PlanRefusal?> CheckNodesAsync(
         PetSetObservation set,
         ObservedPlacement placement,
         CancellationToken cancellationToken
-    ) =>
-        operation is { Kind: OperationKind.Resize, Waivers.Limits: false, Replicas: { } size }
-        && placement.Rules.Any(static rule => rule.Form == SpreadingForm.Required)
-        && await cluster.TryAsync("cannot count the nodes", () =>
-            cluster.Api.ListAsync(KubernetesResource.Nodes, null, null, null, cancellationToken)
-        )
-            is { } nodes
-            ? ResizeRefusals.OfNodes(set, size, placement, [.. nodes.Select(PlacementReader.Node)])
-            : null;
+    )
+    {
+        if (operation.Kind != OperationKind.Resize || operation.Waivers.Limits || operation.Replicas is null)
+        {
+            return null;
+        }
 
-    private JsonElement Template(JsonElement live) => template ?? live.GetProperty("spec").GetProperty("template");
+        bool requiresSpreading = placement.Rules.Any(static rule => rule.Form == SpreadingForm.Required);
+        if (!requiresSpreading)
+        {
+            return null;
+        }
+
+        IReadOnlyList<JsonElement>? nodes = await cluster.TryAsync("cannot count the nodes", () =>
+            cluster.Api.ListAsync(KubernetesResource.Nodes, null, null, null, cancellationToken)
+        );
+        if (nodes is null)
+        {
+            return null;
+        }
+
+        return ResizeRefusals.OfNodes(
+            set,
+            operation.Replicas.Value,
+            placement,
+            [.. nodes.Select(PlacementReader.Node)]
+        );
+    }
+
+    private JsonElement GetDesiredTemplate(JsonElement workloadJson) =>
+        template ?? workloadJson.GetProperty("spec").GetProperty("template");
 
     /// <summary>
     /// Returns the Pod for a dry run, as the controller would create it (kubernetes, pkg/controller/statefulset,
     /// newStatefulSetPod). Admission checks neither its name nor its volumes.
     /// </summary>
-    public static JsonObject Pod(ObservedWorkload workload, JsonElement live, JsonElement source)
+    public static JsonObject Pod(ObservedWorkload workload, JsonElement workloadJson, JsonElement podTemplate)
     {
-        JsonObject metadata = source.Find("metadata")?.Copy("labels", "annotations") ?? [];
+        JsonObject metadata = podTemplate.Find("metadata")?.Copy("labels", "annotations") ?? [];
         metadata["name"] = $"{workload.Name}-dry-run";
         metadata["namespace"] = workload.Namespace;
-        JsonObject owner = HelperPod.Owner(KubernetesResource.Of(workload.Kind), live);
+        JsonObject owner = HelperPod.Owner(KubernetesResource.Of(workload.Kind), workloadJson);
         owner["controller"] = true;
         metadata["ownerReferences"] = new JsonArray(owner);
-        JsonObject spec = JsonObject.Create(source.GetProperty("spec"))!.DeepClone().AsObject();
-        JsonNode?[] others =
+        JsonObject spec = JsonObject.Create(podTemplate.GetProperty("spec"))!.DeepClone().AsObject();
+        JsonNode?[] otherVolumes =
         [
             .. (spec["volumes"] as JsonArray ?? [])
                 .Where(volume => !workload.ClaimTemplates.Contains((string?)volume!["name"]))
                 .Select(static volume => volume!.DeepClone()),
         ];
-        IEnumerable<JsonNode> claims = workload.ClaimTemplates.Select(name => new JsonObject
+        IEnumerable<JsonNode> claimVolumes = workload.ClaimTemplates.Select(name => new JsonObject
         {
             ["name"] = name,
             ["persistentVolumeClaim"] = new JsonObject
@@ -154,7 +174,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
                 ["claimName"] = $"{name}-{workload.Name}-{workload.FirstOrdinal}",
             },
         });
-        spec["volumes"] = new JsonArray([.. others, .. claims]);
+        spec["volumes"] = new JsonArray([.. otherVolumes, .. claimVolumes]);
         return new JsonObject
         {
             ["apiVersion"] = KubernetesResource.Pods.ApiVersion,
@@ -168,7 +188,7 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
     public static async Task<IReadOnlyList<QuotaUse>> QuotaAsync(
         ClusterConnection cluster,
         ObservedWorkload workload,
-        IReadOnlyList<QuotaExcess> exceeded,
+        IReadOnlyList<QuotaExcess> excesses,
         CancellationToken cancellationToken
     )
     {
@@ -179,14 +199,14 @@ internal sealed class ReturnReader(ClusterConnection cluster, OperationRequest o
             null,
             cancellationToken
         );
-        JsonElement[] own = [.. pods.Where(pod => WorkloadReader.OwnerUid(pod) == workload.Uid)];
+        JsonElement[] serverPods = [.. pods.Where(pod => WorkloadReader.OwnerUid(pod) == workload.Uid)];
         return
         [
-            .. exceeded.Select(excess => new QuotaUse(
+            .. excesses.Select(excess => new QuotaUse(
                 excess.Requested,
                 excess.Used,
                 excess.Limit,
-                own.Sum(excess.UseOfPod)
+                serverPods.Sum(excess.UseOfPod)
             )),
         ];
     }

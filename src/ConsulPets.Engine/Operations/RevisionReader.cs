@@ -5,7 +5,9 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>Reads what the templates of a set make its servers run. It reads each server configuration once.</summary>
+/// <summary>
+/// Reads the image, settings, and resources in each revision of a set. It reads each server configuration once.
+/// </summary>
 internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload workload)
 {
     private readonly Dictionary<string, JsonObject?> configurations = new(StringComparer.Ordinal);
@@ -16,9 +18,14 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
         CancellationToken cancellationToken
     )
     {
-        Dictionary<StoredRevision, ServerSetup> setups = (
-            await ReadAsync(static _ => true, cancellationToken)
-        ).ToDictionary(static one => Stored(one.Json), static one => one.Setup);
+        IReadOnlyList<(JsonElement Json, ServerSetup Setup)> entries = await ReadAsync(
+            static _ => true,
+            cancellationToken
+        );
+        Dictionary<StoredRevision, ServerSetup> setups = entries.ToDictionary(
+            static entry => ParseStoredRevision(entry.Json),
+            static entry => entry.Setup
+        );
         StoredRevision[] revisions = [.. setups.Keys.OrderBy(static revision => revision.Number)];
         var history = new RevisionHistory(revisions);
         return
@@ -32,7 +39,7 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
                 Revision = revision.Number,
                 Time = history.TimeOf(revision).LocalDateTime,
                 Image = setups[revision].Image,
-                Changes = Changes(history.At(revision.Number - 1), revision),
+                Changes = DescribeChanges(history.At(revision.Number - 1), revision),
                 Servers =
                 [
                     .. pods.Where(pod => pod.Revision == revision.Revision.PodRevision).Select(static pod => pod.Name),
@@ -41,48 +48,59 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
                 NeverCompleted = revision != revisions[^1] && history.NeverCompleted(revision, workload, pods),
                 FirstRevision = history.FirstNumberOf(revision),
                 FirstTime = revision.Created.LocalDateTime,
-                FirstChanges = Changes(history.At(history.FirstNumberOf(revision) - 1), revision),
+                FirstChanges = DescribeChanges(history.At(history.FirstNumberOf(revision) - 1), revision),
             }),
         ];
 
-        string[] Changes(StoredRevision? before, StoredRevision after) =>
+        string[] DescribeChanges(StoredRevision? before, StoredRevision after) =>
             before is null
                 ? []
                 : [.. SetupDifference.Between(setups[before], setups[after]).Select(static change => $"{change}")];
 
-        static StoredRevision Stored(JsonElement json)
+        static StoredRevision ParseStoredRevision(JsonElement json)
         {
-            DateTimeOffset created = json.Created().GetValueOrDefault();
-            return new(
-                TemplatePreparer.Revision(json),
-                created,
-                json.Items("metadata", "managedFields").Max(static entry => entry.Time("time")) ?? created
-            );
+            DateTimeOffset createdAt = json.Created().GetValueOrDefault();
+            DateTimeOffset? modifiedAt = json.Items("metadata", "managedFields")
+                .Max(static entry => entry.Time("time"));
+            return new StoredRevision(TemplatePreparer.Revision(json), createdAt, modifiedAt ?? createdAt);
         }
     }
 
     /// <summary>Returns what each revision makes a server run, with the oldest one first.</summary>
-    public async Task<IReadOnlyList<ServerSetup>> SetupsAsync(CancellationToken cancellationToken) =>
-        [.. (await ReadAsync(static _ => true, cancellationToken)).Select(static one => one.Setup)];
+    public async Task<IReadOnlyList<ServerSetup>> SetupsAsync(CancellationToken cancellationToken)
+    {
+        IReadOnlyList<(JsonElement Json, ServerSetup Setup)> entries = await ReadAsync(
+            static _ => true,
+            cancellationToken
+        );
+        return [.. entries.Select(static entry => entry.Setup)];
+    }
 
     /// <summary>Returns whether the set had an image before the one that its servers run.</summary>
     public async Task<bool> HasRunAsync(string image, CancellationToken cancellationToken)
     {
-        // A template that returns gets a new number, but keeps its object.
-        ObservedPod[] others =
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
+        HashSet<string?> runningRevisions =
         [
-            .. (await cluster.Observer.PodsAsync(workload, cancellationToken)).Where(pod => pod.Image != image),
+            .. pods.Where(pod => pod.Image != image).Select(static pod => pod.Revision),
         ];
         IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(
             workload,
             cancellationToken
         );
-        DateTimeOffset? present = revisions
-            .Where(one => others.Any(pod => pod.Revision == TemplatePreparer.Revision(one).PodRevision))
-            .Max(static one => one.Created());
-        return revisions.Any(one =>
-            one.Created() <= present && ConsulContainer.Find(one.GetProperty("data").PodSpec()).Text("image") == image
-        );
+
+        // A rollback gives a revision a new number, but keeps its object. So the creation time shows the order.
+        DateTimeOffset? newestRunningTime = revisions
+            .Where(revision => runningRevisions.Contains(TemplatePreparer.Revision(revision).PodRevision))
+            .Max(static revision => revision.Created());
+        if (newestRunningTime is null)
+        {
+            return false;
+        }
+
+        return revisions
+            .Where(revision => revision.Created() is { } createdAt && createdAt <= newestRunningTime.Value)
+            .Any(revision => ConsulContainer.Find(revision.GetProperty("data").PodSpec()).Text("image") == image);
     }
 
     /// <summary>Returns the change that gives all servers a template.</summary>
@@ -93,62 +111,74 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
         CancellationToken cancellationToken
     )
     {
-        ObservedPod[] others = [.. set.Pods.Where(pod => PetSetHealth.IsUpToDate(set.Workload, pod) != true)];
-        if (template is null && others.Length == 0)
+        ObservedPod[] outdatedPods =
+        [
+            .. set.Pods.Where(pod => PetSetHealth.IsUpToDate(set.Workload, pod) is false or null),
+        ];
+        if (template is null && outdatedPods.Length == 0)
         {
             return RolloutChange.None;
         }
 
-        if (template?.ConfigMap is { } created)
+        if (template?.ConfigMap is { } newConfigMap)
         {
-            configurations[created.Name()] = ServerConfiguration.TryParse(
-                (string)created["data"]![ServerConfigMaps.File]!
+            configurations[newConfigMap.Name()] = ServerConfiguration.TryParse(
+                (string)newConfigMap["data"]![ServerConfigMaps.File]!
             );
         }
 
-        ServerSetup present = await SetupAsync(
-            TemplatePreparer.Template(await cluster.GetAsync(workload, cancellationToken)),
-            cancellationToken
-        );
-        IReadOnlyList<(JsonElement Json, ServerSetup Setup)> used =
-            others.Length == 0
+        JsonElement workloadJson = await cluster.GetAsync(workload, cancellationToken);
+        ServerSetup currentSetup = await ReadSetupAsync(TemplatePreparer.Template(workloadJson), cancellationToken);
+        IReadOnlyList<(JsonElement Json, ServerSetup Setup)> usedRevisions =
+            outdatedPods.Length == 0
                 ? []
                 : await ReadAsync(
-                    revision => others.Any(pod => pod.CompleteRevision == revision.PodRevision),
+                    revision => outdatedPods.Any(pod => pod.CompleteRevision == revision.PodRevision),
                     cancellationToken
                 );
-        return new RolloutChange(
-            set.Pods.ToDictionary(static pod => pod.Name, pod => others.Contains(pod) ? SetupOf(pod) : present),
-            present,
-            template is null ? present : await SetupAsync(JsonObject.Create(template.Template)!, cancellationToken)
-        );
+        Dictionary<string, ServerSetup> setupsByServer = set.Pods.ToDictionary(static pod => pod.Name, GetPodSetup);
+        ServerSetup desiredSetup = template is null
+            ? currentSetup
+            : await ReadSetupAsync(JsonObject.Create(template.Template)!, cancellationToken);
+        return new RolloutChange(setupsByServer, currentSetup, desiredSetup);
 
-        // Without its revision, only the image of a Pod is known.
-        ServerSetup SetupOf(ObservedPod pod) =>
-            used.FirstOrDefault(one => TemplatePreparer.Revision(one.Json).PodRevision == pod.CompleteRevision).Setup
-            ?? present.With(SetupKey.Image, pod.Image);
+        ServerSetup GetPodSetup(ObservedPod pod)
+        {
+            if (!outdatedPods.Contains(pod))
+            {
+                return currentSetup;
+            }
+
+            foreach ((JsonElement json, ServerSetup setup) in usedRevisions)
+            {
+                if (TemplatePreparer.Revision(json).PodRevision == pod.CompleteRevision)
+                {
+                    return setup;
+                }
+            }
+
+            // Without its revision, only the image of a Pod is known.
+            return currentSetup.With(SetupKey.Image, pod.Image);
+        }
     }
 
     private async Task<IReadOnlyList<(JsonElement Json, ServerSetup Setup)>> ReadAsync(
-        Func<ObservedRevision, bool> selects,
+        Func<ObservedRevision, bool> filter,
         CancellationToken cancellationToken
     )
     {
         var revisions = new List<(JsonElement, ServerSetup)>();
-        foreach (
-            JsonElement revision in (
-                await new ServerConfigMaps(cluster.Api).RevisionsAsync(workload, cancellationToken)
-            ).OrderBy(static one => one.Number("revision"))
-        )
+        IReadOnlyList<JsonElement> allRevisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(
+            workload,
+            cancellationToken
+        );
+        foreach (JsonElement revision in allRevisions.OrderBy(static revision => revision.Number("revision")))
         {
-            if (selects(TemplatePreparer.Revision(revision)))
+            if (filter(TemplatePreparer.Revision(revision)))
             {
-                revisions.Add(
-                    (
-                        revision,
-                        await SetupAsync(TemplatePreparer.Template(revision.GetProperty("data")), cancellationToken)
-                    )
-                );
+                JsonObject template = TemplatePreparer.Template(revision.GetProperty("data"));
+                ServerSetup setup = await ReadSetupAsync(template, cancellationToken);
+                revisions.Add((revision, setup));
             }
         }
 
@@ -156,12 +186,19 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
     }
 
     // Other tools change their ConfigMaps in place, so these do not show what a server has read.
-    private async Task<ServerSetup> SetupAsync(JsonObject template, CancellationToken cancellationToken)
+    private async Task<ServerSetup> ReadSetupAsync(JsonObject template, CancellationToken cancellationToken)
     {
         string? name = PodTemplateEditor
             .ConfigMaps(template)
-            .FirstOrDefault(one => configurations.ContainsKey(one) || ServerConfigMaps.IsOwn(one, workload.Name));
-        if (name is not null && !configurations.ContainsKey(name))
+            .FirstOrDefault(mapName =>
+                configurations.ContainsKey(mapName) || ServerConfigMaps.IsOwn(mapName, workload.Name)
+            );
+        if (name is null)
+        {
+            return TemplateSetup.Of(template, null);
+        }
+
+        if (!configurations.ContainsKey(name))
         {
             JsonElement? map = await cluster.Api.FindAsync(
                 KubernetesResource.ConfigMaps,
@@ -169,14 +206,11 @@ internal sealed class RevisionReader(ClusterConnection cluster, ObservedWorkload
                 name,
                 cancellationToken
             );
-            configurations[name] = map?.TextOrNull("data", ServerConfigMaps.File) is { } text
-                ? ServerConfigText.ParseOrNull(text)
-                : null;
+            string? text = map?.TextOrNull("data", ServerConfigMaps.File);
+            configurations[name] = text is null ? null : ServerConfigText.ParseOrNull(text);
         }
 
-        return TemplateSetup.Of(
-            template,
-            name is not null && configurations[name] is { } settings ? (name, settings) : null
-        );
+        JsonObject? settings = configurations[name];
+        return TemplateSetup.Of(template, settings is null ? null : (name, settings));
     }
 }

@@ -23,67 +23,77 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        JsonElement live = await LiveAsync(workload, cancellationToken);
-        JsonObject template = Template(live);
-        (string OldName, string NewName, JsonObject Map)? configMap = change.ServerConfigJson is { } serverConfig
-            ? await ConfigMapAsync(workload, template, serverConfig, cancellationToken)
-            : null;
-        JsonObject changed = PodTemplateEditor.Apply(
-            template,
-            change,
-            configMap is { } names ? (names.OldName, names.NewName) : null
-        );
+        JsonElement workloadJson = await ReadWorkloadAsync(workload, cancellationToken);
+        JsonObject template = Template(workloadJson);
+        (string OldName, string NewName)? mapNames = null;
+        JsonObject? configMap = null;
+        JsonObject? newMap = null;
+        if (change.ServerConfigJson is { } serverConfig)
+        {
+            (string oldName, string newName, configMap) = await BuildConfigMapAsync(
+                workload,
+                template,
+                serverConfig,
+                cancellationToken
+            );
+            mapNames = (oldName, newName);
+            newMap = oldName == newName ? null : configMap;
+        }
+
+        JsonObject newTemplate = PodTemplateEditor.Apply(template, change, mapNames);
         if (change.ReadyWhenVoting && !workload.IsReadyWhenVoting)
         {
-            PodTemplateEditor.OwnerOf(changed, PodSetting.Image)["readinessProbe"] = await new ProbePreparer(
-                cluster,
-                workload
-            ).ProbeAsync(live, cancellationToken);
+            JsonNode container = PodTemplateEditor.OwnerOf(newTemplate, PodSetting.Image);
+            container["readinessProbe"] = await new ProbePreparer(cluster, workload).ProbeAsync(
+                workloadJson,
+                cancellationToken
+            );
         }
 
-        JsonObject? newMap = configMap?.OldName == configMap?.NewName ? null : configMap?.Map;
-        if (
-            configMap is { Map: var map }
-            && ServerPorts.AreIn(change.ServerConfigJson!)
-            && ExpectedObjects.IsFromParameters(workload)
-        )
+        bool isFromParameters = ExpectedObjects.IsFromParameters(workload);
+        if (configMap is not null && ServerPorts.AreIn(change.ServerConfigJson!) && isFromParameters)
         {
-            ServerPorts.Follow(changed, (string)map["data"]![ServerConfigMaps.File]!);
+            ServerPorts.Follow(newTemplate, (string)configMap["data"]![ServerConfigMaps.File]!);
         }
 
-        if (newMap is not null && ExpectedObjects.IsFromParameters(workload))
+        if (newMap is not null && isFromParameters)
         {
-            SettingsOverlay.AddTo(changed);
+            SettingsOverlay.AddTo(newTemplate);
         }
 
-        StartGuard.Complete(changed);
-        bool? hasGuard = await ScriptsExcludeGuardAsync(workload, live, change, cancellationToken)
+        StartGuard.Complete(newTemplate);
+        bool? hasGuard = await ShouldOmitGuardForScriptsAsync(workload, workloadJson, change, cancellationToken)
             ? false
             : change.HasGuard;
         if (hasGuard == true)
         {
-            StartGuard.Enforce(changed);
+            StartGuard.Enforce(newTemplate);
         }
         else if (hasGuard == false)
         {
-            StartGuard.RemoveFrom(changed);
+            StartGuard.RemoveFrom(newTemplate);
         }
 
-        // An update that changes nothing else must remain one.
-        if (
-            ExpectedObjects.IsFromParameters(workload)
-            && workload is { Tool: null, Controller: null }
-            && !JsonNode.DeepEquals(changed, Template(live))
-        )
+        // The label is added only together with another change, so that it never causes a rollout by itself.
+        bool isManagedByModule = isFromParameters && workload is { Tool: null, Controller: null };
+        if (isManagedByModule && !JsonNode.DeepEquals(newTemplate, Template(workloadJson)))
         {
-            PodTemplate.SetServiceLabel(changed, isPresent: true);
+            PodTemplate.SetServiceLabel(newTemplate, isPresent: true);
         }
 
         // A pipeline that repeats the values of a set writes nothing, so it gets no change from a webhook either.
-        bool repeatsValues = TemplateSetup.Named(change).Any() && JsonNode.DeepEquals(changed, Template(live));
+        bool repeatsValues =
+            TemplateSetup.Named(change).Any() && JsonNode.DeepEquals(newTemplate, Template(workloadJson));
         bool writesNothing = repeatsValues && workload is { HasOperation: false, IsRolledOut: true };
-        PreparedTemplate prepared = await TryAsync(workload, live, changed, newMap, cancellationToken, writesNothing);
-        return prepared with { AddsRecoveryToken = await LacksRecoveryTokenAsync(workload, cancellationToken) };
+        PreparedTemplate preparedTemplate = await DryRunAsync(
+            workload,
+            workloadJson,
+            newTemplate,
+            newMap,
+            cancellationToken,
+            writesNothing
+        );
+        return preparedTemplate with { AddsRecoveryToken = await LacksRecoveryTokenAsync(workload, cancellationToken) };
     }
 
     /// <summary>Returns the template for other stages of protection, or the current one if they are the same.</summary>
@@ -95,46 +105,55 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        JsonElement live = objects.Workload.Json;
+        JsonElement workloadJson = objects.Workload.Json;
         if (from == to)
         {
-            return TryAsync(workload, live, Template(live), null, cancellationToken);
+            return DryRunAsync(workload, workloadJson, Template(workloadJson), null, cancellationToken);
         }
 
-        LiveObject current = ExpectedObjects.ConfigMap(objects)!;
-        JsonObject configuration = ServerConfigText.Parse(current.Json.Text("data", ServerConfigMaps.File));
+        LiveObject currentMap = ExpectedObjects.ConfigMap(objects)!;
+        JsonObject configuration = ServerConfigText.Parse(currentMap.Json.Text("data", ServerConfigMaps.File));
         ProtectionSettings.Apply(configuration, from, to);
         JsonObject map = ServerConfigMaps.Replace(
-            current.Json,
+            currentMap.Json,
             workload,
             ServerConfiguration.Merge(configuration, settings: null)
         );
         string name = map.Name();
-        JsonObject template = PodTemplateEditor.Apply(Template(live), new TemplateChange(), (current.Name, name));
+        JsonObject template = PodTemplateEditor.Apply(
+            Template(workloadJson),
+            new TemplateChange(),
+            (currentMap.Name, name)
+        );
         ProtectedObjects.ChangeTemplate(template, ExpectedObjects.SpecificationOf(workload, objects), from, to);
-        return TryAsync(workload, live, template, name == current.Name ? null : map, cancellationToken);
+        return DryRunAsync(workload, workloadJson, template, name == currentMap.Name ? null : map, cancellationToken);
     }
 
-    private async Task<bool> ScriptsExcludeGuardAsync(
+    private async Task<bool> ShouldOmitGuardForScriptsAsync(
         ObservedWorkload workload,
-        JsonElement live,
+        JsonElement workloadJson,
         TemplateChange change,
         CancellationToken cancellationToken
     )
     {
         bool addsScripts = ServerStart.RunsScripts(change.ServerConfigJson);
-        if (change.IsGuardRequested || !(addsScripts || change.HasGuard == true))
+        bool addsGuard = change.HasGuard is true;
+        if (change.IsGuardRequested || (!addsScripts && !addsGuard))
         {
             return false;
         }
 
         List<string> settings =
         [
-            .. ConsulContainer.Find(live.PodSpec()).EnumerateObject().Select(static field => field.Value.GetRawText()),
+            .. ConsulContainer
+                .Find(workloadJson.PodSpec())
+                .EnumerateObject()
+                .Select(static field => field.Value.GetRawText()),
         ];
-        foreach (string name in PodTemplateEditor.ConfigMaps(Template(live)))
+        foreach (string name in PodTemplateEditor.ConfigMaps(Template(workloadJson)))
         {
-            settings.AddRange((await ConfigMapNamedAsync(workload, name, cancellationToken)).Map("data").Values);
+            JsonElement configMap = await GetConfigMapAsync(workload, name, cancellationToken);
+            settings.AddRange(configMap.Map("data").Values);
         }
 
         return GuardRules.YieldsToScripts(workload, settings.Any(ServerStart.RunsScripts), addsScripts);
@@ -162,53 +181,61 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             workload,
             cancellationToken
         );
-        JsonElement live = await LiveAsync(workload, cancellationToken);
+        JsonElement workloadJson = await ReadWorkloadAsync(workload, cancellationToken);
         string target = workload.FullName;
-        IReadOnlyList<JsonElement> kept = await new ServerConfigMaps(api).RevisionsAsync(workload, cancellationToken);
-        (ObservedRevision? chosen, PlanRefusal? refusal) = RollbackRevision.Of(
+        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(api).RevisionsAsync(
+            workload,
+            cancellationToken
+        );
+        (ObservedRevision? targetRevision, PlanRefusal? refusal) = RollbackRevision.Of(
             observation,
-            OperationAnnotation.Read(live.Annotations(), workload.Kind, target),
-            OperationAnnotation.HashOf(live.GetProperty("spec").GetProperty("template")),
-            [.. kept.Select(Revision)],
+            OperationAnnotation.Read(workloadJson.Annotations(), workload.Kind, target),
+            OperationAnnotation.HashOf(workloadJson.GetProperty("spec").GetProperty("template")),
+            [.. revisions.Select(Revision)],
             revision
         );
         refusal?.Throw(target);
-        if (chosen is null)
+        if (targetRevision is null)
         {
-            return await TryAsync(workload, live, Template(live), null, cancellationToken);
+            return await DryRunAsync(workload, workloadJson, Template(workloadJson), null, cancellationToken);
         }
 
         IEnumerable<ProtectionStages?> stages =
-            from candidate in kept
-            where Revision(candidate).Number >= chosen.Number
+            from candidate in revisions
+            where Revision(candidate).Number >= targetRevision.Number
             orderby Revision(candidate).Number
             select WorkloadReader.Protection(candidate.GetProperty("data"));
-        ProtectionPlanner
-            .UndoRefusal(
-                observation.Workload,
-                [.. stages],
-                observation.Pods.Any(pod => pod.Revision == chosen.PodRevision)
-            )
-            ?.Throw(target);
-        JsonObject previous = Template(kept.First(candidate => candidate.Name() == chosen.Name).GetProperty("data"));
-        previous.Remove("$patch");
-        foreach (string name in PodTemplateEditor.ConfigMaps(previous))
+        bool isRevisionInUse = observation.Pods.Any(pod => pod.Revision == targetRevision.PodRevision);
+        ProtectionPlanner.UndoRefusal(observation.Workload, [.. stages], isRevisionInUse)?.Throw(target);
+
+        JsonElement revisionJson = revisions.First(candidate => candidate.Name() == targetRevision.Name);
+        JsonObject previousTemplate = Template(revisionJson.GetProperty("data"));
+        previousTemplate.Remove("$patch");
+        foreach (string name in PodTemplateEditor.ConfigMaps(previousTemplate))
         {
-            await ConfigMapNamedAsync(workload, name, cancellationToken);
+            // Throws an exception if the ConfigMap no longer exists.
+            await GetConfigMapAsync(workload, name, cancellationToken);
         }
 
         // If a webhook changes the previous template, no Pod has the result yet.
-        PreparedTemplate prepared = await TryAsync(workload, live, previous, null, cancellationToken);
-        bool isUnchanged = FieldDifference.Between(previous, JsonObject.Create(prepared.Template)!).Count == 0;
-        if (!isUnchanged && prepared.Hash == prepared.ReplacedHash)
+        PreparedTemplate preparedTemplate = await DryRunAsync(
+            workload,
+            workloadJson,
+            previousTemplate,
+            null,
+            cancellationToken
+        );
+        bool isUnchanged =
+            FieldDifference.Between(previousTemplate, JsonObject.Create(preparedTemplate.Template)!).Count == 0;
+        if (!isUnchanged && preparedTemplate.Hash == preparedTemplate.ReplacedHash)
         {
             throw AdmissionRules.RollbackRefusal(workload).ToException(target);
         }
 
-        return prepared with
+        return preparedTemplate with
         {
-            PodRevision = isUnchanged ? chosen.PodRevision : null,
-            Revision = chosen.Number,
+            PodRevision = isUnchanged ? targetRevision.PodRevision : null,
+            Revision = targetRevision.Number,
         };
     }
 
@@ -222,13 +249,13 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             null,
             cancellationToken
         );
-        JsonElement[] earlier =
+        JsonElement[] mapsFromUpdates =
         [
             .. maps.Where(map =>
                 ServerConfigMaps.IsFromUpdate(map.Name(), workload.Name) && OwnObjects.BelongsTo(map, workload.Name)
             ),
         ];
-        if (earlier.Length == 0)
+        if (mapsFromUpdates.Length == 0)
         {
             return;
         }
@@ -244,19 +271,21 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             workload,
             cancellationToken
         );
-        JsonElement live = await LiveAsync(workload, cancellationToken);
-        string[] users =
+        JsonElement workloadJson = await ReadWorkloadAsync(workload, cancellationToken);
+        string[] referencingJson =
         [
-            live.GetProperty("spec").GetRawText(),
+            workloadJson.GetProperty("spec").GetRawText(),
             .. revisions.Select(static revision => revision.GetRawText()),
             .. pods.Select(static pod => pod.GetProperty("spec").GetRawText()),
         ];
-        foreach (
-            JsonElement map in earlier.Where(map =>
-                !users.Any(user => user.Contains($"\"{map.Name()}\"", StringComparison.Ordinal))
-            )
-        )
+        foreach (JsonElement map in mapsFromUpdates)
         {
+            string quotedName = $"\"{map.Name()}\"";
+            if (referencingJson.Any(json => json.Contains(quotedName, StringComparison.Ordinal)))
+            {
+                continue;
+            }
+
             await api.DeleteAsync(
                 KubernetesResource.ConfigMaps,
                 workload.Namespace,
@@ -268,51 +297,57 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
     }
 
     // The answer to the dry run includes the API server's defaults, so only it can be compared with stored templates.
-    private async Task<PreparedTemplate> TryAsync(
+    private async Task<PreparedTemplate> DryRunAsync(
         ObservedWorkload workload,
-        JsonElement live,
+        JsonElement workloadJson,
         JsonObject template,
         JsonObject? configMap,
         CancellationToken cancellationToken,
         bool writesNothing = false
     )
     {
-        JsonObject patch = MergePatch.Between(Template(live), template);
+        JsonObject patch = MergePatch.Between(Template(workloadJson), template);
         TemplateMutation? mutation = writesNothing
             ? null
             : await new WorkloadWriter(cluster, workload).PreviewAsync(cancellationToken);
-        JsonElement stored =
-            patch.Count == 0 && mutation is null
-                ? live
-                : await api.TryOutMergeAsync(
-                    KubernetesResource.Of(workload.Kind),
-                    workload.Namespace,
-                    workload.Name,
-                    new JsonObject { ["spec"] = new JsonObject { ["template"] = patch.DeepClone() } },
-                    cancellationToken
-                );
-        JsonElement result = stored.GetProperty("spec").GetProperty("template");
+        JsonElement patchedWorkload = workloadJson;
+        if (patch.Count > 0 || mutation is not null)
+        {
+            var workloadPatch = new JsonObject { ["spec"] = new JsonObject { ["template"] = patch.DeepClone() } };
+            patchedWorkload = await api.TryOutMergeAsync(
+                KubernetesResource.Of(workload.Kind),
+                workload.Namespace,
+                workload.Name,
+                workloadPatch,
+                cancellationToken
+            );
+        }
+
+        JsonElement result = patchedWorkload.GetProperty("spec").GetProperty("template");
         return new PreparedTemplate(patch, OperationAnnotation.HashOf(result), configMap)
         {
             Template = result,
             Mutation = mutation,
-            ChangesVolumes = !JsonNode.DeepEquals(Volumes(Template(live)), Volumes(Template(stored))),
-            ReplacedHash = OperationAnnotation.HashOf(live.Template()),
+            ChangesVolumes = !JsonNode.DeepEquals(
+                GetVolumesWithoutGuard(Template(workloadJson)),
+                GetVolumesWithoutGuard(Template(patchedWorkload))
+            ),
+            ReplacedHash = OperationAnnotation.HashOf(workloadJson.Template()),
             Backups = await new BackupScheduler(cluster, workload).FollowAsync(
-                live.Template(),
+                workloadJson.Template(),
                 result,
                 cancellationToken
             ),
         };
 
-        static JsonNode? Volumes(JsonObject template)
+        static JsonNode? GetVolumesWithoutGuard(JsonObject template)
         {
             StartGuard.RemoveFrom(template);
             return template["spec"]!["volumes"];
         }
     }
 
-    private async Task<JsonElement> LiveAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>
+    private async Task<JsonElement> ReadWorkloadAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>
         await cluster.GetAsync(workload, cancellationToken);
 
     internal static JsonObject Template(JsonElement owner) =>
@@ -327,7 +362,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
             revision.Number("revision") ?? 0
         );
 
-    private async Task<(string OldName, string NewName, JsonObject Map)> ConfigMapAsync(
+    private async Task<(string OldName, string NewName, JsonObject Map)> BuildConfigMapAsync(
         ObservedWorkload workload,
         JsonObject template,
         string serverConfig,
@@ -340,10 +375,10 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         );
         foreach (string name in PodTemplateEditor.ConfigMaps(template))
         {
-            JsonElement map = await ConfigMapNamedAsync(workload, name, cancellationToken);
-            if (map.TextOrNull("data", HelmValues.ExtraConfigFile) is { } current)
+            JsonElement map = await GetConfigMapAsync(workload, name, cancellationToken);
+            if (map.TextOrNull("data", HelmValues.ExtraConfigFile) is { } extraConfig)
             {
-                action = HelmValues.ExtraConfig(current, serverConfig);
+                action = HelmValues.ExtraConfig(extraConfig, serverConfig);
             }
 
             if (PetSetLabels.IsOurs(map) && map.Find("data", ServerConfigMaps.File) is not null)
@@ -354,8 +389,8 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
                     serverConfig,
                     cluster.OnRemark
                 );
-                JsonObject changed = ServerConfigMaps.Change(map, workload, serverConfig);
-                return (name, changed.Name(), changed);
+                JsonObject newMap = ServerConfigMaps.Change(map, workload, serverConfig);
+                return (name, newMap.Name(), newMap);
             }
         }
 
@@ -368,7 +403,7 @@ internal sealed class TemplatePreparer(ClusterConnection cluster)
         );
     }
 
-    private async Task<JsonElement> ConfigMapNamedAsync(
+    private async Task<JsonElement> GetConfigMapAsync(
         ObservedWorkload workload,
         string name,
         CancellationToken cancellationToken

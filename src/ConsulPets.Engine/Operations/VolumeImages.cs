@@ -8,21 +8,21 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>
 /// Records on the claims of a set which image has written their data, because the claims outlive the set.
 /// </summary>
-internal sealed class VolumeImages(ClusterConnection cluster, string namespaceName, string set)
+internal sealed class VolumeImages(ClusterConnection cluster, string namespaceName, string setName)
 {
     private const string Annotation = "consulpets.io/image";
 
-    private readonly PetSetClaims claims = new(cluster, namespaceName, set);
+    private readonly PetSetClaims claims = new(cluster, namespaceName, setName);
 
     /// <summary>Records an image. If that fails, a later adoption relies on the data.</summary>
     public Task RecordAsync(IReadOnlyList<string> claimTemplates, string image, CancellationToken cancellationToken) =>
         cluster.TryAsync("cannot record the image on the volumes", async () =>
         {
-            IReadOnlyList<JsonElement> all =
+            IReadOnlyList<JsonElement> existingClaims =
                 claimTemplates.Count == 0 ? [] : await claims.ListAsync(claimTemplates, cancellationToken);
+            IEnumerable<JsonElement> outdatedClaims = existingClaims.Where(claim => FindRecordedImage(claim) != image);
             return await Task.WhenAll(
-                all.Where(claim => Of(claim) != image)
-                    .Select(claim => WriteAsync(claim.Name(), image, cancellationToken))
+                outdatedClaims.Select(claim => WriteAsync(claim.Name(), image, cancellationToken))
             );
         });
 
@@ -30,9 +30,10 @@ internal sealed class VolumeImages(ClusterConnection cluster, string namespaceNa
     public async Task RecordAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
         string? image = await cluster.TryAsync("cannot read the image of the servers", async () =>
-            StoppedData.ImageOf(await cluster.Observer.PodsAsync(workload, cancellationToken))
-            ?? await BeforeSuspensionAsync(workload, cancellationToken)
-        );
+        {
+            IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
+            return StoppedData.ImageOf(pods) ?? await BeforeSuspensionAsync(workload, cancellationToken);
+        });
         if (image is not null)
         {
             await RecordAsync(workload.ClaimTemplates, image, cancellationToken);
@@ -47,14 +48,22 @@ internal sealed class VolumeImages(ClusterConnection cluster, string namespaceNa
         CancellationToken cancellationToken
     )
     {
-        IReadOnlyList<JsonElement> all = await claims.ListAsync(claimTemplates, cancellationToken);
-        IReadOnlyList<JsonElement> orphans = await claims.OrphansAsync(
-            [.. all.Select(KubernetesJson.Name)],
+        IReadOnlyList<JsonElement> existingClaims = await claims.ListAsync(claimTemplates, cancellationToken);
+        IReadOnlyList<JsonElement> orphanedPods = await claims.OrphansAsync(
+            [.. existingClaims.Select(KubernetesJson.Name)],
             cancellationToken
         );
-        return StoppedData.ImageOf(orphans.Select(WorkloadReader.Pod)) is { } running
-            ? (running, true)
-            : (all.Select(Of).OfType<string>().MaxBy(static image => ImageReference.Parse(image).Version), false);
+        string? runningImage = StoppedData.ImageOf(orphanedPods.Select(WorkloadReader.Pod));
+        if (runningImage is not null)
+        {
+            return (runningImage, IsRunning: true);
+        }
+
+        string? newestImage = existingClaims
+            .Select(FindRecordedImage)
+            .OfType<string>()
+            .MaxBy(static image => ImageReference.Parse(image).Version);
+        return (newestImage, IsRunning: false);
     }
 
     /// <summary>
@@ -73,17 +82,18 @@ internal sealed class VolumeImages(ClusterConnection cluster, string namespaceNa
         );
         return revisions
             .Select(static revision => revision.GetProperty("data"))
-            .Where(data => HashOf(data.Template()) == state.Written.TemplateHash)
+            .Where(data => ComputeTemplateHash(data.Template()) == state.Written.TemplateHash)
             .Select(static data => ConsulContainer.Find(data.PodSpec()).Text("image"))
             .FirstOrDefault();
     }
 
-    private static string? Of(JsonElement claim) => claim.TextOrNull("metadata", "annotations", Annotation);
+    private static string? FindRecordedImage(JsonElement claim) =>
+        claim.TextOrNull("metadata", "annotations", Annotation);
 
     // A revision stores the template as a patch.
-    private static string HashOf(JsonElement stored)
+    private static string ComputeTemplateHash(JsonElement storedTemplate)
     {
-        JsonObject template = JsonObject.Create(stored)!;
+        JsonObject template = JsonObject.Create(storedTemplate)!;
         template.Remove("$patch");
         return OperationAnnotation.HashOf(JsonSerializer.SerializeToElement(template));
     }

@@ -6,77 +6,93 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>Tries writes on each server: once at the start, after its change, and when it becomes the leader.</summary>
 internal sealed class WriteTester(ClusterConnection cluster)
 {
-    private static readonly TimeSpan Noticeable = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MaxObservationAge = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
 
-    private readonly ConcurrentDictionary<Identity, Attempt> known = new();
+    private readonly ConcurrentDictionary<ServerIdentity, Attempt> attempts = new();
 
     /// <summary>Returns the results that still apply, by the UID of each Pod.</summary>
     public IReadOnlyDictionary<string, WriteTrial> For(OperationView view)
     {
-        var trials = new Dictionary<string, WriteTrial>();
+        var probes = new Dictionary<string, WriteTrial>();
         foreach (ObservedPod pod in view.Pets)
         {
-            if (Current(view, pod) is { } attempt)
+            if (FindValidAttempt(view, pod) is { } attempt)
             {
-                trials[pod.Uid] = attempt.Trial with { Lasting = attempt.Last - attempt.First };
+                probes[pod.Uid] = attempt.Trial with { Lasting = attempt.Last - attempt.First };
             }
         }
 
-        return trials;
+        return probes;
     }
 
     /// <returns>True if that took so long that the observation is outdated.</returns>
     public async Task<bool> TryAsync(OperationView view, CancellationToken cancellationToken)
     {
-        long start = cluster.Clock.GetTimestamp();
-        ObservedPod[] due = [.. view.Pets.Where(pod => IsDue(view, pod))];
-        await Task.WhenAll(due.Where(view.IsLeader).Select(pod => TryAsync(view, pod, cancellationToken)));
-        await Task.WhenAll(due.Where(pod => !view.IsLeader(pod)).Select(pod => TryAsync(view, pod, cancellationToken)));
-        return cluster.Clock.GetElapsedTime(start) > Noticeable;
+        long startedAt = cluster.Clock.GetTimestamp();
+        ObservedPod[] podsToProbe = [.. view.Pets.Where(pod => NeedsProbe(view, pod))];
+        IEnumerable<ObservedPod> leaders = podsToProbe.Where(view.IsLeader);
+        await Task.WhenAll(leaders.Select(pod => ProbeServerAsync(view, pod, cancellationToken)));
+
+        IEnumerable<ObservedPod> followers = podsToProbe.Where(pod => !view.IsLeader(pod));
+        await Task.WhenAll(followers.Select(pod => ProbeServerAsync(view, pod, cancellationToken)));
+        return cluster.Clock.GetElapsedTime(startedAt) > MaxObservationAge;
     }
 
-    private async Task TryAsync(OperationView view, ObservedPod pod, CancellationToken cancellationToken)
+    private async Task ProbeServerAsync(OperationView view, ObservedPod pod, CancellationToken cancellationToken)
     {
-        Identity? leader = LeaderOf(view);
-        WriteTrial? ofLeader = leader is null || view.IsLeader(pod) ? null : known.GetValueOrDefault(leader)?.Trial;
+        ServerIdentity? leader = FindLeader(view);
+        WriteTrial? leaderProbe = null;
+        if (leader is not null && !view.IsLeader(pod))
+        {
+            leaderProbe = attempts.GetValueOrDefault(leader)?.Trial;
+        }
 
-        // A follower would hold the request for seconds, and then return the leader's error.
-        WriteTrial trial = ofLeader is { HasZeroRate: true, Lockout: null }
-            ? new([.. ofLeader.Writes.Select(static write => write with { Result = WriteResult.Failed })])
-            : await SendAsync(view, pod, cancellationToken);
-        foreach (TriedWrite write in trial.Writes.Where(static write => write.Result != WriteResult.Works))
+        WriteTrial probe;
+        if (leaderProbe is { HasZeroRate: true, Lockout: null })
+        {
+            // A follower would hold the request for seconds, and then return the leader's error.
+            probe = new WriteTrial([
+                .. leaderProbe.Writes.Select(static write => write with { Result = WriteResult.Failed }),
+            ]);
+        }
+        else
+        {
+            probe = await SendAsync(view, pod, cancellationToken);
+        }
+
+        foreach (TriedWrite write in probe.Writes.Where(static write => write.Result != WriteResult.Works))
         {
             cluster.OnDetail?.Invoke($"{pod.Name}: cannot confirm writes to {write.Endpoint}: {write.Message}");
         }
 
         DateTimeOffset now = cluster.Clock.GetUtcNow();
-        DateTimeOffset first = Current(view, pod)?.First ?? now;
-        known[Identity.Of(pod)] = new(trial, leader, first, now);
+        DateTimeOffset firstTime = FindValidAttempt(view, pod)?.First ?? now;
+        attempts[ServerIdentity.Of(pod)] = new Attempt(probe, leader, firstTime, now);
     }
 
-    // A write that fails at the start of an operation is never judged, so a single error must not decide that.
+    // A write that fails at the start of an operation is ignored from then on, so it must fail twice.
     private async Task<WriteTrial> SendAsync(OperationView view, ObservedPod pod, CancellationToken cancellationToken)
     {
         ConsulClient server = cluster.Agent(view.Workload, pod);
-        WriteTrial trial = await server.TryWritesAsync(cancellationToken);
-        if (!trial.CanRecover || view.Observation.State is not null)
+        WriteTrial probe = await server.TryWritesAsync(cancellationToken);
+        if (!probe.CanRecover || view.Observation.State is not null)
         {
-            return trial;
+            return probe;
         }
 
         await Task.Delay(RetryInterval, cluster.Clock, cancellationToken);
         return await server.TryWritesAsync(cancellationToken);
     }
 
-    private bool IsDue(OperationView view, ObservedPod pod)
+    private bool NeedsProbe(OperationView view, ObservedPod pod)
     {
         if (!WriteGate.CanTry(view, pod))
         {
             return false;
         }
 
-        if (Current(view, pod) is not { } attempt)
+        if (FindValidAttempt(view, pod) is not { } attempt)
         {
             return true;
         }
@@ -84,28 +100,28 @@ internal sealed class WriteTester(ClusterConnection cluster)
         return cluster.Clock.GetUtcNow() - attempt.Last >= RetryInterval && WriteGate.NeedsRetry(view, pod);
     }
 
-    private Attempt? Current(OperationView view, ObservedPod pod)
+    private Attempt? FindValidAttempt(OperationView view, ObservedPod pod)
     {
-        if (!known.TryGetValue(Identity.Of(pod), out Attempt? attempt))
+        if (!attempts.TryGetValue(ServerIdentity.Of(pod), out Attempt? attempt))
         {
             return null;
         }
 
         // An error can have come from the previous leader, and a new leader applies limits that a follower does not.
         bool dependsOnLeader = attempt.Trial.CanRecover || view.IsLeader(pod);
-        return dependsOnLeader && attempt.Leader != LeaderOf(view) ? null : attempt;
+        return dependsOnLeader && attempt.Leader != FindLeader(view) ? null : attempt;
     }
 
-    private static Identity? LeaderOf(OperationView view) =>
-        view.Pets.Where(view.IsLeader).Select(Identity.Of).FirstOrDefault();
+    private static ServerIdentity? FindLeader(OperationView view) =>
+        view.Pets.Where(view.IsLeader).Select(ServerIdentity.Of).FirstOrDefault();
 
     /// <param name="Leader">Null if the leader was not a server of this set.</param>
-    private sealed record Attempt(WriteTrial Trial, Identity? Leader, DateTimeOffset First, DateTimeOffset Last);
+    private sealed record Attempt(WriteTrial Trial, ServerIdentity? Leader, DateTimeOffset First, DateTimeOffset Last);
 
     // What changes when a server gets other settings.
-    private sealed record Identity(string Uid, string Container, string? Revision, string? CompletedBy)
+    private sealed record ServerIdentity(string Uid, string Container, string? Revision, string? CompletedBy)
     {
-        public static Identity Of(ObservedPod pod)
+        public static ServerIdentity Of(ObservedPod pod)
         {
             string? completedBy = pod.Changed is { IsComplete: true } change ? change.By : null;
             return new(pod.Uid, pod.ContainerId, pod.CompleteRevision, completedBy);

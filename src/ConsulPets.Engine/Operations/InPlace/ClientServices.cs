@@ -12,34 +12,47 @@ namespace ConsulPets.Engine.Operations;
 /// </summary>
 internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload workload)
 {
-    private static readonly TimeSpan LongestRemoval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly string own = PetSetManifest.ClientServiceName(workload.Name);
+    private readonly string clientServiceName = PetSetManifest.ClientServiceName(workload.Name);
     private IReadOnlyList<JsonElement>? services;
 
     public async Task<ObservedServices> ReadAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         bool hasLabel = ServiceLabel.IsOnAll(set.Workload, set.Pods);
-        ILookup<bool, string> names = (await ServicesAsync(cancellationToken)).ToLookup(
-            service =>
-                hasLabel
-                    ? UsesLabel(service) || CanChange(service)
-                    : CanChange(service) && workload.Kind == PetSetKind.StatefulSet,
-            static service => service.Name()
-        );
-        return new([.. names[true]], [.. names[false]]);
+        var leavableNames = new List<string>();
+        var otherNames = new List<string>();
+        foreach (JsonElement service in await ListClientServicesAsync(cancellationToken))
+        {
+            if (CanLeave(service, hasLabel))
+            {
+                leavableNames.Add(service.Name());
+            }
+            else
+            {
+                otherNames.Add(service.Name());
+            }
+        }
+
+        return new ObservedServices(leavableNames, otherNames);
     }
 
     /// <inheritdoc cref="OperationObservation.Selector"/>
     public async Task<TemporarySelector?> TemporaryAsync(CancellationToken cancellationToken)
     {
-        JsonElement? found = await cluster.TryAsync(
+        JsonElement? json = await cluster.TryAsync(
             "cannot read the client Service",
-            () => cluster.Api.FindInListAsync(KubernetesResource.Services, workload.Namespace, own, cancellationToken),
+            () =>
+                cluster.Api.FindInListAsync(
+                    KubernetesResource.Services,
+                    workload.Namespace,
+                    clientServiceName,
+                    cancellationToken
+                ),
             ErrorId.KubernetesForbidden,
             ErrorId.KubernetesNotFound
         );
-        return found is { } service ? ServiceSelectors.Temporary(service) : null;
+        return json is { } service ? ServiceSelectors.Temporary(service) : null;
     }
 
     public Task<bool> RestoreAsync(TemporarySelector selector, CancellationToken cancellationToken) =>
@@ -51,35 +64,46 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
             cancellationToken
         );
 
-    /// <summary>Takes a server out, and waits until Kubernetes has noticed that.</summary>
+    /// <summary>Removes a server from the Services' endpoints, and waits until Kubernetes has noticed that.</summary>
     /// <returns>False if the Pod no longer exists.</returns>
     public async Task<bool> LeaveAsync(
         OperationStep step,
-        IReadOnlyList<string> names,
+        IReadOnlyList<string> serviceNames,
         CancellationToken cancellationToken
     )
     {
-        // The Pod comes first and returns last, so a temporary selector without a marked Pod is never in use.
-        if (!await MarkAsync(step, isOutside: true, label: step.OnlyServer is null ? "false" : null, cancellationToken))
+        // The Pod is marked first and unmarked last, so a temporary selector without a marked Pod is never in use.
+        string? podLabel = step.OnlyServer is null ? "false" : null;
+        if (!await MarkPodAsync(step, isOutside: true, podLabel, cancellationToken))
         {
             return false;
         }
 
-        await SelectAsync(step.OnlyServer is null ? ServiceLabel.Inside : null, step.OnlyServer, cancellationToken);
-        string selector = $"kubernetes.io/service-name in ({string.Join(',', names)})";
-        await new ClusterWaiter(cluster.Clock, LongestRemoval)
-        {
-            Pause = static () => TimeSpan.FromMilliseconds(50),
-        }.TryWaitAsync(
-            async () =>
-                (await ListAsync(KubernetesResource.EndpointSlices, selector, cancellationToken))
-                    .SelectMany(static slice => slice.Items("endpoints"))
-                    .Any(endpoint => endpoint.Text("targetRef", "name") == step.Target)
-                    ? "the Service still has the Pod"
-                    : null,
+        await SetSelectorAsync(
+            step.OnlyServer is null ? ServiceLabel.Inside : null,
+            step.OnlyServer,
             cancellationToken
         );
+        string selector = $"kubernetes.io/service-name in ({string.Join(',', serviceNames)})";
+        var waiter = new ClusterWaiter(cluster.Clock, RemovalTimeout)
+        {
+            Pause = static () => TimeSpan.FromMilliseconds(50),
+        };
+        await waiter.TryWaitAsync(CheckEndpointsAsync, cancellationToken);
         return true;
+
+        async Task<string?> CheckEndpointsAsync()
+        {
+            IReadOnlyList<JsonElement> slices = await ListAsync(
+                KubernetesResource.EndpointSlices,
+                selector,
+                cancellationToken
+            );
+            bool hasPod = slices
+                .SelectMany(static slice => slice.Items("endpoints"))
+                .Any(endpoint => endpoint.Text("targetRef", "name") == step.Target);
+            return hasPod ? "the Service still has the Pod" : null;
+        }
     }
 
     /// <returns>False if the Pod no longer exists.</returns>
@@ -87,11 +111,11 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
     {
         await cluster.TryAsync(
             "cannot restore the selector",
-            () => SelectAsync(null, null, cancellationToken),
+            () => SetSelectorAsync(null, null, cancellationToken),
             ErrorId.KubernetesForbidden,
             ErrorId.KubernetesInvalid
         );
-        return await MarkAsync(
+        return await MarkPodAsync(
             step,
             isOutside: false,
             label: pod.IsLabeledInside == false ? ServiceLabel.Inside : null,
@@ -102,33 +126,56 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
     private static bool UsesLabel(JsonElement service) =>
         service.Map("spec", "selector").ContainsKey(ServiceLabel.Name);
 
-    // Git owns what it writes.
-    private bool CanChange(JsonElement service) =>
-        service.Name() == own
+    private bool CanLeave(JsonElement service, bool allPodsHaveLabel)
+    {
+        if (allPodsHaveLabel)
+        {
+            return UsesLabel(service) || CanChangeSelector(service);
+        }
+
+        return CanChangeSelector(service) && workload.Kind == PetSetKind.StatefulSet;
+    }
+
+    // The module does not change a Service that another tool or a GitOps controller manages.
+    private bool CanChangeSelector(JsonElement service) =>
+        service.Name() == clientServiceName
         && workload is { Tool: null, Controller: null }
         && PetSetLabels.IsOurs(service)
         && (!UsesLabel(service) || service.Annotations().ContainsKey(TemporarySelector.Annotation));
 
-    private async Task<IReadOnlyList<JsonElement>> ServicesAsync(CancellationToken cancellationToken) =>
-        services ??= [
-            .. from service in await ListAsync(KubernetesResource.Services, null, cancellationToken)
-            let selector = ServiceSelectors.Normal(service)
-            where service.Text("spec", "clusterIP") != "None" && selector.Count > 0
-            where selector.All(label => workload.TemplateLabels.GetValueOrDefault(label.Key) == label.Value)
-            select service,
-        ];
+    private async Task<IReadOnlyList<JsonElement>> ListClientServicesAsync(CancellationToken cancellationToken)
+    {
+        if (services is null)
+        {
+            IReadOnlyList<JsonElement> allServices = await ListAsync(
+                KubernetesResource.Services,
+                null,
+                cancellationToken
+            );
+            services = [.. allServices.Where(IsClientService)];
+        }
+
+        return services;
+    }
+
+    private bool IsClientService(JsonElement service)
+    {
+        Dictionary<string, string> selector = ServiceSelectors.Normal(service);
+        bool isHeadless = service.Text("spec", "clusterIP") == "None";
+        return !isHeadless
+            && selector.Count > 0
+            && selector.All(label => workload.TemplateLabels.GetValueOrDefault(label.Key) == label.Value);
+    }
 
     // Null removes an entry from the selector.
-    private async Task<bool> SelectAsync(string? label, string? server, CancellationToken cancellationToken)
+    private async Task<bool> SetSelectorAsync(string? label, string? server, CancellationToken cancellationToken)
     {
+        bool isTemporary = label is not null || server is not null;
         var patch = new JsonObject
         {
             ["metadata"] = new JsonObject
             {
-                ["annotations"] = new JsonObject
-                {
-                    [TemporarySelector.Annotation] = (label ?? server) is null ? null : "true",
-                },
+                ["annotations"] = new JsonObject { [TemporarySelector.Annotation] = isTemporary ? "true" : null },
             },
             ["spec"] = new JsonObject
             {
@@ -139,18 +186,28 @@ internal sealed class ClientServices(ClusterConnection cluster, ObservedWorkload
                 },
             },
         };
-        return (await ServicesAsync(cancellationToken)).Any(CanChange)
-            && await cluster.Api.TryMergeAsync(
-                KubernetesResource.Services,
-                workload.Namespace,
-                own,
-                patch,
-                cancellationToken
-            );
+        IReadOnlyList<JsonElement> clientServices = await ListClientServicesAsync(cancellationToken);
+        if (!clientServices.Any(CanChangeSelector))
+        {
+            return false;
+        }
+
+        return await cluster.Api.TryMergeAsync(
+            KubernetesResource.Services,
+            workload.Namespace,
+            clientServiceName,
+            patch,
+            cancellationToken
+        );
     }
 
     /// <param name="label">Null to leave the label as it is.</param>
-    private Task<bool> MarkAsync(OperationStep step, bool isOutside, string? label, CancellationToken cancellationToken)
+    private Task<bool> MarkPodAsync(
+        OperationStep step,
+        bool isOutside,
+        string? label,
+        CancellationToken cancellationToken
+    )
     {
         var metadata = new JsonObject
         {

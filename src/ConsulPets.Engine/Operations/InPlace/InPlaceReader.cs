@@ -6,8 +6,8 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>
-/// Reads what each server needs, and tries without an effect which ways its Pod allows. It reads each Pod once, unless
-/// a step fails.
+/// Reads what each server needs, and finds out with dry runs which update methods its Pod allows. It reads each Pod
+/// once, unless a step fails.
 /// </summary>
 /// <param name="template">The template that the operation writes. Null if it does not change.</param>
 internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate? template)
@@ -15,15 +15,15 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
     // A server that does not respond would otherwise delay each step for the others.
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(3);
 
-    private readonly ConcurrentDictionary<string, (ObservedPod Pod, PodChange Change)> known = new(
+    private readonly ConcurrentDictionary<string, (ObservedPod Pod, PodChange Change)> changesByUid = new(
         StringComparer.Ordinal
     );
-    private readonly ConcurrentDictionary<string, long> unanswered = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, long> failureTimesByUid = new(StringComparer.Ordinal);
 
     /// <inheritdoc cref="OperationRequest.OutdatedSettings"/>
     public IReadOnlyList<string> OutdatedSettings { get; set; } = [];
 
-    public PodChange ChangeOf(ObservedPod pod) => known[pod.Uid].Change;
+    public PodChange ChangeOf(ObservedPod pod) => changesByUid[pod.Uid].Change;
 
     /// <returns>What each server that responded needs, by the UID of its Pod.</returns>
     public async Task<IReadOnlyDictionary<string, ServerUpdate>> ReadAsync(
@@ -32,40 +32,14 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         CancellationToken cancellationToken
     )
     {
-        ObservedPod[] unknown =
-        [
-            .. pods.Where(pod =>
-                pod is { Running: true, Deleting: false }
-                && !known.ContainsKey(pod.Uid)
-                && !(
-                    unanswered.TryGetValue(pod.Uid, out long asked)
-                    && cluster.Clock.GetElapsedTime(asked) < RetryInterval
-                )
-            ),
-        ];
-        Task<Sources>? sources = unknown.Length == 0 ? null : SourcesAsync(workload, cancellationToken);
-        await Task.WhenAll(
-            unknown.Select(async pod =>
-            {
-                try
-                {
-                    known[pod.Uid] = (pod, await TryOutAsync(workload, pod, await sources!, cancellationToken));
-                }
-                catch (ConsulPetsException exception) when (FailedSteps.IsObstacle(exception.ErrorId))
-                {
-                    known[pod.Uid] = (
-                        pod,
-                        new PodChange(new ServerUpdate([]) { PodObstacle = FailedSteps.Reason(exception.Message) })
-                    );
-                }
-                catch (ConsulPetsException exception) when (!exception.EndsCommand)
-                {
-                    unanswered[pod.Uid] = cluster.Clock.GetTimestamp();
-                    cluster.OnDetail?.Invoke($"{pod.Name}: {exception.Message}");
-                }
-            })
-        );
-        return known.ToDictionary(static one => one.Key, static one => one.Value.Change.Update);
+        ObservedPod[] unreadPods = [.. pods.Where(ShouldRead)];
+        if (unreadPods.Length > 0)
+        {
+            Task<Sources> sourcesTask = ReadSourcesAsync(workload, cancellationToken);
+            await Task.WhenAll(unreadPods.Select(pod => ReadPodAsync(workload, pod, sourcesTask, cancellationToken)));
+        }
+
+        return changesByUid.ToDictionary(static entry => entry.Key, static entry => entry.Value.Change.Update);
     }
 
     /// <summary>
@@ -73,43 +47,81 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
     /// </summary>
     public void ForgetChanged(IEnumerable<ObservedPod> pods)
     {
-        foreach (
-            ObservedPod pod in pods.Where(pod =>
-                known.TryGetValue(pod.Uid, out (ObservedPod Pod, PodChange) read) && State(read.Pod) != State(pod)
-            )
-        )
+        foreach (ObservedPod pod in pods)
         {
-            Forget(pod);
+            if (
+                changesByUid.TryGetValue(pod.Uid, out (ObservedPod Pod, PodChange) entry)
+                && GetFingerprint(entry.Pod) != GetFingerprint(pod)
+            )
+            {
+                Forget(pod);
+            }
         }
 
-        static (string?, string, string?, bool?) State(ObservedPod pod) =>
+        static (string?, string, string?, bool?) GetFingerprint(ObservedPod pod) =>
             (pod.Revision, pod.Image, pod.Changed?.By, pod.Changed?.IsComplete);
     }
 
-    public void Forget(ObservedPod pod) => known.TryRemove(pod.Uid, out _);
+    public void Forget(ObservedPod pod) => changesByUid.TryRemove(pod.Uid, out _);
 
-    private async Task<Sources> SourcesAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    private bool ShouldRead(ObservedPod pod)
     {
-        Task<IReadOnlyList<JsonElement>> pods = cluster.Api.ListAsync(
+        if (!pod.Running || pod.Deleting || changesByUid.ContainsKey(pod.Uid))
+        {
+            return false;
+        }
+
+        bool hasFailed = failureTimesByUid.TryGetValue(pod.Uid, out long failedAt);
+        return !hasFailed || cluster.Clock.GetElapsedTime(failedAt) >= RetryInterval;
+    }
+
+    private async Task ReadPodAsync(
+        ObservedWorkload workload,
+        ObservedPod pod,
+        Task<Sources> sourcesTask,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            Sources sources = await sourcesTask;
+            PodChange change = await DetermineChangeAsync(workload, pod, sources, cancellationToken);
+            changesByUid[pod.Uid] = (pod, change);
+        }
+        catch (ConsulPetsException exception) when (FailedSteps.IsObstacle(exception.ErrorId))
+        {
+            var update = new ServerUpdate([]) { PodObstacle = FailedSteps.Reason(exception.Message) };
+            changesByUid[pod.Uid] = (pod, new PodChange(update));
+        }
+        catch (ConsulPetsException exception) when (!exception.EndsCommand)
+        {
+            failureTimesByUid[pod.Uid] = cluster.Clock.GetTimestamp();
+            cluster.OnDetail?.Invoke($"{pod.Name}: {exception.Message}");
+        }
+    }
+
+    private async Task<Sources> ReadSourcesAsync(ObservedWorkload workload, CancellationToken cancellationToken)
+    {
+        Task<IReadOnlyList<JsonElement>> podsTask = cluster.Api.ListAsync(
             KubernetesResource.Pods,
             workload.Namespace,
             workload.Selector,
             null,
             cancellationToken
         );
-        Task<IReadOnlyList<JsonElement>> revisions = template is null
+        Task<IReadOnlyList<JsonElement>> revisionsTask = template is null
             ? Task.FromResult<IReadOnlyList<JsonElement>>([])
             : new ServerConfigMaps(cluster.Api).RevisionsAsync(workload, cancellationToken);
-        JsonElement live = await cluster.GetAsync(workload, cancellationToken);
-        JsonElement next = template?.Template ?? live.Template();
-        Task<JsonElement?> admitted = template is null
+        JsonElement workloadJson = await cluster.GetAsync(workload, cancellationToken);
+        JsonElement desiredTemplate = template?.Template ?? workloadJson.Template();
+        Task<JsonElement?> dryRunTask = template is null
             ? Task.FromResult<JsonElement?>(null)
             : cluster.TryAsync(
                 "cannot try a new Pod",
                 () =>
                     cluster.Api.TryOutCreateAsync(
                         KubernetesResource.Pods,
-                        ReturnReader.Pod(workload, live, next),
+                        ReturnReader.Pod(workload, workloadJson, desiredTemplate),
                         cancellationToken
                     ),
                 ErrorId.KubernetesForbidden,
@@ -118,26 +130,28 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
         MountedFiles files = await MountedFiles.ReadAsync(
             cluster,
             workload,
-            next,
-            await pods,
+            desiredTemplate,
+            await podsTask,
             template?.ConfigMap,
             cancellationToken
         );
-        return new(await pods, await revisions, await admitted, files);
+        return new Sources(await podsTask, await revisionsTask, await dryRunTask, files);
     }
 
-    private async Task<PodChange> TryOutAsync(
+    private async Task<PodChange> DetermineChangeAsync(
         ObservedWorkload workload,
         ObservedPod pod,
         Sources sources,
         CancellationToken cancellationToken
     )
     {
-        JsonElement json = sources.Pods.FirstOrDefault(one => one.Uid() == pod.Uid);
-        PodChange change =
-            json.ValueKind == JsonValueKind.Undefined
-                ? new(ServerUpdate.Of(ChangeWay.NewPod, "it was deleted"))
-                : Compare(workload, json, sources);
+        JsonElement podJson = sources.Pods.FirstOrDefault(candidate => candidate.Uid() == pod.Uid);
+        if (podJson.ValueKind == JsonValueKind.Undefined)
+        {
+            return new PodChange(ServerUpdate.Of(ChangeWay.NewPod, "it was deleted"));
+        }
+
+        PodChange change = Compare(workload, podJson, sources);
         if (change.Update.Way == ChangeWay.NewPod)
         {
             return change;
@@ -148,61 +162,74 @@ internal sealed class InPlaceReader(ClusterConnection cluster, PreparedTemplate?
             change.Update.Has(ChangeWay.Restart)
             || (change.Update.LimitsMemory && pod is { HasGuard: true, MemoryLimit: not null });
         bool usesConsul = change.Update.NeedsFiles || canRestart || OutdatedSettings.Contains(pod.Uid);
-        (Version? version, bool? stays) = usesConsul
+        (Version? version, bool? skipsLeave) = usesConsul
             ? await cluster.Agent(workload, pod).VersionAndStayingAsync(cancellationToken)
             : default;
-        change = version is null ? change : Compare(workload, json, sources, version);
+        if (version is not null)
+        {
+            change = Compare(workload, podJson, sources, version);
+        }
+
         if (change.Update.Way == ChangeWay.NewPod)
         {
             return change;
         }
 
-        (string? restart, string? obstacle) = await new InPlaceWriter(cluster, workload, pod, change).TryOutAsync(
-            usesConsul,
-            cancellationToken
-        );
-        restart = PodComparison.RestartObstacle(json) ?? (stays == true ? restart : "skip_leave_on_interrupt is false");
+        (string? restartObstacle, string? podObstacle) = await new InPlaceWriter(
+            cluster,
+            workload,
+            pod,
+            change
+        ).TryOutAsync(usesConsul, cancellationToken);
+        if (skipsLeave is false or null)
+        {
+            restartObstacle = "skip_leave_on_interrupt is false";
+        }
+
+        restartObstacle = PodComparison.RestartObstacle(podJson) ?? restartObstacle;
         return change with
         {
-            Update = change.Update with { RestartObstacle = usesConsul ? restart : null, PodObstacle = obstacle },
+            Update = change.Update with
+            {
+                RestartObstacle = usesConsul ? restartObstacle : null,
+                PodObstacle = podObstacle,
+            },
         };
     }
 
-    private PodChange Compare(ObservedWorkload workload, JsonElement json, Sources sources, Version? version = null)
+    private PodChange Compare(ObservedWorkload workload, JsonElement podJson, Sources sources, Version? version = null)
     {
-        ObservedPod pod = WorkloadReader.Pod(json);
+        ObservedPod pod = WorkloadReader.Pod(podJson);
         PodChange change = template is null
-            ? new(ServerUpdate.Of(ChangeWay.Restart, "the command restarts it"))
-            : CompareTemplates(workload, json, sources);
-        change = sources.Files.Compare(json, change, OutdatedSettings.Contains(pod.Uid), version);
+            ? new PodChange(ServerUpdate.Of(ChangeWay.Restart, "the command restarts it"))
+            : CompareTemplates(workload, podJson, sources);
+        change = sources.Files.Compare(podJson, change, OutdatedSettings.Contains(pod.Uid), version);
         return template is null ? change : change with { Update = change.Update.After(pod.Changed) };
     }
 
-    private PodChange CompareTemplates(ObservedWorkload workload, JsonElement json, Sources sources)
+    private PodChange CompareTemplates(ObservedWorkload workload, JsonElement podJson, Sources sources)
     {
-        string? revision = WorkloadReader.Pod(json).CompleteRevision;
-        if (
-            sources.Revisions.Where(one => TemplatePreparer.Revision(one).PodRevision == revision).ToArray()
-            is not [var found, ..]
-        )
+        string? revision = WorkloadReader.Pod(podJson).CompleteRevision;
+        JsonElement revisionJson = sources.Revisions.FirstOrDefault(candidate =>
+            TemplatePreparer.Revision(candidate).PodRevision == revision
+        );
+        if (revisionJson.ValueKind == JsonValueKind.Undefined)
         {
-            return new(ServerUpdate.Of(ChangeWay.NewPod, "its revision is unknown"));
+            return new PodChange(ServerUpdate.Of(ChangeWay.NewPod, "its revision is unknown"));
         }
 
         // Another tool can delete the previous ConfigMap, which the Pod keeps using.
-        JsonElement own = found.GetProperty("data").Template();
-        (string? before, string? after) = (
-            MountedFiles.OwnMap(own, workload),
-            MountedFiles.OwnMap(template!.Template, workload)
-        );
+        JsonElement currentTemplate = revisionJson.GetProperty("data").Template();
+        string? currentMap = MountedFiles.OwnMap(currentTemplate, workload);
+        string? desiredMap = MountedFiles.OwnMap(template!.Template, workload);
         bool canSwitch =
-            before is not null
-            && after is not null
+            currentMap is not null
+            && desiredMap is not null
             && workload.Tool is null
-            && SettingsOverlay.IsIn(json.GetProperty("spec"));
-        return new PodComparison(json, own, template.Template, sources.Admitted)
+            && SettingsOverlay.IsIn(podJson.GetProperty("spec"));
+        return new PodComparison(podJson, currentTemplate, template.Template, sources.Admitted)
         {
-            SwitchedConfigMap = canSwitch ? (before!, after!) : null,
+            SwitchedConfigMap = canSwitch ? (currentMap!, desiredMap!) : null,
         }.Compare();
     }
 

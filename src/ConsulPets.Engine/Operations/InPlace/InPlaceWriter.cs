@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using ConsulPets.Operations;
 
@@ -16,15 +17,17 @@ internal sealed class InPlaceWriter(
 {
     // The official image runs Consul under dumb-init, which forwards signals. Its process has the name of the script,
     // so only the command line shows it.
-    private const string Check = """
+    private const string SignalCheckScript = $$"""
         first=$(tr '\0' '\n' < /proc/1/cmdline | head -n 1)
-        case "${first##*/}" in consul | dumb-init) ;; *) echo "the container runs $first, which may not forward signals" >&2; exit 1 ;; esac
+        case "${first##*/}" in consul | dumb-init) ;; *) echo "{{SignalProblem}}" >&2; exit 1 ;; esac
         """;
 
-    private const string RevisionLabel = "controller-revision-hash";
-    private static readonly TimeSpan LongestCommand = TimeSpan.FromSeconds(30);
+    private const string SignalProblem = "the container runs $first, which may not forward signals";
 
-    private readonly PodResourceWriter resources = new(cluster, workload, pod);
+    private const string RevisionLabel = "controller-revision-hash";
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly PodResourceWriter resourceWriter = new(cluster, workload, pod);
     private readonly ServerPodWriter podWriter = new(cluster.Api, workload, pod.Name);
 
     /// <summary>Tries the commands and the patches without an effect.</summary>
@@ -40,27 +43,30 @@ internal sealed class InPlaceWriter(
         // The last patch can replace the very image that a webhook would change in the earlier patches.
         var record = new InPlaceChange("dry-run", "dry-run", []);
         Task<PodPreview?[]> previews = Task.WhenAll(
-            podWriter.PreviewAsync(Patch(record, null, []), cancellationToken),
-            podWriter.PreviewAsync(LastPatch(record, "dry-run"), cancellationToken)
+            podWriter.PreviewAsync(CreatePatch(record, null, []), cancellationToken),
+            podWriter.PreviewAsync(CreateFinalPatch(record, "dry-run"), cancellationToken)
         );
-        string script = $"({Check}) 2>&1\n{(change.Update.NeedsFiles ? "sha256sum < /dev/null > /dev/null" : "true")}";
-        Task<string> command = usesConsul ? RunAsync([script], null, cancellationToken) : Task.FromResult(string.Empty);
+        string toolCheck = change.Update.NeedsFiles ? "sha256sum < /dev/null > /dev/null" : "true";
+        string script = $"({SignalCheckScript}) 2>&1\n{toolCheck}";
+        Task<string> command = usesConsul
+            ? RunScriptAsync([script], null, cancellationToken)
+            : Task.FromResult(string.Empty);
         await Task.WhenAll(previews, command);
-        if (
-            (await previews).Select(static preview => preview?.Mutation).OfType<PodMutation>().FirstOrDefault() is
-            { } mutation
-        )
+        foreach (PodPreview? preview in await previews)
         {
-            return (null, mutation.Reason);
+            if (preview?.Mutation is { } mutation)
+            {
+                return (null, mutation.Reason);
+            }
         }
 
         bool canSetResources =
             !change.Update.Has(ChangeWay.Resources)
-            || await resources.WriteAsync(change.Resources, dryRun: true, cancellationToken);
-        return (
-            await command is { Length: > 0 } complaint ? complaint : null,
-            canSetResources ? null : "the cluster cannot resize a running Pod"
-        );
+            || await resourceWriter.WriteAsync(change.Resources, dryRun: true, cancellationToken);
+        string output = await command;
+        string? restartObstacle = output.Length > 0 ? output : null;
+        string? podObstacle = canSetResources ? null : "the cluster cannot resize a running Pod";
+        return (restartObstacle, podObstacle);
     }
 
     /// <summary>Gives the Pod its new resources and files, and waits until it has them.</summary>
@@ -85,27 +91,24 @@ internal sealed class InPlaceWriter(
         }
 
         // The checksum shows which files the server has loaded, so it changes last.
-        if (
-            !await podWriter.PatchAsync(
-                Patch(record, revision, change.Annotations.Where(static one => one.Key != SetupKey.Checksum.Name)),
-                cancellationToken
-            )
-        )
+        IEnumerable<KeyValuePair<string, string?>> annotations = change.Annotations.Where(static annotation =>
+            annotation.Key != SetupKey.Checksum.Name
+        );
+        if (!await podWriter.PatchAsync(CreatePatch(record, revision, annotations), cancellationToken))
         {
             return false;
         }
 
         if (change.Update.NeedsFiles)
         {
-            await RunAsync(
-                [
-                    ShellScript.Command("wait-for-files.sh"),
-                    "sh",
-                    .. change.Folders.SelectMany(static folder => (string[])[folder.Key, folder.Value]),
-                ],
-                null,
-                cancellationToken
-            );
+            List<string> arguments = [ShellScript.Command("wait-for-files.sh"), "sh"];
+            foreach ((string folder, string digest) in change.Folders)
+            {
+                arguments.Add(folder);
+                arguments.Add(digest);
+            }
+
+            await RunScriptAsync([.. arguments], null, cancellationToken);
         }
 
         return true;
@@ -126,10 +129,8 @@ internal sealed class InPlaceWriter(
         }
 
         await Task.Delay(step.Delay, cluster.Clock, cancellationToken);
-        return await podWriter.PatchAsync(
-            LastPatch(step.Change!, await RevisionAsync(state, cancellationToken)),
-            cancellationToken
-        );
+        string? revision = await FindTargetRevisionAsync(state, cancellationToken);
+        return await podWriter.PatchAsync(CreateFinalPatch(step.Change!, revision), cancellationToken);
     }
 
     /// <summary>Stops Consul, and changes the Pod's images before the kubelet starts the container again.</summary>
@@ -140,7 +141,8 @@ internal sealed class InPlaceWriter(
         CancellationToken cancellationToken
     )
     {
-        JsonObject patch = LastPatch(record, await RevisionAsync(state, cancellationToken));
+        string? revision = await FindTargetRevisionAsync(state, cancellationToken);
+        JsonObject patch = CreateFinalPatch(record, revision);
         if (await podWriter.CheckAsync(patch, cancellationToken) is not { } preview)
         {
             return false;
@@ -150,14 +152,19 @@ internal sealed class InPlaceWriter(
 
         // The kubelet notices the stop within a second, so the patch does not wait for the end of the command. Ctrl-C
         // must not separate the two.
-        var signaled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Task command = RunAsync(
-            [$"{Check}\necho stopping && kill -INT 1"],
-            () => signaled.TrySetResult(),
+        var signalSent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task command = RunScriptAsync(
+            [$"{SignalCheckScript}\necho stopping && kill -INT 1"],
+            () => signalSent.TrySetResult(),
             CancellationToken.None
         );
-        await Task.WhenAny(signaled.Task, command);
-        await (signaled.Task.IsCompleted ? signaled.Task : command);
+        await Task.WhenAny(signalSent.Task, command);
+        if (!signalSent.Task.IsCompleted)
+        {
+            // The command has ended without output. This throws its error.
+            await command;
+        }
+
         try
         {
             var restart = new InPlaceRestart(
@@ -178,15 +185,15 @@ internal sealed class InPlaceWriter(
     }
 
     /// <summary>Records a resize that an earlier command has sent without its record.</summary>
-    public Task RecordResourcesAsync(string run, CancellationToken cancellationToken) =>
-        podWriter.PatchAsync(
-            Patch(
-                new(run, run, [ChangeWay.Resources]) { From = pod.Revision, FilesOf = pod.Changed?.FilesOf },
-                InPlaceChange.Revision,
-                []
-            ),
-            cancellationToken
-        );
+    public Task RecordResourcesAsync(string runId, CancellationToken cancellationToken)
+    {
+        var record = new InPlaceChange(runId, runId, [ChangeWay.Resources])
+        {
+            From = pod.Revision,
+            FilesOf = pod.Changed?.FilesOf,
+        };
+        return podWriter.PatchAsync(CreatePatch(record, InPlaceChange.Revision, []), cancellationToken);
+    }
 
     private async Task<bool> SetResourcesAsync(
         InPlaceChange record,
@@ -195,65 +202,79 @@ internal sealed class InPlaceWriter(
     )
     {
         bool wasInterrupted = pod.Changed is { IsComplete: false };
-        InPlaceChange begun = record with
-        {
-            Ways = [.. (wasInterrupted ? pod.Changed!.Ways : []).Union([ChangeWay.Resources])],
-        };
+        IEnumerable<ChangeWay> startedMethods = wasInterrupted ? pod.Changed!.Ways : [];
+        InPlaceChange resizeRecord = record with { Ways = [.. startedMethods.Union([ChangeWay.Resources])] };
 
         // The kubelet looks at a Pod once a second, so a record that comes first delays the resize. UnrecordedResources
         // covers a kill between the two requests.
         bool recordsFirst = change.Update.LimitsMemory || workload.Kind != PetSetKind.StatefulSet || revision is null;
-        if (
-            (recordsFirst && !await podWriter.PatchAsync(Patch(begun, revision, []), cancellationToken))
-            || !await resources.WriteAsync(change.Resources, dryRun: false, cancellationToken)
-            || (!recordsFirst && !await podWriter.PatchAsync(Patch(begun, revision, []), cancellationToken))
-        )
+        if (recordsFirst && !await WriteRecordAsync(resizeRecord))
         {
             return false;
         }
 
-        if (
-            await resources.WaitAsync(
-                change.Resources,
-                number =>
-                    podWriter.PatchAsync(Patch(begun with { Reminders = number }, revision, []), cancellationToken),
-                cancellationToken
-            )
-            is not { } refusal
-        )
+        if (!await resourceWriter.WriteAsync(change.Resources, dryRun: false, cancellationToken))
+        {
+            return false;
+        }
+
+        if (!recordsFirst && !await WriteRecordAsync(resizeRecord))
+        {
+            return false;
+        }
+
+        ConsulPetsException? refusal = await resourceWriter.WaitAsync(
+            change.Resources,
+            count => WriteRecordAsync(resizeRecord with { Reminders = count }),
+            cancellationToken
+        );
+        if (refusal is null)
         {
             return true;
         }
 
         // Otherwise, the container would get the refused resources at its next start.
-        if (
-            change.RunningResources is { } running
-            && await resources.WriteAsync(running, dryRun: false, cancellationToken)
-            && !wasInterrupted
-        )
+        if (change.RunningResources is { } runningResources)
         {
-            await podWriter.PatchAsync(Patch(pod.Changed, pod.Revision, []), cancellationToken);
+            bool isRestored = await resourceWriter.WriteAsync(runningResources, dryRun: false, cancellationToken);
+            if (isRestored && !wasInterrupted)
+            {
+                await podWriter.PatchAsync(CreatePatch(pod.Changed, pod.Revision, []), cancellationToken);
+            }
         }
 
         throw refusal;
+
+        Task<bool> WriteRecordAsync(InPlaceChange newRecord) =>
+            podWriter.PatchAsync(CreatePatch(newRecord, revision, []), cancellationToken);
     }
 
     // The status of a DaemonSet does not name the newest revision.
-    private async Task<string?> RevisionAsync(OperationState state, CancellationToken cancellationToken) =>
-        state.TemplateHash is null
-            ? null
-            : workload.UpdateRevision
-                ?? (await new ServerConfigMaps(cluster.Api).RevisionsAsync(workload, cancellationToken))
-                    .Select(TemplatePreparer.Revision)
-                    .MaxBy(static revision => revision.Number)!
-                    .PodRevision;
+    private async Task<string?> FindTargetRevisionAsync(OperationState state, CancellationToken cancellationToken)
+    {
+        if (state.TemplateHash is null)
+        {
+            return null;
+        }
+
+        if (workload.UpdateRevision is not null)
+        {
+            return workload.UpdateRevision;
+        }
+
+        IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(
+            workload,
+            cancellationToken
+        );
+        return revisions.Select(TemplatePreparer.Revision).MaxBy(static revision => revision.Number)!.PodRevision;
+    }
 
     /// <param name="arguments">The script, and its arguments from <c>$0</c> on.</param>
     /// <returns>The output.</returns>
-    private async Task<string> RunAsync(string[] arguments, Action? onOutput, CancellationToken cancellationToken)
+    private async Task<string> RunScriptAsync(string[] arguments, Action? onOutput, CancellationToken cancellationToken)
     {
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeoutSource.CancelAfter(LongestCommand);
+        timeoutSource.CancelAfter(CommandTimeout);
         try
         {
             var command = new PodCommand(cluster.Api.Connection, workload.Namespace, pod.Name, pod.Container)
@@ -277,10 +298,16 @@ internal sealed class InPlaceWriter(
         }
     }
 
-    private JsonObject Patch(InPlaceChange? record, string? revision, IEnumerable<KeyValuePair<string, string?>> others)
+    private JsonObject CreatePatch(
+        InPlaceChange? record,
+        string? revision,
+        IEnumerable<KeyValuePair<string, string?>> otherAnnotations
+    )
     {
         var annotations = new JsonObject(
-            others.Select(static one => KeyValuePair.Create(one.Key, (JsonNode?)one.Value))
+            otherAnnotations.Select(static annotation =>
+                KeyValuePair.Create(annotation.Key, (JsonNode?)annotation.Value)
+            )
         )
         {
             [InPlaceChange.AnnotationName] = record is null ? null : OperationAnnotation.Write(record),
@@ -294,41 +321,40 @@ internal sealed class InPlaceWriter(
         return new JsonObject { ["metadata"] = metadata };
     }
 
-    private JsonObject LastPatch(InPlaceChange record, string? revision)
+    private JsonObject CreateFinalPatch(InPlaceChange record, string? revision)
     {
-        DateTimeOffset?[] files = [record.FilesOf, change.FilesOf];
-        JsonObject patch = Patch(
+        DateTimeOffset?[] editTimes = [record.FilesOf, change.FilesOf];
+        JsonObject patch = CreatePatch(
             record with
             {
                 IsComplete = true,
-                FilesOf = files.Max(),
+                FilesOf = editTimes.Max(),
             },
             revision,
             change.Annotations
         );
         if (change.HasServiceLabel is { } hasLabel)
         {
-            (patch["metadata"]!["labels"] ??= new JsonObject())[ServiceLabel.Name] = hasLabel
-                ? ServiceLabel.Inside
-                : null;
+            JsonNode labels = patch["metadata"]!["labels"] ??= new JsonObject();
+            labels[ServiceLabel.Name] = hasLabel ? ServiceLabel.Inside : null;
         }
 
         var spec = new JsonObject();
         if (change.Image is { } image)
         {
-            spec["containers"] = new JsonArray(Image(pod.Container, image));
+            spec["containers"] = new JsonArray(CreateImagePatch(pod.Container, image));
         }
 
         if (change.InitImages.Count > 0)
         {
             spec["initContainers"] = new JsonArray([
-                .. change.InitImages.Select(static one => Image(one.Key, one.Value)),
+                .. change.InitImages.Select(static initImage => CreateImagePatch(initImage.Key, initImage.Value)),
             ]);
         }
 
         patch["spec"] = spec;
         return patch;
 
-        static JsonObject Image(string name, string image) => new() { ["name"] = name, ["image"] = image };
+        static JsonObject CreateImagePatch(string name, string image) => new() { ["name"] = name, ["image"] = image };
     }
 }

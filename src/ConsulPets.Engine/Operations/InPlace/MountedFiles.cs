@@ -29,7 +29,7 @@ internal sealed class MountedFiles(
     private IEnumerable<(string Map, string Folder)> Mounts =>
         from volume in spec.Items("volumes")
         let map = volume.Text("configMap", "name")
-        where maps.ContainsKey(map) && volume.Find("configMap", "items") is null && Uses(map) == 1
+        where maps.ContainsKey(map) && volume.Find("configMap", "items") is null && CountUses(map) == 1
         from mount in ConsulContainer.Find(spec).Items("volumeMounts")
         where
             mount.Text("name") == volume.Text("name")
@@ -37,45 +37,40 @@ internal sealed class MountedFiles(
             && mount.Find("subPathExpr") is null
         select (map, mount.Text("mountPath").TrimEnd('/'));
 
-    /// <param name="created">A ConfigMap of the template that does not exist yet.</param>
+    /// <param name="newConfigMap">A ConfigMap of the template that does not exist yet.</param>
     public static async Task<MountedFiles> ReadAsync(
         ClusterConnection cluster,
         ObservedWorkload workload,
         JsonElement template,
         IReadOnlyList<JsonElement> pods,
-        JsonObject? created,
+        JsonObject? newConfigMap,
         CancellationToken cancellationToken
     )
     {
-        IEnumerable<string> names = References(template)
+        IEnumerable<string> names = ListConfigMaps(template)
             .Union(pods.Select(pod => OwnMap(pod, workload)).OfType<string>());
-        Task<JsonElement?[]> found = Task.WhenAll(
-            names.Select(name =>
-                name == created?.Name()
-                    ? Task.FromResult<JsonElement?>(JsonSerializer.SerializeToElement(created))
-                    : cluster.TryAsync(
-                        "cannot read the settings",
-                        () =>
-                            cluster.Api.FindAsync(
-                                KubernetesResource.ConfigMaps,
-                                workload.Namespace,
-                                name,
-                                cancellationToken
-                            ),
-                        ErrorId.KubernetesForbidden
-                    )
-            )
-        );
-        bool needsHistory = pods.Any(pod => Checksum(pod) != Checksum(template));
+        Task<JsonElement?[]> mapsTask = Task.WhenAll(names.Select(FindMapAsync));
+        bool needsHistory = pods.Any(pod => FindChecksum(pod) != FindChecksum(template));
         IReadOnlyList<HelmRevision> history = needsHistory
             ? await HelmRevision.ListAsync(cluster, workload, onlyDeployed: false, cancellationToken)
             : [];
-        return new(
-            workload,
-            template,
-            (await found).OfType<JsonElement>().ToDictionary(static map => map.Name()),
-            history
-        );
+        JsonElement?[] maps = await mapsTask;
+        Dictionary<string, JsonElement> mapsByName = maps.OfType<JsonElement>().ToDictionary(static map => map.Name());
+        return new MountedFiles(workload, template, mapsByName, history);
+
+        Task<JsonElement?> FindMapAsync(string name)
+        {
+            if (newConfigMap is not null && name == newConfigMap.Name())
+            {
+                return Task.FromResult<JsonElement?>(JsonSerializer.SerializeToElement(newConfigMap));
+            }
+
+            return cluster.TryAsync(
+                "cannot read the settings",
+                () => cluster.Api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, cancellationToken),
+                ErrorId.KubernetesForbidden
+            );
+        }
     }
 
     /// <summary>Returns the ConfigMap of a Pod or a template that the module manages. Null if there is none.</summary>
@@ -102,15 +97,24 @@ internal sealed class MountedFiles(
     /// </summary>
     public ServerSetup? Loaded(JsonElement pod)
     {
-        Dictionary<string, string>?[] files =
-        [
-            .. Mounts.Select(mount =>
-                Released(pod, mount.Map) ?? (IsEdited(pod, mount.Map) ? null : maps[mount.Map].Map("data"))
-            ),
-        ];
-        return RevisionOf(pod) is null || files.Contains(null)
-            ? null
-            : TemplateSetup.Of(files.SelectMany(static data => Parse(data!)));
+        if (FindHelmRevision(pod) is null)
+        {
+            return null;
+        }
+
+        var settings = new List<JsonObject>();
+        foreach ((string map, _) in Mounts)
+        {
+            Dictionary<string, string>? helmFiles = FindHelmFiles(pod, map);
+            if (helmFiles is null && HasUnloadedEdit(pod, map))
+            {
+                return null;
+            }
+
+            settings.AddRange(Parse(helmFiles ?? maps[map].Map("data")));
+        }
+
+        return TemplateSetup.Of(settings);
     }
 
     /// <summary>
@@ -120,30 +124,38 @@ internal sealed class MountedFiles(
     public string? MapThatMayHaveChanged(JsonElement pod, string setting)
     {
         var key = new SetupKey(SetupKey.Configuration, setting);
-        string? edited = Mounts.Select(static mount => mount.Map).FirstOrDefault(map => IsEdited(pod, map));
-        return edited is not null && (Loaded(pod) is not { } loaded || loaded[key] != Present[key]) ? edited : null;
+        string? editedMap = Mounts.Select(static mount => mount.Map).FirstOrDefault(map => HasUnloadedEdit(pod, map));
+        if (editedMap is null)
+        {
+            return null;
+        }
+
+        ServerSetup? loadedSettings = Loaded(pod);
+        bool isUnchanged = loadedSettings is not null && loadedSettings[key] == Present[key];
+        return isUnchanged ? null : editedMap;
     }
 
     /// <summary>Adds what the files require.</summary>
     /// <param name="isRolledOut">Whether the operation rolls out what another tool has edited.</param>
     public PodChange Compare(JsonElement pod, PodChange change, bool isRolledOut, Version? version)
     {
-        change = Overlay(pod, change, version);
-        if (isRolledOut || Checksum(pod) != Checksum(template))
+        change = AddOverlayChange(pod, change, version);
+        if (isRolledOut || FindChecksum(pod) != FindChecksum(template))
         {
-            return Edits(pod, change, version);
+            return AddEdits(pod, change, version);
+        }
+
+        if (!change.Update.Has(ChangeWay.Reload) && !change.Update.Has(ChangeWay.Restart))
+        {
+            return change;
         }
 
         // A reload or a restart reads the edits too, so they must be complete and take effect.
-        foreach (
-            (string map, string folder) in change.Update.Has(ChangeWay.Reload) || change.Update.Has(ChangeWay.Restart)
-                ? Mounts
-                : []
-        )
+        foreach ((string map, string folder) in Mounts)
         {
-            if (IsReloaded(folder) && IsEdited(pod, map))
+            if (IsReadOnReload(folder) && HasUnloadedEdit(pod, map))
             {
-                change = Expect(change, map, folder)
+                change = WithExpectedFiles(change, map, folder)
                     .With(ChangeWay.Restart, $"the ConfigMap {map} has changed since the server started");
             }
         }
@@ -151,84 +163,96 @@ internal sealed class MountedFiles(
         return change;
     }
 
-    private PodChange Overlay(JsonElement pod, PodChange change, Version? version)
+    private PodChange AddOverlayChange(JsonElement pod, PodChange change, Version? version)
     {
-        string present = pod.Annotations().GetValueOrDefault(SettingsOverlay.AnnotationName, string.Empty);
-        (string? mounted, string? wanted) = (OwnMap(pod, workload), OwnMap(template, workload));
+        string currentOverlay = pod.Annotations().GetValueOrDefault(SettingsOverlay.AnnotationName, string.Empty);
+        string? mountedMap = OwnMap(pod, workload);
+        string? desiredMap = OwnMap(template, workload);
         bool wasInterrupted = WorkloadReader.Pod(pod).Changed is { IsComplete: false };
-        if (
-            !SettingsOverlay.IsIn(pod.GetProperty("spec"))
-            || (mounted == wanted && present.Length == 0 && !wasInterrupted)
-        )
+        bool isUpToDate = mountedMap == desiredMap && currentOverlay.Length == 0 && !wasInterrupted;
+        if (isUpToDate || !SettingsOverlay.IsIn(pod.GetProperty("spec")))
         {
             return change;
         }
 
-        if (Settings(mounted) is not { } before || Settings(wanted) is not { } after)
+        if (FindSettings(mountedMap) is not { } before || FindSettings(desiredMap) is not { } after)
         {
             return change.With(ChangeWay.NewPod, "its ConfigMap cannot be compared with the new one");
         }
 
-        (string overlay, string? impossible) = SettingsOverlay.Between(before, after);
-        if (impossible is { } name)
+        (string overlay, string? unsupportedSetting) = SettingsOverlay.Between(before, after);
+        if (unsupportedSetting is { } name)
         {
             return change.With(ChangeWay.NewPod, $"a running Pod cannot get this change of '{name}'");
         }
 
-        change = mounted == wanted ? change : change with { FilesOf = Edited(wanted!) };
-        if (overlay == present && !wasInterrupted)
+        if (mountedMap != desiredMap)
+        {
+            change = change with { FilesOf = FindLastEditTime(desiredMap!) };
+        }
+
+        if (overlay == currentOverlay && !wasInterrupted)
         {
             return change;
         }
 
         // The kubelet does not update the ConfigMap of the template in this Pod, but an edit of the Pod's own one still
         // arrives.
-        change =
-            mounted != wanted && IsEdited(pod, mounted!)
-                ? change.With(ChangeWay.Restart, $"the ConfigMap {mounted} has changed since the server started")
-                : change;
+        if (mountedMap != desiredMap && HasUnloadedEdit(pod, mountedMap!))
+        {
+            change = change.With(ChangeWay.Restart, $"the ConfigMap {mountedMap} has changed since the server started");
+        }
+
+        ServerSetup currentSetup = TemplateSetup.Of([SettingsOverlay.Apply(before, currentOverlay)]);
+        ServerSetup desiredSetup = TemplateSetup.Of([after]);
         return change
-            .With(
-                SetupDifference.Between(
-                    TemplateSetup.Of([SettingsOverlay.Apply(before, present)]),
-                    TemplateSetup.Of([after])
-                ),
-                version
-            )
+            .With(SetupDifference.Between(currentSetup, desiredSetup), version)
             .WithAnnotation(SettingsOverlay.AnnotationName, overlay.Length == 0 ? null : overlay)
             .WithFolder(SettingsOverlay.Folder, Digest([(SettingsOverlay.File, Encoding.UTF8.GetBytes(overlay))]));
     }
 
-    private PodChange Edits(JsonElement pod, PodChange change, Version? version)
+    private PodChange AddEdits(JsonElement pod, PodChange change, Version? version)
     {
-        DateTimeOffset created = WorkloadReader.Pod(pod).Created;
-        string[] others = [.. References(template).Except(Mounts.Select(static mount => mount.Map))];
-        if (others.FirstOrDefault(name => !maps.ContainsKey(name) || Edited(name) > created) is { } other)
+        DateTimeOffset podCreatedAt = WorkloadReader.Pod(pod).Created;
+        string[] otherMaps = [.. ListConfigMaps(template).Except(Mounts.Select(static mount => mount.Map))];
+        string? changedMap = otherMaps.FirstOrDefault(name =>
+            !maps.ContainsKey(name) || IsEditedAfter(name, podCreatedAt)
+        );
+        if (changedMap is not null)
         {
-            return change.With(ChangeWay.NewPod, $"only a new Pod is sure to read the ConfigMap {other}");
+            return change.With(ChangeWay.NewPod, $"only a new Pod is sure to read the ConfigMap {changedMap}");
         }
 
-        foreach (
-            (string map, string folder) in Mounts.Where(mount =>
-                OwnMap(template, workload) != mount.Map || OwnMap(pod, workload) == mount.Map
-            )
-        )
+        foreach ((string map, string folder) in Mounts)
         {
+            bool isNewManagedMap = OwnMap(template, workload) == map && OwnMap(pod, workload) != map;
+            if (isNewManagedMap)
+            {
+                continue;
+            }
             Dictionary<string, string> files = maps[map].Map("data");
-            Dictionary<string, string>? released = Released(pod, map);
-            if (released is null && !(Edited(map) > created))
+            Dictionary<string, string>? helmFiles = FindHelmFiles(pod, map);
+            if (helmFiles is null && !IsEditedAfter(map, podCreatedAt))
             {
                 continue;
             }
 
-            change = Expect(change, map, folder);
-            SetupDifference[] differences = [.. Differences(released ?? [], files)];
-            change = released is null
-                ? change.With([new(new(SetupKey.ConfigMap, map), "previous", "present")], version)
-                : change.With(differences, version);
-            if (released is not null && differences is [var first, ..] && !IsReloaded(folder))
+            change = WithExpectedFiles(change, map, folder);
+            if (helmFiles is null)
             {
-                change = change.With(ChangeWay.Restart, $"the container reads '{first.Key.Name}' only when it starts");
+                var unknownEdit = new SetupDifference(new SetupKey(SetupKey.ConfigMap, map), "previous", "present");
+                change = change.With([unknownEdit], version);
+                continue;
+            }
+
+            SetupDifference[] differences = [.. CompareFiles(helmFiles, files)];
+            change = change.With(differences, version);
+            if (differences is [var firstDifference, ..] && !IsReadOnReload(folder))
+            {
+                change = change.With(
+                    ChangeWay.Restart,
+                    $"the container reads '{firstDifference.Key.Name}' only when it starts"
+                );
             }
         }
 
@@ -240,23 +264,23 @@ internal sealed class MountedFiles(
 
     // Consul joins the lists of several files, so each file is compared by itself. One that is not JSON counts as one
     // value.
-    private static IEnumerable<SetupDifference> Differences(
+    private static IEnumerable<SetupDifference> CompareFiles(
         Dictionary<string, string> before,
         Dictionary<string, string> after
     )
     {
         return before
             .Keys.Union(after.Keys)
-            .SelectMany(name => SetupDifference.Between(Values(before, name), Values(after, name)));
+            .SelectMany(name => SetupDifference.Between(ParseFile(before, name), ParseFile(after, name)));
 
         // The setting without a name keeps an empty file comparable.
-        static ServerSetup Values(Dictionary<string, string> files, string name) =>
+        static ServerSetup ParseFile(Dictionary<string, string> files, string name) =>
             ServerConfigText.ParseOrNull(files.GetValueOrDefault(name, "{}")) is { } settings
                 ? TemplateSetup.Of([settings]).With(new(SetupKey.Configuration), string.Empty)
                 : TemplateSetup.Of([]).With(new(SetupKey.ConfigMap, $"file {name}"), files[name]);
     }
 
-    private PodChange Expect(PodChange change, string map, string folder)
+    private PodChange WithExpectedFiles(PodChange change, string map, string folder)
     {
         IEnumerable<(string, byte[])> files = maps[map]
             .Map("data")
@@ -264,25 +288,31 @@ internal sealed class MountedFiles(
             .Concat(
                 maps[map].Map("binaryData").Select(static file => (file.Key, Convert.FromBase64String(file.Value)))
             );
-        return change.WithFolder(folder, Digest(files)) with
-        {
-            FilesOf = ((DateTimeOffset?[])[change.FilesOf, Edited(map)]).Max(),
-        };
+        DateTimeOffset?[] editTimes = [change.FilesOf, FindLastEditTime(map)];
+        return change.WithFolder(folder, Digest(files)) with { FilesOf = editTimes.Max() };
     }
 
-    private JsonObject? Settings(string? map) =>
-        map is not null && maps.TryGetValue(map, out JsonElement found) && found.Map("data") is { Count: 1 } files
+    private JsonObject? FindSettings(string? map)
+    {
+        if (map is null || !maps.TryGetValue(map, out JsonElement configMap))
+        {
+            return null;
+        }
+
+        Dictionary<string, string> files = configMap.Map("data");
+        return files.Count == 1
             ? ServerConfigText.ParseOrNull(files.GetValueOrDefault(ServerConfigMaps.File, string.Empty))
             : null;
+    }
 
-    private Dictionary<string, string>? Released(JsonElement pod, string map) =>
-        RevisionOf(pod)?.Find(KubernetesResource.ConfigMaps.Kind, map) is { } found
-            ? JsonSerializer.SerializeToElement(found).Map("data")
+    private Dictionary<string, string>? FindHelmFiles(JsonElement pod, string map) =>
+        FindHelmRevision(pod)?.Find(KubernetesResource.ConfigMaps.Kind, map) is { } configMap
+            ? JsonSerializer.SerializeToElement(configMap).Map("data")
             : null;
 
-    private HelmRevision? RevisionOf(JsonElement pod)
+    private HelmRevision? FindHelmRevision(JsonElement pod)
     {
-        if (Checksum(pod) is not { } checksum || checksum == Checksum(template))
+        if (FindChecksum(pod) is not { } checksum || checksum == FindChecksum(template))
         {
             return null;
         }
@@ -290,42 +320,54 @@ internal sealed class MountedFiles(
         // A server that started after a later upgrade has read those files, although its Pod keeps the previous
         // checksum.
         ObservedPod server = WorkloadReader.Pod(pod);
-        HelmRevision? loaded = history.LastOrDefault(revision =>
+        HelmRevision? loadedRevision = history.LastOrDefault(revision =>
             revision.Created is { } time && server.HasFilesOf(time)
         );
-        return (loaded is null ? history : [loaded]).FirstOrDefault(revision =>
-            revision.Manifest.Contains(checksum, StringComparison.Ordinal)
-        );
+        IReadOnlyList<HelmRevision> candidates = loadedRevision is null ? history : [loadedRevision];
+        return candidates.FirstOrDefault(revision => revision.Manifest.Contains(checksum, StringComparison.Ordinal));
     }
 
-    private bool IsEdited(JsonElement pod, string map) =>
-        Edited(map) is { } time && !WorkloadReader.Pod(pod).HasFilesOf(time);
+    private bool HasUnloadedEdit(JsonElement pod, string map) =>
+        FindLastEditTime(map) is { } time && !WorkloadReader.Pod(pod).HasFilesOf(time);
+
+    private bool IsEditedAfter(string map, DateTimeOffset time) =>
+        FindLastEditTime(map) is { } editedAt && editedAt > time;
 
     // An edit removes the other owners of a file. A tool that applies the same text only becomes another owner.
-    private DateTimeOffset? Edited(string map) =>
-        (
-            from file in maps[map].Map("data").Keys
-            let owners = maps[map]
-                .Items("metadata", "managedFields")
-                .Where(entry => entry.Find("fieldsV1", "f:data", $"f:{file}") is not null)
-            where owners.All(static entry => entry.Text("manager") != KubernetesApi.FieldManager)
-            select owners.Min(static entry => entry.Time("time"))
-        ).Max();
+    private DateTimeOffset? FindLastEditTime(string map)
+    {
+        var editTimes = new List<DateTimeOffset?>();
+        foreach (string file in maps[map].Map("data").Keys)
+        {
+            JsonElement[] owners =
+            [
+                .. maps[map]
+                    .Items("metadata", "managedFields")
+                    .Where(entry => entry.Find("fieldsV1", "f:data", $"f:{file}") is not null),
+            ];
+            if (owners.All(static entry => entry.Text("manager") != KubernetesApi.FieldManager))
+            {
+                editTimes.Add(owners.Min(static entry => entry.Time("time")));
+            }
+        }
 
-    private bool IsReloaded(string folder) =>
+        return editTimes.Max();
+    }
+
+    private bool IsReadOnReload(string folder) =>
         ConsulContainer
             .ConfigurationPaths(ConsulContainer.Find(spec))
             .Any(path => path == folder || path.StartsWith($"{folder}/", StringComparison.Ordinal));
 
     // Counts the mounts and the variables of all containers that use a ConfigMap.
-    private int Uses(string map)
+    private int CountUses(string map)
     {
-        bool Names(JsonElement source) => source.Text("configMap", "name") == map;
+        bool RefersToMap(JsonElement source) => source.Text("configMap", "name") == map;
         string[] volumes =
         [
             .. spec.Items("volumes")
-                .Where(one => Names(one) || one.Items("projected", "sources").Any(Names))
-                .Select(static one => one.Text("name")),
+                .Where(volume => RefersToMap(volume) || volume.Items("projected", "sources").Any(RefersToMap))
+                .Select(static volume => volume.Text("name")),
         ];
         return spec.Items("containers")
             .Concat(spec.Items("initContainers"))
@@ -342,9 +384,9 @@ internal sealed class MountedFiles(
             .Select(static file => ServerConfigText.ParseOrNull(file.Value))
             .OfType<JsonObject>();
 
-    private static IReadOnlyList<string> References(JsonElement template) =>
+    private static IReadOnlyList<string> ListConfigMaps(JsonElement template) =>
         new TemplateReferences(JsonSerializer.SerializeToElement(new { spec = new { template } })).ConfigMaps;
 
-    private static string? Checksum(JsonElement owner) =>
+    private static string? FindChecksum(JsonElement owner) =>
         owner.TextOrNull("metadata", "annotations", SetupKey.Checksum.Name);
 }

@@ -3,7 +3,7 @@ using ConsulPets.Operations;
 
 namespace ConsulPets.Engine.Operations;
 
-/// <summary>What a server needs, and what its Pod gets for that.</summary>
+/// <summary>The update that a server needs, with the values to write to its running Pod.</summary>
 internal sealed record PodChange(ServerUpdate Update)
 {
     /// <summary>Null if the image of the Consul container stays.</summary>
@@ -32,7 +32,7 @@ internal sealed record PodChange(ServerUpdate Update)
     /// <inheritdoc cref="InPlaceChange.FilesOf"/>
     public DateTimeOffset? FilesOf { get; init; }
 
-    public PodChange With(ChangeWay way, string reason) => this with { Update = Update.With(way, reason) };
+    public PodChange With(ChangeWay method, string reason) => this with { Update = Update.With(method, reason) };
 
     public PodChange With(IEnumerable<SetupDifference> differences, Version? version) =>
         this with

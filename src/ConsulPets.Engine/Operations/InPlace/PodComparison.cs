@@ -9,12 +9,17 @@ namespace ConsulPets.Engine.Operations;
 /// Compares a running Pod with the one that Kubernetes would create. <see cref="MountedFiles"/> compares what its
 /// ConfigMaps contain.
 /// </summary>
-/// <param name="own">The template of the Pod's revision.</param>
-/// <param name="next">The template that the Pod gets.</param>
-/// <param name="admitted">The result of a dry run with that template. Null if there is none.</param>
-internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElement next, JsonElement? admitted)
+/// <param name="currentTemplate">The template of the Pod's revision.</param>
+/// <param name="desiredTemplate">The template that the Pod gets.</param>
+/// <param name="dryRunPod">The result of a dry run with that template. Null if there is none.</param>
+internal sealed class PodComparison(
+    JsonElement pod,
+    JsonElement currentTemplate,
+    JsonElement desiredTemplate,
+    JsonElement? dryRunPod
+)
 {
-    private readonly ObservedPod observed = WorkloadReader.Pod(pod);
+    private readonly ObservedPod observedPod = WorkloadReader.Pod(pod);
 
     /// <summary>
     /// The names of the ConfigMaps of both templates, if the Pod can get the settings of the next one.
@@ -31,9 +36,9 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
             return "its Pod sets 'hostPID' or 'shareProcessNamespace'";
         }
 
-        return pod.DataClaim is not null || DataFolder.Mount(ConsulContainer.Find(spec), pod.DataFolder) is not null
-            ? null
-            : "its data is not on a volume";
+        bool hasDataVolume =
+            pod.DataClaim is not null || DataFolder.Mount(ConsulContainer.Find(spec), pod.DataFolder) is not null;
+        return hasDataVolume ? null : "its data is not on a volume";
     }
 
     /// <summary>
@@ -41,37 +46,52 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
     /// </summary>
     public bool HasNewResources()
     {
-        SetupKey[] changed =
+        SetupKey[] changedKeys =
         [
-            .. SetupDifference.Between(Amounts(own), Amounts(next)).Select(static difference => difference.Key),
+            .. SetupDifference
+                .Between(ReadResources(currentTemplate), ReadResources(desiredTemplate))
+                .Select(static difference => difference.Key),
         ];
-        return changed.Length > 0
+        return changedKeys.Length > 0
             && !SetupDifference
-                .Between(Amounts(pod), Amounts(next))
-                .Any(difference => changed.Contains(difference.Key));
+                .Between(ReadResources(pod), ReadResources(desiredTemplate))
+                .Any(difference => changedKeys.Contains(difference.Key));
     }
 
-    public PodChange Compare() => Admission(Annotations(Resources(Images(OtherFields()))));
+    public PodChange Compare()
+    {
+        PodChange change = CompareImmutableFields();
+        change = CompareImages(change);
+        change = CompareResources(change);
+        change = CompareAnnotations(change);
+        return CompareWithDryRun(change);
+    }
 
-    private static JsonElement Container(JsonElement? owner, string list, string name) =>
+    private static JsonElement FindContainer(JsonElement? owner, string list, string name) =>
         (owner ?? default).Items("spec", list).FirstOrDefault(container => container.Text("name") == name);
 
-    private JsonElement Server(JsonElement? owner) => Container(owner, "containers", observed.Container);
+    private JsonElement FindConsulContainer(JsonElement? owner) =>
+        FindContainer(owner, "containers", observedPod.Container);
 
-    private PodChange OtherFields()
+    private PodChange CompareImmutableFields()
     {
-        bool hasLabel = next.Labels().ContainsKey(ServiceLabel.Name);
+        bool needsLabel = desiredTemplate.Labels().ContainsKey(ServiceLabel.Name);
+        bool podHasLabel = observedPod.IsLabeledInside is not null;
         var change = new PodChange(new ServerUpdate([]))
         {
-            HasServiceLabel = hasLabel == (observed.IsLabeledInside is not null) ? null : hasLabel,
+            HasServiceLabel = needsLabel == podHasLabel ? null : needsLabel,
         };
-        (JsonObject before, JsonObject after) = (FixedPart(own), FixedPart(next));
+        JsonObject before = CopyImmutableFields(currentTemplate);
+        JsonObject after = CopyImmutableFields(desiredTemplate);
         if (JsonNode.DeepEquals(before, after))
         {
             return change;
         }
 
-        if (SettingsOverlay.IsIn(next.GetProperty("spec")) && !SettingsOverlay.IsIn(own.GetProperty("spec")))
+        if (
+            SettingsOverlay.IsIn(desiredTemplate.GetProperty("spec"))
+            && !SettingsOverlay.IsIn(currentTemplate.GetProperty("spec"))
+        )
         {
             return change.With(
                 ChangeWay.NewPod,
@@ -86,7 +106,7 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
     }
 
     // Returns a template without what a running Pod can change.
-    private JsonObject FixedPart(JsonElement source)
+    private JsonObject CopyImmutableFields(JsonElement source)
     {
         JsonObject template = PodTemplateEditor.Apply(JsonObject.Create(source)!, new(), SwitchedConfigMap);
 
@@ -97,11 +117,15 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
         JsonObject metadata = (template["metadata"] ??= new JsonObject()).AsObject();
         metadata.Remove("creationTimestamp");
         JsonObject annotations = (metadata["annotations"] ??= new JsonObject()).AsObject();
-        Array.ForEach([.. OwnAnnotations(source)], name => annotations.Remove(name));
+        foreach (string name in ListManagedAnnotations(source))
+        {
+            annotations.Remove(name);
+        }
+
         foreach (
             JsonObject server in template
                 .ObjectsAt("spec.containers[]")
-                .Where(container => (string?)container["name"] == observed.Container)
+                .Where(container => (string?)container["name"] == observedPod.Container)
         )
         {
             server.Remove("image");
@@ -109,100 +133,134 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
         }
 
         foreach (
-            JsonObject initial in template
+            JsonObject initContainer in template
                 .ObjectsAt("spec.initContainers[]")
                 .Where(static container => container["restartPolicy"] is null)
         )
         {
-            initial.Remove("image");
+            initContainer.Remove("image");
         }
 
         return template;
     }
 
-    private PodChange Images(PodChange change)
+    private PodChange CompareImages(PodChange change)
     {
-        string? image = NewImage("containers", observed.Container, SetupKey.Image);
-        var initial = new Dictionary<string, string>();
-        foreach (
-            string name in next.Items("spec", "initContainers")
-                .Where(static one => one.Find("restartPolicy") is null)
-                .Select(static one => one.Text("name"))
-        )
+        (change, string? image) = CompareImage(change, "containers", observedPod.Container, SetupKey.Image);
+        var initImages = new Dictionary<string, string>();
+        foreach (JsonElement container in desiredTemplate.Items("spec", "initContainers"))
         {
-            if (NewImage("initContainers", name, new SetupKey(SetupKey.InitImage, name)) is { } changed)
+            bool isSidecar = container.Find("restartPolicy") is not null;
+            if (isSidecar)
             {
-                initial[name] = changed;
+                continue;
+            }
+
+            string name = container.Text("name");
+            (change, string? initImage) = CompareImage(
+                change,
+                "initContainers",
+                name,
+                new SetupKey(SetupKey.InitImage, name)
+            );
+            if (initImage is not null)
+            {
+                initImages[name] = initImage;
             }
         }
 
         return change with
         {
             Image = image,
-            InitImages = initial,
+            InitImages = initImages,
         };
+    }
 
-        // A webhook can change the registry of a new Pod. The dry run of each patch shows what it does to a running
-        // one.
-        string? NewImage(string list, string name, SetupKey key)
+    // A webhook can change the registry of a new Pod. The dry run of each patch shows what it does to a running Pod.
+    private (PodChange Change, string? NewImage) CompareImage(PodChange change, string list, string name, SetupKey key)
+    {
+        string? runningImage = FindImage(pod);
+        string? oldTemplateImage = FindImage(currentTemplate);
+        string? newTemplateImage = FindImage(desiredTemplate);
+        string? desiredImage = FindImage(dryRunPod) ?? newTemplateImage;
+        if (runningImage == desiredImage || runningImage == newTemplateImage)
         {
-            string? Of(JsonElement? owner) => Container(owner, list, name).TextOrNull("image");
-            string? wanted = Of(admitted) ?? Of(next);
-            if (Of(pod) == wanted || Of(pod) == Of(next))
-            {
-                return null;
-            }
-
-            bool isExplained = Of(own) != Of(next) && (admitted is not null || Of(own) == Of(pod));
-            change = isExplained
-                ? change.With([new(key, Of(pod), wanted)], null)
-                : change.With(ChangeWay.NewPod, "its image differs from its template");
-            return wanted;
+            return (change, null);
         }
+
+        bool isExplainedByTemplates =
+            oldTemplateImage != newTemplateImage && (dryRunPod is not null || oldTemplateImage == runningImage);
+        change = isExplainedByTemplates
+            ? change.With([new SetupDifference(key, runningImage, desiredImage)], null)
+            : change.With(ChangeWay.NewPod, "its image differs from its template");
+        return (change, desiredImage);
+
+        string? FindImage(JsonElement? owner) => FindContainer(owner, list, name).TextOrNull("image");
     }
 
     // Admission adds defaults, and an autoscaler can have changed the Pod. So the templates decide whether resources
     // change.
-    private PodChange Resources(PodChange change)
+    private PodChange CompareResources(PodChange change)
     {
         bool wasInterrupted =
-            observed.Changed is { IsComplete: false } interrupted && interrupted.Ways.Contains(ChangeWay.Resources);
-        if (!wasInterrupted && !SetupDifference.Between(Amounts(own), Amounts(next)).Any())
+            observedPod.Changed is { IsComplete: false } lastChange && lastChange.Ways.Contains(ChangeWay.Resources);
+        if (
+            !wasInterrupted
+            && !SetupDifference.Between(ReadResources(currentTemplate), ReadResources(desiredTemplate)).Any()
+        )
         {
             return change;
         }
 
-        JsonElement wanted = admitted ?? next;
-        SetupDifference[] differences = [.. SetupDifference.Between(Amounts(pod), Amounts(wanted))];
+        JsonElement desiredPod = dryRunPod ?? desiredTemplate;
+        SetupDifference[] differences = [.. SetupDifference.Between(ReadResources(pod), ReadResources(desiredPod))];
         change = change.With(differences, null);
 
         // After a resize that the kubelet has refused, the container has other resources than its specification.
         JsonElement status = pod.Items("status", "containerStatuses")
-            .FirstOrDefault(one => one.Text("name") == observed.Container);
-        JsonElement running = wasInterrupted && status.Find("resources") is not null ? status : Server(pod);
-        (decimal? before, decimal? after) = (MemoryLimit(running), MemoryLimit(Server(wanted)));
-        bool canReturn = ((string[])["requests", "limits"]).All(part =>
-            Server(wanted).Map("resources", part).Keys.All(running.Map("resources", part).ContainsKey)
+            .FirstOrDefault(container => container.Text("name") == observedPod.Container);
+        JsonElement runningContainer =
+            wasInterrupted && status.Find("resources") is not null ? status : FindConsulContainer(pod);
+        string[] fields = ["requests", "limits"];
+        bool canRestore = fields.All(field =>
+            FindConsulContainer(desiredPod)
+                .Map("resources", field)
+                .Keys.All(runningContainer.Map("resources", field).ContainsKey)
         );
         change = change with
         {
-            Resources = Server(wanted).Copy("resources"),
-            RunningResources = canReturn ? running.Copy("resources") : null,
-            Update = change.Update with { LimitsMemory = after is not null && !(after >= before) },
+            Resources = FindConsulContainer(desiredPod).Copy("resources"),
+            RunningResources = canRestore ? runningContainer.Copy("resources") : null,
+            Update = change.Update with
+            {
+                LimitsMemory = LowersMemoryLimit(runningContainer, FindConsulContainer(desiredPod)),
+            },
         };
-        return Server(pod)
+        bool restartsOnResize = FindConsulContainer(pod)
             .Items("resizePolicy")
-            .Any(static policy => policy.Text("restartPolicy") == "RestartContainer")
+            .Any(static policy => policy.Text("restartPolicy") == "RestartContainer");
+        return restartsOnResize
             ? change.With(ChangeWay.NewPod, "its resizePolicy would restart the container")
             : change;
     }
 
-    private static decimal? MemoryLimit(JsonElement container) =>
+    private static bool LowersMemoryLimit(JsonElement runningContainer, JsonElement desiredContainer)
+    {
+        if (FindMemoryLimit(desiredContainer) is not { } desiredLimit)
+        {
+            return false;
+        }
+
+        decimal? currentLimit = FindMemoryLimit(runningContainer);
+        return currentLimit is null || desiredLimit < currentLimit.Value;
+    }
+
+    private static decimal? FindMemoryLimit(JsonElement container) =>
         Quantity.Parse(container.TextOrNull("resources", "limits", "memory"));
 
-    private ServerSetup Amounts(JsonElement owner)
+    private ServerSetup ReadResources(JsonElement owner)
     {
-        JsonElement resources = Server(owner).Find("resources") ?? default;
+        JsonElement resources = FindConsulContainer(owner).Find("resources") ?? default;
         var values = new Dictionary<SetupKey, string>();
         foreach ((string field, string text) in resources.Map())
         {
@@ -218,17 +276,15 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
         return new ServerSetup(values);
     }
 
-    private static IEnumerable<string> OwnAnnotations(JsonElement template) =>
+    private static IEnumerable<string> ListManagedAnnotations(JsonElement template) =>
         template.Annotations().Keys.Where(static name => CheapestWay.IsOwn(SetupKey.Checksum with { Name = name }));
 
-    private PodChange Annotations(PodChange change)
+    private PodChange CompareAnnotations(PodChange change)
     {
-        foreach (string name in OwnAnnotations(own).Union(OwnAnnotations(next)))
+        foreach (string name in ListManagedAnnotations(currentTemplate).Union(ListManagedAnnotations(desiredTemplate)))
         {
-            (string? before, string? after) = (
-                pod.Annotations().GetValueOrDefault(name),
-                next.Annotations().GetValueOrDefault(name)
-            );
+            string? before = pod.Annotations().GetValueOrDefault(name);
+            string? after = desiredTemplate.Annotations().GetValueOrDefault(name);
             if (before != after)
             {
                 change = change
@@ -241,31 +297,34 @@ internal sealed class PodComparison(JsonElement pod, JsonElement own, JsonElemen
     }
 
     // Only names count. Values can depend on the name of the Pod, or on the account that sent the dry run.
-    private PodChange Admission(PodChange change)
+    private PodChange CompareWithDryRun(PodChange change)
     {
-        if (admitted is not { } created)
+        if (dryRunPod is not { } newPod)
         {
             return change;
         }
 
-        (string[] present, string[] wanted) = (Parts(pod), Parts(created));
-        if (wanted.Except(present).FirstOrDefault() is { } added)
+        string[] currentParts = DescribeParts(pod);
+        string[] desiredParts = DescribeParts(newPod);
+        if (desiredParts.Except(currentParts).FirstOrDefault() is { } addedPart)
         {
-            return change.With(ChangeWay.NewPod, $"a new Pod would get the {added}");
+            return change.With(ChangeWay.NewPod, $"a new Pod would get the {addedPart}");
         }
 
-        return present.Except(wanted).FirstOrDefault() is { } removed
-            ? change.With(ChangeWay.NewPod, $"a new Pod would not have the {removed}")
+        return currentParts.Except(desiredParts).FirstOrDefault() is { } removedPart
+            ? change.With(ChangeWay.NewPod, $"a new Pod would not have the {removedPart}")
             : change;
     }
 
-    private string[] Parts(JsonElement owner) =>
+    private string[] DescribeParts(JsonElement owner) =>
         [
             .. owner
                 .Items("spec", "containers")
                 .Concat(owner.Items("spec", "initContainers"))
-                .Select(static one => $"container {one.Text("name")}"),
-            .. Server(owner).Items("env").Select(static one => $"variable {one.Text("name")}"),
-            .. Server(owner).Items("volumeMounts").Select(static one => $"volume at {one.Text("mountPath")}"),
+                .Select(static container => $"container {container.Text("name")}"),
+            .. FindConsulContainer(owner).Items("env").Select(static variable => $"variable {variable.Text("name")}"),
+            .. FindConsulContainer(owner)
+                .Items("volumeMounts")
+                .Select(static mount => $"volume at {mount.Text("mountPath")}"),
         ];
 }

@@ -6,7 +6,7 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>Changes the CPU and memory of a running Consul container.</summary>
 internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkload workload, ObservedPod pod)
 {
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ResizeTimeout = TimeSpan.FromSeconds(20);
 
     /// <returns>False if the Pod no longer exists, or if the cluster cannot resize Pods.</returns>
     public Task<bool> WriteAsync(JsonObject resources, bool dryRun, CancellationToken cancellationToken)
@@ -22,7 +22,7 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
     }
 
     /// <summary>Waits until the container has the resources of its Pod.</summary>
-    /// <param name="remind">
+    /// <param name="touchPod">
     /// Changes the Pod, once a second. The kubelet reports why a resize has failed only when it next looks at the Pod.
     /// </param>
     /// <returns>
@@ -31,76 +31,89 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
     /// </returns>
     public async Task<ConsulPetsException?> WaitAsync(
         JsonObject resources,
-        Func<int, Task> remind,
+        Func<int, Task> touchPod,
         CancellationToken cancellationToken
     )
     {
-        long started = cluster.Clock.GetTimestamp();
-        int reminders = 0;
+        long startedAt = cluster.Clock.GetTimestamp();
+        int touchCount = 0;
         string? problem = null;
-        await new ClusterWaiter(cluster.Clock, LongestWait)
+        var waiter = new ClusterWaiter(cluster.Clock, ResizeTimeout)
         {
             Pause = static () => TimeSpan.FromMilliseconds(50),
-        }.TryWaitAsync(
-            async () =>
-            {
-                if (cluster.Clock.GetElapsedTime(started).TotalSeconds >= reminders + 1)
-                {
-                    await remind(++reminders);
-                }
+        };
+        await waiter.TryWaitAsync(CheckAsync, cancellationToken);
+        if (problem is null)
+        {
+            return null;
+        }
 
-                JsonElement? json = await cluster.Api.FindInListAsync(
-                    KubernetesResource.Pods,
-                    workload.Namespace,
-                    pod.Name,
-                    cancellationToken
-                );
-                problem = json?.Uid() == pod.Uid ? Pending(json.Value, pod.Container) : null;
-                return ErrorOf(problem) == ErrorId.PodCommandFailed ? problem : null;
-            },
-            cancellationToken
+        ErrorId error = ClassifyProblem(problem);
+        if (error == ErrorId.ChangeRejected && await FitsOtherNodeAsync(resources, cancellationToken))
+        {
+            error = ErrorId.PodCommandFailed;
+        }
+
+        return new ConsulPetsException(
+            error,
+            $"The kubelet cannot resize Pod '{pod.Name}': {problem}.",
+            "Check the Pod's node.",
+            pod.Name
         );
-        ErrorId error =
-            ErrorOf(problem) == ErrorId.ChangeRejected && await FitsOtherNodeAsync(resources, cancellationToken)
-                ? ErrorId.PodCommandFailed
-                : ErrorOf(problem);
-        return problem is null
-            ? null
-            : new(error, $"The kubelet cannot resize Pod '{pod.Name}': {problem}.", "Check the Pod's node.", pod.Name);
+
+        async Task<string?> CheckAsync()
+        {
+            if (cluster.Clock.GetElapsedTime(startedAt).TotalSeconds >= touchCount + 1)
+            {
+                touchCount++;
+                await touchPod(touchCount);
+            }
+
+            JsonElement? json = await cluster.Api.FindInListAsync(
+                KubernetesResource.Pods,
+                workload.Namespace,
+                pod.Name,
+                cancellationToken
+            );
+            problem =
+                json is not null && json.Value.Uid() == pod.Uid ? FindResizeProblem(json.Value, pod.Container) : null;
+            bool canBeTemporary = ClassifyProblem(problem) == ErrorId.PodCommandFailed;
+            return canBeTemporary ? problem : null;
+        }
     }
 
     /// <summary>Returns why a container does not have its resources yet. Null if it has them.</summary>
-    private static string? Pending(JsonElement pod, string container)
+    private static string? FindResizeProblem(JsonElement pod, string container)
     {
-        JsonElement wanted = pod.Items("spec", "containers").First(one => one.Text("name") == container);
+        JsonElement containerSpec = pod.Items("spec", "containers")
+            .First(candidate => candidate.Text("name") == container);
         JsonElement status = pod.Items("status", "containerStatuses")
-            .FirstOrDefault(one => one.Text("name") == container);
-        if (
-            pod.Items("status", "conditions")
-                .Where(static one => one.Text("type") is "PodResizePending" or "PodResizeInProgress")
-                .ToArray()
-            is [var pending, ..]
-        )
+            .FirstOrDefault(candidate => candidate.Text("name") == container);
+        JsonElement resizeCondition = pod.Items("status", "conditions")
+            .FirstOrDefault(static condition => condition.Text("type") is "PodResizePending" or "PodResizeInProgress");
+        if (resizeCondition.ValueKind != JsonValueKind.Undefined)
         {
             // The message can be the answer to an earlier resize.
-            bool isCurrent = !(pending.Number("observedGeneration") < pod.Number("metadata", "generation"));
-            return (isCurrent ? pending.TextOrNull("message") : null) ?? "the kubelet is resizing it";
+            long? observedGeneration = resizeCondition.Number("observedGeneration");
+            long? generation = pod.Number("metadata", "generation");
+            bool isOutdated =
+                observedGeneration is not null && generation is not null && observedGeneration.Value < generation.Value;
+            string? message = isOutdated ? null : resizeCondition.TextOrNull("message");
+            return message ?? "the kubelet is resizing it";
         }
 
         // The runtime rounds a request for CPU, so the kubelet's own record counts.
         Dictionary<string, string> requests = status.Find("allocatedResources") is null
             ? status.Map("resources", "requests")
             : status.Map("allocatedResources");
-        return
-            Has(requests, wanted.Map("resources", "requests"))
-            && Has(status.Map("resources", "limits"), wanted.Map("resources", "limits"))
-            ? null
-            : "the kubelet has not reported the new resources";
+        bool hasRequests = HasAmounts(requests, containerSpec.Map("resources", "requests"));
+        bool hasLimits = HasAmounts(status.Map("resources", "limits"), containerSpec.Map("resources", "limits"));
+        return hasRequests && hasLimits ? null : "the kubelet has not reported the new resources";
 
-        static bool Has(Dictionary<string, string> found, Dictionary<string, string> amounts) =>
-            amounts.All(amount =>
+        static bool HasAmounts(Dictionary<string, string> actualAmounts, Dictionary<string, string> desiredAmounts) =>
+            desiredAmounts.All(amount =>
                 amount.Key is not ("cpu" or "memory")
-                || Quantity.Parse(found.GetValueOrDefault(amount.Key)) == Quantity.Parse(amount.Value)
+                || Quantity.Parse(actualAmounts.GetValueOrDefault(amount.Key)) == Quantity.Parse(amount.Value)
             );
     }
 
@@ -110,17 +123,26 @@ internal sealed class PodResourceWriter(ClusterConnection cluster, ObservedWorkl
         IReadOnlyList<JsonElement>? nodes = await cluster.TryAsync("cannot read the nodes", () =>
             cluster.Api.ListAsync(KubernetesResource.Nodes, null, null, null, cancellationToken)
         );
-        return (nodes ?? []).Any(node =>
-            node.Name() != pod.Node
-            && requests.All(request =>
-                Quantity.Parse(node.TextOrNull("status", "allocatable", request.Key)) >= Quantity.Parse(request.Value)
-            )
-        );
+        if (nodes is null)
+        {
+            return false;
+        }
+
+        return nodes
+            .Where(node => node.Name() != pod.Node)
+            .Any(node => requests.All(request => CanAllocate(node, request.Key, request.Value)));
+    }
+
+    private static bool CanAllocate(JsonElement node, string resource, string quantity)
+    {
+        decimal? capacity = Quantity.Parse(node.TextOrNull("status", "allocatable", resource));
+        decimal? request = Quantity.Parse(quantity);
+        return capacity is not null && request is not null && capacity.Value >= request.Value;
     }
 
     // The kubelet's reasons do not distinguish these two from a node that is only full, or that cannot resize this kind
     // of Pod.
-    private static ErrorId ErrorOf(string? problem) =>
+    private static ErrorId ClassifyProblem(string? problem) =>
         problem switch
         {
             not null when problem.Contains("below current usage", StringComparison.Ordinal) =>

@@ -11,7 +11,7 @@ namespace ConsulPets.Engine.Operations;
 internal sealed class UnrecordedResources(ClusterConnection cluster, PetSetObservation set)
 {
     /// <returns>The Pods that have their record now.</returns>
-    public async Task<IReadOnlyList<ObservedPod>> RecordAsync(string run, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<ObservedPod>> RecordAsync(string runId, CancellationToken cancellationToken)
     {
         ObservedWorkload workload = set.Workload;
         ObservedPod[] candidates =
@@ -27,7 +27,7 @@ internal sealed class UnrecordedResources(ClusterConnection cluster, PetSetObser
             return [];
         }
 
-        JsonElement current = (await cluster.GetAsync(workload, cancellationToken)).Template();
+        JsonElement currentTemplate = (await cluster.GetAsync(workload, cancellationToken)).Template();
         IReadOnlyList<JsonElement> revisions = await new ServerConfigMaps(cluster.Api).RevisionsAsync(
             workload,
             cancellationToken
@@ -39,22 +39,28 @@ internal sealed class UnrecordedResources(ClusterConnection cluster, PetSetObser
             null,
             cancellationToken
         );
-        ObservedPod[] changed =
+        ObservedPod[] resizedPods =
         [
             .. from pod in candidates
             join json in pods on pod.Uid equals json.Uid()
             join revision in revisions on pod.Revision equals TemplatePreparer.Revision(revision).PodRevision
-            where new PodComparison(json, revision.GetProperty("data").Template(), current, null).HasNewResources()
+            where
+                new PodComparison(
+                    json,
+                    revision.GetProperty("data").Template(),
+                    currentTemplate,
+                    null
+                ).HasNewResources()
             select pod,
         ];
-        var recorded = new List<ObservedPod>();
-        foreach (ObservedPod pod in changed)
+        var recordedPods = new List<ObservedPod>();
+        foreach (ObservedPod pod in resizedPods)
         {
             var writer = new InPlaceWriter(cluster, workload, pod, new PodChange(new ServerUpdate([])));
             try
             {
-                await writer.RecordResourcesAsync(run, cancellationToken);
-                recorded.Add(pod);
+                await writer.RecordResourcesAsync(runId, cancellationToken);
+                recordedPods.Add(pod);
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.AdmissionWouldRestart)
             {
@@ -65,6 +71,6 @@ internal sealed class UnrecordedResources(ClusterConnection cluster, PetSetObser
             }
         }
 
-        return recorded;
+        return recordedPods;
     }
 }

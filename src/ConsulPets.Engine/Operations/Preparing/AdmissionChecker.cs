@@ -24,17 +24,19 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
             return RolloutFinding.None;
         }
 
-        TemplateMutation? mutation = subject.Template is { } prepared
-            ? prepared.Mutation
+        TemplateMutation? mutation = subject.Template is { } preparedTemplate
+            ? preparedTemplate.Mutation
             : await new WorkloadWriter(cluster, workload).PreviewAsync(cancellationToken);
         if (mutation is null)
         {
             return RolloutFinding.None;
         }
 
-        // A new template contains the change already, and a refusal of the planner says more than another one.
+        // A new template contains the change already, and the planner's refusal is more useful than this one.
         bool needsDecision = subject.Template is null && subject.First.Refusal is null;
-        return needsDecision ? AdmissionRules.ForMutation(view, mutation) : new() { Notes = [mutation.Description] };
+        return needsDecision
+            ? AdmissionRules.ForMutation(view, mutation)
+            : new RolloutFinding { Notes = [mutation.Description] };
     }
 
     public async Task<RolloutFinding> CheckNewPodsAsync(CancellationToken cancellationToken)
@@ -44,25 +46,26 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
             view.Observation,
             updatedRevision: subject.Template?.PodRevision
         );
-        string[] replaced =
+        string[] replacedUids =
         [
             .. view.Pets.Where(pod => pod.Running && plan.NewPods.Contains(pod.Name)).Select(static pod => pod.Uid),
         ];
-        if (!subject.ChangesServers || replaced.Length == 0)
+        if (!subject.ChangesServers || replacedUids.Length == 0)
         {
             return RolloutFinding.None;
         }
 
-        JsonElement live = await cluster.GetAsync(workload, cancellationToken);
-        template = subject.Template?.Template ?? live.Template();
-        if (await TryCreateAsync(ReturnReader.Pod(workload, live, template), cancellationToken) is not { } admitted)
+        JsonElement workloadJson = await cluster.GetAsync(workload, cancellationToken);
+        template = subject.Template?.Template ?? workloadJson.Template();
+        JsonObject manifest = ReturnReader.Pod(workload, workloadJson, template);
+        if (await DryRunCreateAsync(manifest, cancellationToken) is not { } dryRunPod)
         {
             return RolloutFinding.None;
         }
 
-        newPod = admitted;
-        Images = await FindImagesAsync(replaced, cancellationToken);
-        return new() { Notes = [.. Images.Select(static image => image.Description)] };
+        newPod = dryRunPod;
+        Images = await FindImagesAsync(replacedUids, cancellationToken);
+        return new RolloutFinding { Notes = [.. Images.Select(static image => image.Description)] };
     }
 
     /// <summary>Tries each image on the nodes of the servers that get it. The caller holds the Lease.</summary>
@@ -110,10 +113,11 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
         return images;
     }
 
-    // A trial without a result is no problem: the rollout then stops at the first server that cannot start.
+    // An inconclusive check does not refuse the operation: the rollout then stops at the first server that cannot
+    // start.
     private async Task<string?> FindProblemAsync(AdmittedImage image, string node, CancellationToken cancellationToken)
     {
-        if (await CreateTrialPodAsync(image, node, cancellationToken) is not { } pod)
+        if (await BuildProbePodAsync(image, node, cancellationToken) is not { } pod)
         {
             return null;
         }
@@ -136,7 +140,7 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
     }
 
     // The webhook can ignore this Pod, or rewrite its image a second time. Returns null if no name leads to the image.
-    private async Task<JsonObject?> CreateTrialPodAsync(
+    private async Task<JsonObject?> BuildProbePodAsync(
         AdmittedImage image,
         string node,
         CancellationToken cancellationToken
@@ -145,21 +149,21 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
         JsonElement container = Mutations
             .Containers(newPod)
             .First(container => container.Text("name") == image.Container);
-        string original = Mutations.Images(template).GetValueOrDefault(image.Container, image.Image);
-        foreach (string name in (string[])[image.Image, original])
+        string templateImage = Mutations.Images(template).GetValueOrDefault(image.Container, image.Image);
+        foreach (string imageName in (string[])[image.Image, templateImage])
         {
             JsonObject pod = ImageCheckPod.Build(
                 workload,
                 $"{workload.Name}-image-check",
                 template,
-                name,
+                imageName,
                 node,
                 subject.Template?.ConfigMap
             );
             pod["spec"]!["imagePullSecrets"] = JsonSerializer.SerializeToNode(newPod.Items("spec", "imagePullSecrets"));
             pod["spec"]!["containers"]![0]!["imagePullPolicy"] = container.TextOrNull("imagePullPolicy");
-            JsonElement? admitted = await TryCreateAsync(pod, cancellationToken);
-            if (admitted is null || Mutations.Images(admitted.Value)[ShortPod.ContainerOf(pod)] == image.Image)
+            JsonElement? dryRunPod = await DryRunCreateAsync(pod, cancellationToken);
+            if (dryRunPod is null || Mutations.Images(dryRunPod.Value)[ShortPod.ContainerOf(pod)] == image.Image)
             {
                 return pod;
             }
@@ -168,7 +172,7 @@ internal sealed class AdmissionChecker(ClusterConnection cluster, RolloutSubject
         return null;
     }
 
-    private Task<JsonElement?> TryCreateAsync(JsonObject pod, CancellationToken cancellationToken) =>
+    private Task<JsonElement?> DryRunCreateAsync(JsonObject pod, CancellationToken cancellationToken) =>
         cluster.TryAsync(
             "cannot try a new Pod",
             () => cluster.Api.TryOutCreateAsync(KubernetesResource.Pods, pod, cancellationToken),

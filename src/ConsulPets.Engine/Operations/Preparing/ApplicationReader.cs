@@ -16,37 +16,39 @@ internal sealed class ApplicationReader(ClusterConnection cluster)
         IReadOnlyList<ObservedSession> sessions = await cluster.SessionsAsync(set, cancellationToken) ?? [];
         var reader = new LargeReader(cluster, set);
         var services = new Dictionary<string, IReadOnlyList<string>>();
-        foreach (
-            string server in stops
-                .Keys.Where(server => stops[server] == ServerStop.ForGood)
-                .Order(PetNameOrder.Instance)
-        )
+        IEnumerable<string> removedServers = stops.Keys.Where(server => stops[server] == ServerStop.ForGood);
+        foreach (string server in removedServers.Order(PetNameOrder.Instance))
         {
             services[server] = await reader.ReadOptionalAsync(
                 $"services of {server}",
                 static sizes => sizes.Catalog,
-                (agent, deadline) => agent.ServicesOfNodeAsync(server, deadline),
+                (agent, timeoutToken) => agent.ServicesOfNodeAsync(server, timeoutToken),
                 cancellationToken
             ) ?? [];
         }
 
-        return new(stops, sessions, services);
+        return new AffectedApplications(stops, sessions, services);
     }
 
-    /// <summary>Returns what a completed operation has ended, after a space. Empty if there is nothing.</summary>
+    /// <summary>
+    /// Describes how a completed operation has affected applications. The text starts with a space, or is empty.
+    /// </summary>
     public async Task<string> ResultAsync(PreparedRollout rollout, CancellationToken cancellationToken)
     {
-        if (rollout.Checks.Applications is not { } affected)
+        if (rollout.Checks.Applications is not { } applications)
         {
             return string.Empty;
         }
 
-        PetSetObservation? set = affected.Sessions.Any()
+        PetSetObservation? set = applications.Sessions.Any()
             ? await cluster.ReadOptionalAsync(
-                deadline => cluster.Observer.ObserveAgainAsync(rollout.Workload, default, deadline),
+                timeoutToken => cluster.Observer.ObserveAgainAsync(rollout.Workload, default, timeoutToken),
                 cancellationToken
             )
             : null;
-        return $" {affected.Result(set is null ? null : await cluster.SessionsAsync(set, cancellationToken))}".TrimEnd();
+        IReadOnlyList<ObservedSession>? sessions = set is null
+            ? null
+            : await cluster.SessionsAsync(set, cancellationToken);
+        return $" {applications.Result(sessions)}".TrimEnd();
     }
 }

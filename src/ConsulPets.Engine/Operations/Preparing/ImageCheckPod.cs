@@ -9,10 +9,10 @@ namespace ConsulPets.Engine.Operations;
 /// </summary>
 internal static class ImageCheckPod
 {
-    /// <summary>Precedes the complaint of <c>consul validate</c> in the result.</summary>
+    /// <summary>Precedes the error of <c>consul validate</c> in the result.</summary>
     public const string Invalid = "Config validation failed:";
 
-    /// <summary>The place of the Consul program in the command.</summary>
+    /// <summary>The index of the Consul program in the command.</summary>
     public const int ProgramIndex = 4;
 
     private const string Folder = "/consul/image-check";
@@ -67,17 +67,18 @@ internal static class ImageCheckPod
 
         foreach (JsonElement volume in template.Items("spec", "volumes"))
         {
-            if (
-                (volume.Find("configMap") ?? volume.Find("secret") ?? volume.Find("projected")) is not null
-                && volume.Text("configMap", "name") != (string?)configMap?["metadata"]!["name"]
-            )
+            bool canHoldConfiguration =
+                volume.Find("configMap") is not null
+                || volume.Find("secret") is not null
+                || volume.Find("projected") is not null;
+            bool isNewConfigMap = configMap is not null && volume.Text("configMap", "name") == configMap.Name();
+            if (canHoldConfiguration && !isNewConfigMap)
             {
                 pod["spec"]!["volumes"]!.AsArray().Add(JsonObject.Create(volume));
-                foreach (
-                    JsonElement mount in server
-                        .Items("volumeMounts")
-                        .Where(mount => mount.Text("name") == volume.Text("name") && mount.Find("subPathExpr") is null)
-                )
+                IEnumerable<JsonElement> mounts = server
+                    .Items("volumeMounts")
+                    .Where(mount => mount.Text("name") == volume.Text("name") && mount.Find("subPathExpr") is null);
+                foreach (JsonElement mount in mounts)
                 {
                     container["volumeMounts"]!.AsArray().Add(JsonObject.Create(mount));
                 }

@@ -13,7 +13,7 @@ namespace ConsulPets.Engine.Operations;
 /// </summary>
 internal sealed partial class ImageChecker(ClusterConnection cluster)
 {
-    /// <param name="changed">
+    /// <param name="newTemplate">
     /// The template that the operation writes. Null to check that of the set, which another tool can have changed.
     /// </param>
     /// <param name="configMap">The server configuration that the operation creates together with the template.</param>
@@ -21,94 +21,82 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
     /// <exception cref="ConsulPetsException">ImageNotUsable, ImageNotChecked.</exception>
     public async Task<ImageCheck?> CheckAsync(
         ObservedWorkload workload,
-        JsonElement? changed,
+        JsonElement? newTemplate,
         CancellationToken cancellationToken,
         JsonObject? configMap = null
     )
     {
-        string image = changed is { } next
-            ? ConsulContainer.Find(next.GetProperty("spec")).Text("image")
+        string image = newTemplate is { } json
+            ? ConsulContainer.Find(json.GetProperty("spec")).Text("image")
             : workload.Image;
         IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
-        ObservedPod[] ready =
+        ObservedPod[] outdatedPods =
         [
             .. pods.Where(pod => pod.Ready && pod.Image != image).DistinctBy(static pod => pod.Node),
         ];
-        if (pods.Any(pod => pod.Ready && pod.Image == image) && (changed is null || ready.Length == 0))
+        bool isImageInUse = pods.Any(pod => pod.Ready && pod.Image == image);
+        if (isImageInUse && (newTemplate is null || outdatedPods.Length == 0))
         {
             return null;
         }
 
-        JsonElement template = changed ?? await TemplateAsync(workload, cancellationToken);
+        JsonElement template = newTemplate ?? await ReadTemplateAsync(workload, cancellationToken);
 
         cluster.OnWaiting?.Invoke($"checking the image {image}");
         string name = $"{workload.Name}-image-check";
 
-        ImageCheck[] checks = await Task.WhenAll(
-            ready
-                .Select(static pod => pod.Node)
-                .DefaultIfEmpty()
-                .Select(
-                    (node, index) =>
-                        RunAsync(
-                            ImageCheckPod.Build(
-                                workload,
-                                index == 0 ? name : $"{name}-{index}",
-                                template,
-                                image,
-                                node,
-                                configMap
-                            ),
-                            cancellationToken
-                        )
-                )
-        );
+        // Without a ready server, one check runs on any node.
+        IEnumerable<string?> nodes = outdatedPods.Select(static pod => pod.Node).DefaultIfEmpty();
+        ImageCheck[] checks = await Task.WhenAll(nodes.Select(CheckOnNodeAsync));
         ImageCheck check = ImageRules.Worst(checks);
-        ImageCheck reported = check;
-        if (check.Complaint is { } complaint && !await PresentConfigurationIsValidAsync())
+        ImageCheck originalCheck = check;
+        if (check.Complaint is { } validationError && !await IsCurrentConfigurationValidAsync())
         {
             cluster.OnWarning?.Invoke(
-                $"Cannot check whether '{image}' accepts the configuration of the servers: {complaint.TrimEnd('.')}."
+                $"Cannot check whether '{image}' accepts the configuration of the servers: "
+                    + $"{validationError.TrimEnd('.')}."
             );
             check = check with { Complaint = null };
         }
 
-        // Without a leader, no server is ready. Without Pods, the set is suspended.
-        string[] known =
-        [
-            .. pods.Where(static pod => pod.Running)
-                .OrderByDescending(static pod => pod.Ready)
-                .Select(static pod => pod.Image)
-                .Distinct(),
-        ];
-        known = pods.Count == 0 ? [workload.Image] : known;
-        ImageRules.Refusal(workload, known, image, check, pods.Any(OperationView.IsStuck))?.Throw(workload.FullName);
-        if (checks.FirstOrDefault(static one => one.Version is null) is { } skipped)
+        string[] currentImages = ListCurrentImages(workload, pods);
+        ImageRules
+            .Refusal(workload, currentImages, image, check, pods.Any(OperationView.IsStuck))
+            ?.Throw(workload.FullName);
+        if (checks.FirstOrDefault(static result => result.Version is null) is { } skippedCheck)
         {
-            (skipped.IsForbidden ? cluster.OnRemark : cluster.OnWarning)?.Invoke(
-                $"Cannot check whether the image '{image}' runs Consul on each node: {skipped.Problem.TrimEnd('.')}. "
-                    + "If the image fails on a node, the update stops at the server on that node."
+            Action<string>? report = skippedCheck.IsForbidden ? cluster.OnRemark : cluster.OnWarning;
+            report?.Invoke(
+                $"Cannot check whether the image '{image}' runs Consul on each node: "
+                    + $"{skippedCheck.Problem.TrimEnd('.')}. If the image fails on a node, "
+                    + "the update stops at the server on that node."
             );
         }
 
-        return reported;
+        return originalCheck;
+
+        Task<ImageCheck> CheckOnNodeAsync(string? node, int index)
+        {
+            string podName = index == 0 ? name : $"{name}-{index}";
+            JsonObject pod = ImageCheckPod.Build(workload, podName, template, image, node, configMap);
+            return RunAsync(pod, cancellationToken);
+        }
 
         // A script of the Pod can complete the files at the start. So an error of 'consul validate' counts only if the
         // present configuration passes.
-        async Task<bool> PresentConfigurationIsValidAsync() =>
-            ready is [var server, ..]
-            && await RunAsync(
-                ImageCheckPod.Build(
-                    workload,
-                    name,
-                    await TemplateAsync(workload, cancellationToken),
-                    server.Image,
-                    server.Node,
-                    null
-                ),
-                cancellationToken
-            )
-                is { Version: not null, Complaint: null };
+        async Task<bool> IsCurrentConfigurationValidAsync()
+        {
+            if (outdatedPods.Length == 0)
+            {
+                return false;
+            }
+
+            ObservedPod server = outdatedPods[0];
+            JsonElement currentTemplate = await ReadTemplateAsync(workload, cancellationToken);
+            JsonObject pod = ImageCheckPod.Build(workload, name, currentTemplate, server.Image, server.Node, null);
+            ImageCheck result = await RunAsync(pod, cancellationToken);
+            return result is { Version: not null, Complaint: null };
+        }
     }
 
     /// <summary>Checks that a node can get the new images of init containers.</summary>
@@ -122,16 +110,14 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
     {
         foreach (string image in images)
         {
-            if (
-                await PullProblemAsync(
-                    workload,
-                    $"{workload.Name}-init-check",
-                    template!.Value,
-                    image,
-                    cancellationToken
-                ) is
-                { } problem
-            )
+            string? problem = await PullProblemAsync(
+                workload,
+                $"{workload.Name}-init-check",
+                template!.Value,
+                image,
+                cancellationToken
+            );
+            if (problem is not null)
             {
                 throw ImageRules.InitImageRefusal(workload, image, problem).ToException(workload.FullName);
             }
@@ -172,31 +158,30 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
     /// <summary>
     /// Runs <c>consul validate</c> on configuration files that have changed since the servers started.
     /// </summary>
-    /// <param name="prepared">The template that the operation writes. Null to check that of the set.</param>
+    /// <param name="preparedTemplate">The template that the operation writes. Null to check that of the set.</param>
     /// <exception cref="ConsulPetsException">ServerConfigInvalid.</exception>
     public async Task ValidateAsync(
         ObservedWorkload workload,
-        PreparedTemplate? prepared,
+        PreparedTemplate? preparedTemplate,
         CancellationToken cancellationToken
     )
     {
         cluster.OnWaiting?.Invoke("validating the settings");
-        JsonElement template = prepared?.Template ?? await TemplateAsync(workload, cancellationToken);
+        JsonElement template = preparedTemplate?.Template ?? await ReadTemplateAsync(workload, cancellationToken);
         JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
-        string? node = (await cluster.Observer.PodsAsync(workload, cancellationToken))
-            .FirstOrDefault(static pod => pod.Ready)
-            ?.Node;
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
+        string? node = pods.FirstOrDefault(static pod => pod.Ready)?.Node;
         JsonObject pod = ImageCheckPod.Build(
             workload,
             $"{workload.Name}-image-check",
             template,
             server.Text("image"),
             node,
-            prepared?.ConfigMap
+            preparedTemplate?.ConfigMap
         );
         ImageCheck check = await RunAsync(pod, cancellationToken);
         ImageRules
-            .FilesRefusal(workload, check, IsStartKnown(workload), areWritten: prepared?.ConfigMap is null)
+            .FilesRefusal(workload, check, IsStartKnown(workload), areWritten: preparedTemplate?.ConfigMap is null)
             ?.Throw(workload.FullName);
         if (check is not { Version: not null, Complaint: null })
         {
@@ -206,7 +191,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
         }
     }
 
-    private async Task<JsonElement> TemplateAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>
+    private async Task<JsonElement> ReadTemplateAsync(ObservedWorkload workload, CancellationToken cancellationToken) =>
         (await cluster.GetAsync(workload, cancellationToken)).GetProperty("spec").GetProperty("template");
 
     /// <summary>Runs a Pod of <see cref="ImageCheckPod"/>.</summary>
@@ -231,33 +216,7 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
                 }
             }
 
-            return result switch
-            {
-                { ExitCode: 0 } when Version().Match(result.Output) is { Success: true } match => new ImageCheck(
-                    match.Value
-                )
-                {
-                    Complaint = result.Output.Split(ImageCheckPod.Invalid) is [_, var complaint]
-                        ? string.Join(' ', complaint.Split([' ', '\n', '\t'], StringSplitOptions.RemoveEmptyEntries))
-                        : null,
-                    Built = DateTimeOffset.TryParse(
-                        BuildDate().Match(result.Output).Value,
-                        CultureInfo.InvariantCulture,
-                        out DateTimeOffset built
-                    )
-                        ? built
-                        : null,
-                },
-                { LacksImage: true } => new ImageCheck(
-                    null,
-                    $"{(node is null ? "no node can" : $"{node} cannot")} get it: {result.Output}"
-                ),
-                { ExitCode: not null } => new ImageCheck(
-                    null,
-                    $"it does not run Consul: {result.Output.Split('\n')[^1]}"
-                ),
-                _ => new ImageCheck(null, result.Output, IsConclusive: false),
-            };
+            return ParseResult(result, node);
         }
         catch (ConsulPetsException exception)
             when (exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid)
@@ -267,6 +226,63 @@ internal sealed partial class ImageChecker(ClusterConnection cluster)
                 IsForbidden = exception.ErrorId == ErrorId.KubernetesForbidden,
             };
         }
+    }
+
+    // Lists the images of ready servers first. Unready servers count too, because without a leader, no server is ready.
+    private static string[] ListCurrentImages(ObservedWorkload workload, IReadOnlyList<ObservedPod> pods)
+    {
+        bool isSuspended = pods.Count == 0;
+        if (isSuspended)
+        {
+            return [workload.Image];
+        }
+
+        IEnumerable<ObservedPod> readyPods = pods.Where(static pod => pod.Running && pod.Ready);
+        IEnumerable<ObservedPod> unreadyPods = pods.Where(static pod => pod.Running && !pod.Ready);
+        return [.. readyPods.Concat(unreadyPods).Select(static pod => pod.Image).Distinct()];
+    }
+
+    private static ImageCheck ParseResult(ShortPodResult result, string? node)
+    {
+        Match version = Version().Match(result.Output);
+        if (result.ExitCode is 0 && version.Success)
+        {
+            return new ImageCheck(version.Value)
+            {
+                Complaint = FindValidationError(result.Output),
+                Built = FindBuildDate(result.Output),
+            };
+        }
+
+        if (result.LacksImage)
+        {
+            string prefix = node is null ? "no node can" : $"{node} cannot";
+            return new ImageCheck(null, $"{prefix} get it: {result.Output}");
+        }
+
+        if (result.ExitCode is null)
+        {
+            return new ImageCheck(null, result.Output, IsConclusive: false);
+        }
+
+        string lastLine = result.Output.Split('\n')[^1];
+        return new ImageCheck(null, $"it does not run Consul: {lastLine}");
+    }
+
+    private static string? FindValidationError(string output)
+    {
+        if (output.Split(ImageCheckPod.Invalid) is not [_, var error])
+        {
+            return null;
+        }
+
+        return string.Join(' ', error.Split([' ', '\n', '\t'], StringSplitOptions.RemoveEmptyEntries));
+    }
+
+    private static DateTimeOffset? FindBuildDate(string output)
+    {
+        string text = BuildDate().Match(output).Value;
+        return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out DateTimeOffset date) ? date : null;
     }
 
     // Consul 1.8 first complains about a read-only /tmp.

@@ -8,7 +8,7 @@ namespace ConsulPets.Engine.Operations;
 internal sealed class LicenseReader(ClusterConnection cluster, RolloutSubject subject)
 {
     // Earlier versions keep the license in Raft, and start without one.
-    private static readonly Version FirstVersion = new(1, 10);
+    private static readonly Version LicenseRequiredSince = new(1, 10);
 
     private readonly PetSetObservation set = subject.View.Set;
 
@@ -17,49 +17,62 @@ internal sealed class LicenseReader(ClusterConnection cluster, RolloutSubject su
     /// </returns>
     public async Task<ObservedLicense?> ReadAsync(CancellationToken cancellationToken)
     {
+        if (set.Consul is null || !set.Consul.Members.Any(NeedsLicenseToStart))
+        {
+            return null;
+        }
+
         if (
-            set.Consul?.Members.Any(static member =>
-                member is { IsServer: true, IsEnterprise: true }
-                && ConsulBuild.Parse(member.Build)?.Number >= FirstVersion
-            ) != true
-            || await cluster.TryAsync("cannot read the license", () =>
-                cluster.Agent(set).LicenseAsync(cancellationToken)
-            )
-                is not { } dates
+            await cluster.TryAsync("cannot read the license", () => cluster.Agent(set).LicenseAsync(cancellationToken))
+            is not { } dates
         )
         {
             return null;
         }
 
         var license = new ObservedLicense(dates.Expires, dates.Terminates);
-        if (await SecretAsync(cancellationToken) is not { } secret)
+        if (await FindSecretAsync(cancellationToken) is not { } secret)
         {
             return license;
         }
 
-        DateTimeOffset? changed = secret.Items("metadata", "managedFields").Max(static entry => entry.Time("time"))
+        DateTimeOffset? changedAt = secret.Items("metadata", "managedFields").Max(static entry => entry.Time("time"))
             ?? secret.Created();
         bool isRenewed =
-            set.Pods.Any(pod => pod.RunningSince < changed)
+            set.Pods.Any(pod => HasStartedBefore(pod, changedAt))
             || subject.Change.Differences.Any(difference => difference.After == secret.Name());
         return isRenewed ? null : license with { Secret = secret.Name() };
     }
 
-    private async Task<JsonElement?> SecretAsync(CancellationToken cancellationToken)
+    private static bool NeedsLicenseToStart(ObservedMember member)
+    {
+        if (!member.IsServer || !member.IsEnterprise)
+        {
+            return false;
+        }
+
+        Version? version = ConsulBuild.Parse(member.Build)?.Number;
+        return version is not null && version >= LicenseRequiredSince;
+    }
+
+    private static bool HasStartedBefore(ObservedPod pod, DateTimeOffset? time) =>
+        pod.RunningSince is not null && time is not null && pod.RunningSince.Value < time.Value;
+
+    private async Task<JsonElement?> FindSecretAsync(CancellationToken cancellationToken)
     {
         JsonElement template = subject.Template?.Template
             ?? (await cluster.GetAsync(set.Workload, cancellationToken)).Template();
         JsonObject spec = JsonNode.Parse("""{"containers":[{"env":[],"volumeMounts":[]}],"volumes":[]}""")!.AsObject();
         string? path = await ServerLicense.ConfiguredPathAsync(cluster, set.Workload, template, cancellationToken);
         HelperPod.AddLicense(spec, template, ConsulContainer.Find(template.GetProperty("spec")), path);
-        return
-            new TemplateReferences(
-                JsonSerializer.SerializeToElement(new { spec = new { template = new { spec } } })
-            ).Secrets
-                is [var name]
-            ? await cluster.TryAsync("cannot read the Secret of the license", () =>
-                cluster.Api.FindAsync(KubernetesResource.Secrets, set.Workload.Namespace, name, cancellationToken)
-            )
-            : null;
+        JsonElement owner = JsonSerializer.SerializeToElement(new { spec = new { template = new { spec } } });
+        if (new TemplateReferences(owner).Secrets is not [var name])
+        {
+            return null;
+        }
+
+        return await cluster.TryAsync("cannot read the Secret of the license", () =>
+            cluster.Api.FindAsync(KubernetesResource.Secrets, set.Workload.Namespace, name, cancellationToken)
+        );
     }
 }

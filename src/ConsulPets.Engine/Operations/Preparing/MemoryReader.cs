@@ -5,11 +5,11 @@ namespace ConsulPets.Engine.Operations;
 /// <summary>Measures the servers whose memory limit gets lower.</summary>
 internal static class MemoryReader
 {
-    public static bool IsRaised(RolloutChange change) =>
-        change.Servers.Values.Any(server =>
-            Quantity.Bytes(server[SetupKey.MemoryLimit])
-            < (Quantity.Bytes(change.Next[SetupKey.MemoryLimit]) ?? long.MaxValue)
-        );
+    public static bool IsRaised(RolloutChange change)
+    {
+        long newLimit = FindLimit(change.Next) ?? long.MaxValue;
+        return change.Servers.Values.Any(server => FindLimit(server) is { } limit && limit < newLimit);
+    }
 
     /// <returns>Null if no server gets a lower limit, or its first one.</returns>
     public static async Task<LowerMemoryLimit?> ReadAsync(
@@ -19,14 +19,22 @@ internal static class MemoryReader
         CancellationToken cancellationToken
     )
     {
-        long? limit = Quantity.Bytes(change.Next[SetupKey.MemoryLimit]);
-        string[] servers =
-        [
-            .. change
-                .Servers.Where(server => !(Quantity.Bytes(server.Value[SetupKey.MemoryLimit]) <= limit))
-                .Select(static server => server.Key),
-        ];
-        if (limit is null || servers.Length == 0)
+        if (FindLimit(change.Next) is not { } newLimit)
+        {
+            return null;
+        }
+
+        var servers = new List<string>();
+        foreach ((string server, ServerSetup setup) in change.Servers)
+        {
+            long? currentLimit = FindLimit(setup);
+            if (currentLimit is null || currentLimit.Value > newLimit)
+            {
+                servers.Add(server);
+            }
+        }
+
+        if (servers.Count == 0)
         {
             return null;
         }
@@ -35,10 +43,12 @@ internal static class MemoryReader
             from pod in set.Pods
             where pod.Running && servers.Contains(pod.Name)
             select cluster.ReadOptionalAsync(
-                deadline => cluster.Agent(set.Workload, pod).LoadAsync(pod, isLeader: false, deadline),
+                timeoutToken => cluster.Agent(set.Workload, pod).LoadAsync(pod, isLeader: false, timeoutToken),
                 cancellationToken
             )
         );
-        return new LowerMemoryLimit(limit.Value, [.. loads.OfType<ObservedLoad>()]);
+        return new LowerMemoryLimit(newLimit, [.. loads.OfType<ObservedLoad>()]);
     }
+
+    private static long? FindLimit(ServerSetup setup) => Quantity.Bytes(setup[SetupKey.MemoryLimit]);
 }

@@ -11,10 +11,10 @@ namespace ConsulPets.Engine.Operations;
 internal sealed record PreparedRollout
 {
     // A script confirms at once. A person takes longer, and then anything can have changed.
-    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan MaxPlanAge = TimeSpan.FromSeconds(3);
 
     private readonly RolloutPreparer preparer;
-    private readonly long prepared;
+    private readonly long preparedAt;
 
     private PreparedRollout(
         RolloutPreparer preparer,
@@ -24,9 +24,13 @@ internal sealed record PreparedRollout
         InPlaceReader inPlace
     )
     {
-        (this.preparer, Checks, Subject, Findings, InPlace) = (preparer, checks, subject, findings, inPlace);
+        this.preparer = preparer;
+        Checks = checks;
+        Subject = subject;
+        Findings = findings;
+        InPlace = inPlace;
         Operation = subject.View.Operation;
-        prepared = preparer.Cluster.Clock.GetTimestamp();
+        preparedAt = preparer.Cluster.Clock.GetTimestamp();
     }
 
     /// <summary>The request. A command can narrow it to the servers and volumes that the user has confirmed.</summary>
@@ -69,26 +73,26 @@ internal sealed record PreparedRollout
 
     private RolloutSubject Subject { get; }
 
-    /// <param name="confirmed">The same operation as the user has confirmed it. Null before the prompt.</param>
-    /// <param name="comparer">That of another plan which the command has just made.</param>
+    /// <param name="confirmedRollout">The same operation as the user has confirmed it. Null before the prompt.</param>
+    /// <param name="comparer">The comparer of an earlier plan of this command, to reuse its results.</param>
     public static async Task<PreparedRollout> CreateAsync(
         RolloutPreparer preparer,
         ObservedWorkload workload,
         OperationRequest request,
         PreparedTemplate? template,
         CancellationToken cancellationToken,
-        PreparedRollout? confirmed = null,
+        PreparedRollout? confirmedRollout = null,
         DataComparer? comparer = null
     )
     {
         var inPlace = new InPlaceReader(preparer.Cluster, template);
-        comparer ??= new(preparer.Cluster)
+        comparer ??= new DataComparer(preparer.Cluster)
         {
             TrustsGuard = !GuardRules.EndsCopy(request, workload),
 
             // The mesh decides between a restart in place and new Pods, and the user has confirmed one of them.
-            WatchesMesh = confirmed is null && request.InPlace && template is not null,
-            MeshIsChanging = confirmed?.Comparer.MeshIsChanging == true,
+            WatchesMesh = confirmedRollout is null && request.InPlace && template is not null,
+            MeshIsChanging = confirmedRollout is not null && confirmedRollout.Comparer.MeshIsChanging,
         };
         RolloutSubject subject = await RolloutSubject.ReadAsync(
             preparer.Cluster,
@@ -99,21 +103,21 @@ internal sealed record PreparedRollout
             comparer,
             cancellationToken
         );
-        if (confirmed is not null)
+        if (confirmedRollout is not null)
         {
-            PlanRefusal? changed = ConfirmedPlan.Refusal(
-                (confirmed.View, confirmed.Effect),
+            PlanRefusal? refusal = ConfirmedPlan.Refusal(
+                (confirmedRollout.View, confirmedRollout.Effect),
                 (subject.View, subject.Change.For(subject.View))
             );
-            preparer.Report(RolloutFinding.Refuse(changed), workload);
+            preparer.Report(RolloutFinding.Refuse(refusal), workload);
         }
 
         var checks = new RolloutChecks(preparer, subject, inPlace);
         RolloutFinding findings = await checks.BeforePromptAsync(cancellationToken);
-        if (confirmed is not null)
+        if (confirmedRollout is not null)
         {
             ConfirmedPlan
-                .ImageRefusal(subject.View, confirmed.Checks.AdmittedImages, checks.AdmittedImages)
+                .ImageRefusal(subject.View, confirmedRollout.Checks.AdmittedImages, checks.AdmittedImages)
                 ?.Throw(workload.FullName);
         }
 
@@ -130,21 +134,28 @@ internal sealed record PreparedRollout
     public async Task<PreparedRollout> ConfirmAsync(CancellationToken cancellationToken)
     {
         ClusterConnection cluster = preparer.Cluster;
-        bool isFresh = cluster.Clock.GetElapsedTime(prepared) < Fresh;
-        JsonElement live = await cluster.GetAsync(Workload, cancellationToken);
-        ObservedWorkload now = WorkloadReader.Workload(live, Workload.Kind) with { Scope = Workload.Scope };
+        bool isFresh = cluster.Clock.GetElapsedTime(preparedAt) < MaxPlanAge;
+        JsonElement workloadJson = await cluster.GetAsync(Workload, cancellationToken);
+        ObservedWorkload currentWorkload = WorkloadReader.Workload(workloadJson, Workload.Kind) with
+        {
+            Scope = Workload.Scope,
+        };
         bool isSame =
-            now.Replicas == Workload.Replicas
-            && OperationAnnotation.HashOf(live.Template()) == Observation.TemplateHash;
+            currentWorkload.Replicas == Workload.Replicas
+            && OperationAnnotation.HashOf(workloadJson.Template()) == Observation.TemplateHash;
 
         // The first observation of the run refuses a set that was replaced.
-        return (isFresh && isSame) || now.Uid != Workload.Uid
-            ? this
-            : await CreateAsync(preparer, now, Operation, Template, cancellationToken, this);
+        bool wasReplaced = currentWorkload.Uid != Workload.Uid;
+        if (wasReplaced || (isFresh && isSame))
+        {
+            return this;
+        }
+
+        return await CreateAsync(preparer, currentWorkload, Operation, Template, cancellationToken, this);
     }
 
     /// <summary>Returns the rollback of this operation. The caller holds the Lease.</summary>
-    public async Task<PreparedRollout> TakeBackAsync(TakeBack back, CancellationToken cancellationToken)
+    public async Task<PreparedRollout> TakeBackAsync(TakeBack rollback, CancellationToken cancellationToken)
     {
         // A script that stops at warnings must not stop in the middle of the rollback.
         ClusterConnection cluster = preparer.Cluster with { OnWarning = preparer.Cluster.OnDetail };
@@ -154,27 +165,28 @@ internal sealed record PreparedRollout
         );
         long? number = revisions
             .Select(TemplatePreparer.Revision)
-            .FirstOrDefault(revision => revision.PodRevision == back.Revision)
+            .FirstOrDefault(revision => revision.PodRevision == rollback.Revision)
             ?.Number;
         PreparedTemplate template = await new TemplatePreparer(cluster).ForUndoAsync(
             Workload,
             number,
             cancellationToken
         );
-        return await CreateAsync(new(cluster, force: false), Workload, back.Request(), template, cancellationToken);
+        var rollbackPreparer = new RolloutPreparer(cluster, force: false);
+        return await CreateAsync(rollbackPreparer, Workload, rollback.Request(), template, cancellationToken);
     }
 
     /// <summary>Returns the steps that are left.</summary>
     public ConsulPetPlan Plan(OperationObservation observation)
     {
-        string? backups = (string?)Template?.Backups?.Json["metadata"]!["name"];
+        string? backupCronJobName = (string?)Template?.Backups?.Json["metadata"]!["name"];
         ConsulPetPlan plan = OperationPreview.Of(
             Operation,
             observation,
             Change.Summary,
             Template?.PodRevision,
-            Template?.AddsRecoveryToken == true,
-            backups
+            Template is { AddsRecoveryToken: true },
+            backupCronJobName
         );
         return plan with { Steps = [.. FirstSteps, .. plan.Steps] };
     }

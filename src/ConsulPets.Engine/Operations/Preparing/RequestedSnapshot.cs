@@ -12,7 +12,8 @@ internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver 
     private VersionChange? Change => VersionChange.Of(set, subject.Template?.Image ?? set.Workload.Image);
 
     /// <summary>
-    /// Returns the step, or why there is none. The change continues without a snapshot, because it can be a rescue.
+    /// Returns the step, or why there is none. The change continues without a snapshot, because it might be needed to
+    /// end an outage.
     /// </summary>
     public async Task<RolloutFinding> CheckAsync(CancellationToken cancellationToken)
     {
@@ -35,14 +36,14 @@ internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver 
 
         if (Change is not { } change)
         {
-            return Omit("none of the servers is working");
+            return SkipSnapshot("none of the servers is working");
         }
 
-        return await cluster
-            .Agent(set.Workload, change.Servers[^1].Pod)
-            .MaySaveSnapshotAsync(stale: !change.HasLeader, cancellationToken)
-            ? new() { Steps = [saver.Step(set.Workload)] }
-            : Omit("the token lacks the permission acl:write");
+        ConsulClient agent = cluster.Agent(set.Workload, change.Servers[^1].Pod);
+        bool isAllowed = await agent.MaySaveSnapshotAsync(stale: !change.HasLeader, cancellationToken);
+        return isAllowed
+            ? new RolloutFinding { Steps = [saver.Step(set.Workload)] }
+            : SkipSnapshot("the token lacks the permission acl:write");
     }
 
     public async Task SaveAsync(CancellationToken cancellationToken)
@@ -65,7 +66,7 @@ internal sealed class RequestedSnapshot(ClusterConnection cluster, UpgradeSaver 
     }
 
     // Not a warning, because pipelines pass -SnapshotPath with every update, and this one needs no snapshot.
-    private RolloutFinding Omit(string reason)
+    private RolloutFinding SkipSnapshot(string reason)
     {
         saver.Omission = $"No snapshot was saved, because {reason}.";
         return new() { Notes = [$"No snapshot is saved for -SnapshotPath, because {reason}."] };

@@ -12,8 +12,8 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
 {
     private readonly ClusterConnection cluster = preparer.Cluster;
     private readonly OperationView view = subject.View;
-    private readonly VersionChecker versions = new(preparer, subject);
-    private readonly AdmissionChecker admission = new(preparer.Cluster, subject);
+    private readonly VersionChecker versionChecker = new(preparer, subject);
+    private readonly AdmissionChecker admissionChecker = new(preparer.Cluster, subject);
     private bool plansSnapshot;
     private ObservedLicense? license;
 
@@ -28,12 +28,13 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     /// <summary>Null if the operation stops no server that runs.</summary>
     public AffectedApplications? Applications { get; private set; }
 
-    public IReadOnlyList<AdmittedImage> AdmittedImages => admission.Images;
+    public IReadOnlyList<AdmittedImage> AdmittedImages => admissionChecker.Images;
 
     /// <inheritdoc cref="RolloutPreparer.Saver"/>
     public UpgradeSaver? Saver => preparer.Saver;
 
-    private RequestedSnapshot? Requested => Saver is { IsRequested: true } saver ? new(cluster, saver, subject) : null;
+    private RequestedSnapshot? RequestedSnapshot =>
+        Saver is { IsRequested: true } saver ? new(cluster, saver, subject) : null;
 
     // The new images of init containers, which no running Pod tries.
     private string[] InitImages =>
@@ -45,47 +46,47 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         ];
 
     // The first refusal ends the command, and the steps run in this order.
-    private IEnumerable<Func<CancellationToken, Task<RolloutFinding>>> All =>
+    private IEnumerable<Func<CancellationToken, Task<RolloutFinding>>> OrderedChecks =>
         [
-            WaitingSettingsAsync,
+            CheckPendingSettingsAsync,
             _ => Task.FromResult(RolloutRules.UnfinishedProtection(view)),
-            MergedClustersAsync,
-            FutileRestartAsync,
-            RollbackAsync,
-            CertificateAsync,
-            FilesAsync,
-            IneffectiveSettingsAsync,
-            HarmfulValuesAsync,
+            CheckMergedClustersAsync,
+            CheckRestartHelpsAsync,
+            CheckRollbackAsync,
+            CheckCertificateAsync,
+            CheckFilesAsync,
+            CheckIneffectiveSettingsAsync,
+            CheckHarmfulValuesAsync,
             IfServersChange(() => AllowedWriters.Finding(subject.Change.For(view))),
-            LicenseAsync,
-            VersionAsync,
+            CheckLicenseAsync,
+            CheckVersionAsync,
             IfServersChange(() => SameData.Finding(view, plansSnapshot)),
-            StoppedDataAsync,
+            CheckResumeImageAsync,
             IfServersChange(() => LastCopy.Finding(view)),
             IfServersChange(() => EmptyReturn.Finding(view)),
-            DependentSetsAsync,
-            CatchUpAsync,
-            PlanAsync,
-            admission.CheckTemplateAsync,
-            admission.CheckNewPodsAsync,
+            CheckDependentSetsAsync,
+            CheckCatchUpRisksAsync,
+            CheckPlanAsync,
+            admissionChecker.CheckTemplateAsync,
+            admissionChecker.CheckNewPodsAsync,
             IfServersChange(() => new() { Notes = [.. GuardRules.Notes(view, subject.Change)] }),
             new SelectorChecker(cluster, subject).CheckAsync,
-            ApplicationsAsync,
+            CheckApplicationsAsync,
         ];
 
     /// <summary>Runs each check, and returns what they have found. It writes nothing.</summary>
     /// <exception cref="ConsulPetsException">The first refusal.</exception>
     public async Task<RolloutFinding> BeforePromptAsync(CancellationToken cancellationToken)
     {
-        RolloutFinding all = RolloutFinding.None;
-        foreach (Func<CancellationToken, Task<RolloutFinding>> check in All)
+        RolloutFinding findings = RolloutFinding.None;
+        foreach (Func<CancellationToken, Task<RolloutFinding>> check in OrderedChecks)
         {
             RolloutFinding finding = await check(cancellationToken);
             preparer.Report(finding, view.Workload);
-            all = all.And(finding);
+            findings = findings.And(finding);
         }
 
-        return all;
+        return findings;
     }
 
     /// <summary>
@@ -117,41 +118,46 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             }
         }
 
-        var trial = new ImageChecker(cluster);
+        var imageChecker = new ImageChecker(cluster);
         bool canChangeImage =
             view.Operation.Kind is not (OperationKind.Resize or OperationKind.Suspend or OperationKind.Resume);
         ImageCheck? check = null;
         if (canChangeImage && !subject.Waivers.Trial)
         {
-            await admission.TryImagesAsync(cancellationToken);
-            Task<ImageCheck?> server = trial.CheckAsync(
+            await admissionChecker.TryImagesAsync(cancellationToken);
+            Task<ImageCheck?> serverImageTask = imageChecker.CheckAsync(
                 view.Workload,
                 subject.Template?.Template,
                 cancellationToken,
                 subject.Template?.ConfigMap
             );
             await Task.WhenAll(
-                server,
-                trial.CheckInitImagesAsync(view.Workload, subject.Template?.Template, InitImages, cancellationToken)
+                serverImageTask,
+                imageChecker.CheckInitImagesAsync(
+                    view.Workload,
+                    subject.Template?.Template,
+                    InitImages,
+                    cancellationToken
+                )
             );
-            check = await server;
+            check = await serverImageTask;
         }
 
         // The check of an image validates the files too.
         if (validatesFiles && check is not { Version: not null, Complaint: null })
         {
-            await trial.ValidateAsync(view.Workload, subject.Template, cancellationToken);
+            await imageChecker.ValidateAsync(view.Workload, subject.Template, cancellationToken);
         }
 
-        if (check?.Built is { } built && license is not null)
+        if (check?.Built is { } buildDate && license is not null)
         {
-            preparer.Report(license.Finding(view.Workload, view.Set.Taken, built), view.Workload);
+            preparer.Report(license.Finding(view.Workload, view.Set.Taken, buildDate), view.Workload);
         }
 
-        await versions.ConfirmAsync(check?.Version, cancellationToken);
-        if (SavesSnapshot(findings) && Requested is { } requested)
+        await versionChecker.ConfirmAsync(check?.Version, cancellationToken);
+        if (SavesSnapshot(findings) && RequestedSnapshot is { } snapshot)
         {
-            await requested.SaveAsync(cancellationToken);
+            await snapshot.SaveAsync(cancellationToken);
         }
 
         // Any write stores the webhook's change, and this one starts no rollout.
@@ -161,40 +167,40 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         }
     }
 
-    private Task<RolloutFinding> WaitingSettingsAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(
-            subject.WaitingConfigMap is { } map
-                ? RolloutFinding.Warn(
-                    $"A change of the ConfigMap '{map}' is not rolled out yet. "
-                        + "Each server that starts gets this change."
-                )
-                : RolloutFinding.None
-        );
+    private Task<RolloutFinding> CheckPendingSettingsAsync(CancellationToken cancellationToken)
+    {
+        if (subject.WaitingConfigMap is not { } map)
+        {
+            return Task.FromResult(RolloutFinding.None);
+        }
+
+        string warning =
+            $"A change of the ConfigMap '{map}' is not rolled out yet. Each server that starts gets this change.";
+        return Task.FromResult(RolloutFinding.Warn(warning));
+    }
 
     // This refusal carries its cause, so the reader throws it.
-    private async Task<RolloutFinding> MergedClustersAsync(CancellationToken cancellationToken)
+    private async Task<RolloutFinding> CheckMergedClustersAsync(CancellationToken cancellationToken)
     {
         await new MergeReader(cluster).RefuseAsync(view.Set, cancellationToken);
         return RolloutFinding.None;
     }
 
-    private async Task<RolloutFinding> FutileRestartAsync(CancellationToken cancellationToken)
+    private async Task<RolloutFinding> CheckRestartHelpsAsync(CancellationToken cancellationToken)
     {
-        bool restarts =
+        bool isRestart =
             view.Operation is { Kind: OperationKind.Restart or OperationKind.Reset, Purpose: not RunPurpose.Protection }
             && subject.First.Refusal is null;
-        return restarts && view.Set.Pods.Any(static pod => !pod.Ready)
-            ? RolloutFinding.Warn(
-                ServerRestart.Warning(
-                    view.Operation,
-                    view.Workload,
-                    await cluster.FindCause(view.Set, cancellationToken)
-                )
-            )
-            : RolloutFinding.None;
+        if (!isRestart || view.Set.Pods.All(static pod => pod.Ready))
+        {
+            return RolloutFinding.None;
+        }
+
+        Cause? cause = await cluster.FindCause(view.Set, cancellationToken);
+        return RolloutFinding.Warn(ServerRestart.Warning(view.Operation, view.Workload, cause));
     }
 
-    private async Task<RolloutFinding> RollbackAsync(CancellationToken cancellationToken)
+    private async Task<RolloutFinding> CheckRollbackAsync(CancellationToken cancellationToken)
     {
         if (subject.Template?.Revision is not { } number)
         {
@@ -211,20 +217,20 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         return RolloutRules.Rollback(number, revisions, cause);
     }
 
-    private async Task<RolloutFinding> CertificateAsync(CancellationToken cancellationToken)
+    private async Task<RolloutFinding> CheckCertificateAsync(CancellationToken cancellationToken)
     {
         if (!subject.ChangesServers)
         {
             return RolloutFinding.None;
         }
 
-        IReadOnlyList<ObservedCertificate>? used = await cluster.TryAsync("cannot read the certificates", () =>
+        IReadOnlyList<ObservedCertificate>? certificates = await cluster.TryAsync("cannot read the certificates", () =>
             CertificateReader.InUseAsync(cluster, view.Set, cancellationToken)
         );
-        return RolloutRules.Certificate(view, subject.Change, used ?? [], subject.Waivers);
+        return RolloutRules.Certificate(view, subject.Change, certificates ?? [], subject.Waivers);
     }
 
-    private async Task<RolloutFinding> FilesAsync(CancellationToken cancellationToken)
+    private async Task<RolloutFinding> CheckFilesAsync(CancellationToken cancellationToken)
     {
         if (!subject.ChangesServers || subject.Waivers.Trial)
         {
@@ -233,7 +239,7 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
 
         JsonElement template = subject.Template?.Template
             ?? (await cluster.GetAsync(view.Workload, cancellationToken)).Template();
-        DateTimeOffset? changed = await cluster.TryAsync(
+        DateTimeOffset? changedAt = await cluster.TryAsync(
             "cannot read the settings",
             () => new ServerConfigMaps(cluster.Api).LastForeignChangeAsync(view.Workload, template, cancellationToken),
             ErrorId.KubernetesForbidden
@@ -244,33 +250,37 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             "no server has started with them yet"
         );
         bool isNeeded =
-            RolloutRules.HasUntriedFiles(view, subject.Change, changed) || RolloutRules.SendsNewSettings(view);
+            RolloutRules.HasUntriedFiles(view, subject.Change, changedAt) || RolloutRules.SendsNewSettings(view);
         return isNeeded ? new() { Steps = [new(FirstStepKind.ValidateFiles, step)] } : RolloutFinding.None;
     }
 
-    private Task<RolloutFinding> IneffectiveSettingsAsync(CancellationToken cancellationToken) =>
+    private Task<RolloutFinding> CheckIneffectiveSettingsAsync(CancellationToken cancellationToken) =>
         Task.FromResult(
             new RolloutFinding { Notes = [.. CheapestWay.Limits(view.Workload, subject.Change.For(view).Differences)] }
         );
 
-    private Task<RolloutFinding> HarmfulValuesAsync(CancellationToken cancellationToken) =>
-        Task.FromResult(
-            subject.Waivers.Harm || subject.Template is null
-                ? RolloutFinding.None
-                : RolloutFinding.Refuse(
-                    subject.Memory?.Refusal(view.Workload) ?? RolloutRules.SlowHarm(view.Workload, subject.Change)
-                )
-        );
+    private Task<RolloutFinding> CheckHarmfulValuesAsync(CancellationToken cancellationToken)
+    {
+        if (subject.Waivers.Harm || subject.Template is null)
+        {
+            return Task.FromResult(RolloutFinding.None);
+        }
 
-    private async Task<RolloutFinding> LicenseAsync(CancellationToken cancellationToken)
+        PlanRefusal? refusal = subject.Memory?.Refusal(view.Workload)
+            ?? RolloutRules.SlowHarm(view.Workload, subject.Change);
+        return Task.FromResult(RolloutFinding.Refuse(refusal));
+    }
+
+    private async Task<RolloutFinding> CheckLicenseAsync(CancellationToken cancellationToken)
     {
         bool isNeeded = subject.ChangesServers && !subject.Waivers.Trial && RolloutRules.StopsRunningServer(view);
         license = isNeeded ? await new LicenseReader(cluster, subject).ReadAsync(cancellationToken) : null;
         return license?.Finding(view.Workload, view.Set.Taken) ?? RolloutFinding.None;
     }
 
-    // A later check refuses a waiting change, which says more than its version.
-    private async Task<RolloutFinding> VersionAsync(CancellationToken cancellationToken)
+    // A later check refuses a change that is not rolled out yet. That refusal is more useful than one about the
+    // version.
+    private async Task<RolloutFinding> CheckVersionAsync(CancellationToken cancellationToken)
     {
         if (
             subject.Template is null
@@ -281,10 +291,14 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             return RolloutFinding.None;
         }
 
-        (Version, RolloutFinding finding) = await versions.CheckAsync(reported: null, view.Set, cancellationToken);
-        if (finding.Refusal is null && !SavesSnapshot(finding) && Requested is { } requested)
+        (Version, RolloutFinding finding) = await versionChecker.CheckAsync(
+            reported: null,
+            view.Set,
+            cancellationToken
+        );
+        if (finding.Refusal is null && !SavesSnapshot(finding) && RequestedSnapshot is { } snapshot)
         {
-            finding = finding.And(await requested.CheckAsync(cancellationToken));
+            finding = finding.And(await snapshot.CheckAsync(cancellationToken));
         }
 
         plansSnapshot = SavesSnapshot(finding);
@@ -294,34 +308,31 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
     private static bool SavesSnapshot(RolloutFinding finding) =>
         finding.Steps.Any(static step => step.Kind == FirstStepKind.SaveSnapshot);
 
-    private async Task<RolloutFinding> StoppedDataAsync(CancellationToken cancellationToken)
+    private async Task<RolloutFinding> CheckResumeImageAsync(CancellationToken cancellationToken)
     {
         if (view is not { Operation.Kind: OperationKind.Resume, Workload.Replicas: 0 } || subject.Waivers.VersionRules)
         {
             return RolloutFinding.None;
         }
 
-        string? last = await new VolumeImages(
-            cluster,
-            view.Workload.Namespace,
-            view.Workload.Name
-        ).BeforeSuspensionAsync(view.Workload, cancellationToken);
-        return RolloutFinding.Refuse(StoppedData.ResumeRefusal(view.Workload, last));
+        var volumeImages = new VolumeImages(cluster, view.Workload.Namespace, view.Workload.Name);
+        string? previousImage = await volumeImages.BeforeSuspensionAsync(view.Workload, cancellationToken);
+        return RolloutFinding.Refuse(StoppedData.ResumeRefusal(view.Workload, previousImage));
     }
 
-    private async Task<RolloutFinding> DependentSetsAsync(CancellationToken cancellationToken) =>
+    private async Task<RolloutFinding> CheckDependentSetsAsync(CancellationToken cancellationToken) =>
         view.Operation.Kind == OperationKind.Suspend && subject.ChangesServers
             ? await new DependentReader(cluster).ReadAsync(view.Set, cancellationToken)
             : RolloutFinding.None;
 
-    private async Task<RolloutFinding> CatchUpAsync(CancellationToken cancellationToken) =>
+    private async Task<RolloutFinding> CheckCatchUpRisksAsync(CancellationToken cancellationToken) =>
         subject.ChangesServers && !RunningUpdate.IsEnough(view)
             ? new() { Risks = await cluster.FindRisks(view.Set, view.Operation.Kind, cancellationToken) }
             : RolloutFinding.None;
 
     // Commands for named servers ask about each of them, and Protect-ConsulPetSet asks once for all its stages. So they
-    // judge their own plans. A command that takes its change back does so as far as it can.
-    private async Task<RolloutFinding> PlanAsync(CancellationToken cancellationToken)
+    // check their own plans. An automatic rollback is not refused, and continues as far as it can.
+    private async Task<RolloutFinding> CheckPlanAsync(CancellationToken cancellationToken)
     {
         if (
             view.Operation is { Pets: not null } or { Purpose: not RunPurpose.Command }
@@ -342,25 +353,32 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
             return RolloutFinding.Refuse(refusal);
         }
 
-        Fact<GitOpsController> found = await new GitOpsReader(cluster.Api).FindAsync(view.Workload, cancellationToken);
-        Controller = found.Value;
-        if (GitOpsRules.Unchecked(view.Workload.Name, found, plan.Writes) is { } remark)
+        Fact<GitOpsController> controller = await new GitOpsReader(cluster.Api).FindAsync(
+            view.Workload,
+            cancellationToken
+        );
+        Controller = controller.Value;
+        if (GitOpsRules.Unchecked(view.Workload.Name, controller, plan.Writes) is { } remark)
         {
             cluster.OnRemark?.Invoke(remark);
         }
 
-        bool isRescue = view.Operation.Replicas is { } size && ResizePlanner.SizeWithVoters(view, size) is not null;
-        return subject.Waivers.Controller || isRescue
-            ? RolloutFinding.None
-            : RolloutFinding.Refuse(
-                GitOpsRules.Refusal(view.Workload.Name, view.Workload.Scope, Controller, plan.Writes)
-            );
+        bool restoresVoters =
+            view.Operation.Replicas is { } size && ResizePlanner.SizeWithVoters(view, size) is not null;
+        if (subject.Waivers.Controller || restoresVoters)
+        {
+            return RolloutFinding.None;
+        }
+
+        return RolloutFinding.Refuse(
+            GitOpsRules.Refusal(view.Workload.Name, view.Workload.Scope, Controller, plan.Writes)
+        );
     }
 
     private Func<CancellationToken, Task<RolloutFinding>> IfServersChange(Func<RolloutFinding> check) =>
         _ => Task.FromResult(subject.ChangesServers ? check() : RolloutFinding.None);
 
-    private async Task<RolloutFinding> ApplicationsAsync(CancellationToken cancellationToken)
+    private async Task<RolloutFinding> CheckApplicationsAsync(CancellationToken cancellationToken)
     {
         ConsulPetPlan plan = OperationPreview.Of(
             view.Operation,
@@ -376,10 +394,8 @@ internal sealed class RolloutChecks(RolloutPreparer preparer, RolloutSubject sub
         Applications = await new ApplicationReader(cluster).ReadAsync(view.Set, stops, cancellationToken);
         ObservedServices? services =
             plan.RestartsInPlace.Count > 0 && !view.IsOnlyServer ? view.Observation.Services : null;
-        return new()
-        {
-            Notes = [.. services is null ? [] : ServiceExit.Notes(view.Set, services), .. Applications.Notes()],
-        };
+        IEnumerable<string> serviceNotes = services is null ? [] : ServiceExit.Notes(view.Set, services);
+        return new RolloutFinding { Notes = [.. serviceNotes, .. Applications.Notes()] };
     }
 
     private async Task LoadCertificateAsync(CancellationToken cancellationToken)

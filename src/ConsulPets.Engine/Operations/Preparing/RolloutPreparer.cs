@@ -8,7 +8,7 @@ namespace ConsulPets.Engine.Operations;
 /// <param name="force">Whether the user specified -Force. <see cref="Waivers"/> says what it skips.</param>
 internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
 {
-    private readonly HashSet<string> warnings = [];
+    private readonly HashSet<string> reportedWarnings = [];
 
     public ClusterConnection Cluster => cluster;
 
@@ -27,12 +27,9 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         if (change.Image != workload.Image && ImageReference.AreSame(change.Image, workload.Image))
         {
             IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
-            change = change with
-            {
-                RespellsImage =
-                    !request.InPlace
-                    || pods.Any(static pod => pod.Waiting.Any(static waiting => waiting.IsImageProblem)),
-            };
+            bool hasImageProblem = pods.SelectMany(static pod => pod.Waiting)
+                .Any(static container => container.IsImageProblem);
+            change = change with { RespellsImage = !request.InPlace || hasImageProblem };
         }
 
         request = request with { Waivers = Waivers.Of(request, force) };
@@ -47,15 +44,16 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
         }
 
         // A policy can reject the guard, and the user has not asked for it.
-        return await cluster.TryAsync("cannot add the start guard", () =>
+        PreparedRollout? guardedRollout = await cluster.TryAsync("cannot add the start guard", () =>
             PlanAsync(change with { HasGuard = true }, rollout.Comparer)
-        ) ?? rollout;
+        );
+        return guardedRollout ?? rollout;
 
-        async Task<PreparedRollout> PlanAsync(TemplateChange planned, DataComparer? comparer)
+        async Task<PreparedRollout> PlanAsync(TemplateChange plannedChange, DataComparer? comparer)
         {
             PreparedTemplate template = await new TemplatePreparer(cluster).ForUpdateAsync(
                 workload,
-                planned,
+                plannedChange,
                 cancellationToken
             );
             template = template with { Named = [.. TemplateSetup.Named(change)] };
@@ -111,9 +109,12 @@ internal sealed class RolloutPreparer(ClusterConnection cluster, bool force)
     /// </summary>
     public void Report(RolloutFinding finding, ObservedWorkload workload)
     {
-        foreach (string warning in finding.Warnings.Where(warnings.Add))
+        foreach (string warning in finding.Warnings)
         {
-            cluster.OnWarning?.Invoke(warning);
+            if (reportedWarnings.Add(warning))
+            {
+                cluster.OnWarning?.Invoke(warning);
+            }
         }
 
         finding.Refusal?.Throw(workload.FullName);

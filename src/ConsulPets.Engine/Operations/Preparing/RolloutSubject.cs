@@ -4,7 +4,7 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>
-/// What <see cref="RolloutChecks"/> judge: an operation, the set before it, and the change for its servers.
+/// The input of <see cref="RolloutChecks"/>: an operation, the set before it, and the change for its servers.
 /// </summary>
 /// <param name="First">The planner's first decision.</param>
 /// <param name="Template">Null if the operation keeps the template.</param>
@@ -36,11 +36,11 @@ internal sealed record RolloutSubject(
     /// them.
     /// </summary>
     public bool ChangesServers =>
-        AfterSelector.Kind != OperationDecisionKind.Done
+        DecisionAfterSelectorRestore.Kind != OperationDecisionKind.Done
         && View.Operation is not { Kind: OperationKind.Reset, Pets.Count: 0 };
 
     // Restoring the selector of the Service changes no server.
-    private OperationDecision AfterSelector =>
+    private OperationDecision DecisionAfterSelectorRestore =>
         View.Observation.Selector is null
             ? First
             : OperationPlanner.Decide(View.Operation, View.Observation with { Selector = null });
@@ -56,10 +56,14 @@ internal sealed record RolloutSubject(
     )
     {
         // Git has written the template, and may have changed the settings too.
-        bool isWritten =
+        bool isExternalChange =
             request is { Kind: OperationKind.Update, Purpose: not RunPurpose.Protection }
             && template is { Patch.Count: 0 };
-        (string? changedMap, ObservedPod[] outdated) = await WaitingSettingsAsync(cluster, workload, cancellationToken);
+        (string? changedMap, ObservedPod[] outdatedPods) = await FindPendingSettingsAsync(
+            cluster,
+            workload,
+            cancellationToken
+        );
         OperationRequest operation = request with
         {
             TemplateHash = template?.Hash,
@@ -68,24 +72,24 @@ internal sealed record RolloutSubject(
             Image = template?.Image,
             HasGuard = template?.Template.Annotations().ContainsKey(ServerStart.Annotation),
             EmptiedBy = template is null ? null : EmptyingCommand.ContainerIn(template.Template.GetProperty("spec")),
-            OutdatedSettings = isWritten ? [.. outdated.Select(static pod => pod.Uid)] : [],
+            OutdatedSettings = isExternalChange ? [.. outdatedPods.Select(static pod => pod.Uid)] : [],
         };
         inPlace.OutdatedSettings = operation.OutdatedSettings;
         var observer = OperationObserver.For(cluster, operation, template, inPlace, comparer);
-        (OperationObservation observation, OperationDecision first) = await cluster.Observer.RepeatAsync(
+        (OperationObservation observation, OperationDecision firstDecision) = await cluster.Observer.RepeatAsync(
             async () =>
             {
                 (OperationObservation observation, _) = await observer.ObserveAsync(workload, cancellationToken);
-                return (observation, first: OperationPlanner.Decide(operation, observation));
+                return (Observation: observation, Decision: OperationPlanner.Decide(operation, observation));
             },
-            static found =>
-                WaitRules.CanPassSoon(found.first.Refusal, found.observation.Set)
-                || found.observation.Data?.Waiting is not null,
+            static attempt =>
+                WaitRules.CanPassSoon(attempt.Decision.Refusal, attempt.Observation.Set)
+                || attempt.Observation.Data?.Waiting is not null,
             cancellationToken
         );
 
-        // Any way can fall back to a restart.
-        Task<ObservedServices>? services = operation.InPlace
+        // Any update method can fall back to a restart.
+        Task<ObservedServices>? servicesTask = operation.InPlace
             ? new ClientServices(cluster, workload).ReadAsync(observation.Set, cancellationToken)
             : null;
         RolloutChange change = await new RevisionReader(cluster, workload).ChangeAsync(
@@ -93,10 +97,10 @@ internal sealed record RolloutSubject(
             template,
             cancellationToken
         );
-        observation = observation with { Services = services is null ? null : await services };
-        if (isWritten && changedMap is not null)
+        observation = observation with { Services = servicesTask is null ? null : await servicesTask };
+        if (isExternalChange && changedMap is not null)
         {
-            change = change.With(changedMap, outdated);
+            change = change.With(changedMap, outdatedPods);
         }
         else if (
             template is not null
@@ -113,18 +117,18 @@ internal sealed record RolloutSubject(
         var view = new OperationView(
             operation with
             {
-                HasAmpleMemory = memory?.IsAmple == true,
-                NeedsLowerSoftLimit = memory?.NeedsRestart(observation.Set) == true,
+                HasAmpleMemory = memory is { IsAmple: true },
+                NeedsLowerSoftLimit = memory is not null && memory.NeedsRestart(observation.Set),
                 RaisesMemory = MemoryReader.IsRaised(change),
                 LimitsConnections = ServingGate.LimitsConnections(change),
             },
             observation
         );
-        return new RolloutSubject(view, first, template, change with { Named = template?.Named ?? [] })
+        return new RolloutSubject(view, firstDecision, template, change with { Named = template?.Named ?? [] })
         {
-            WaitingConfigMap = isWritten ? null : changedMap,
+            WaitingConfigMap = isExternalChange ? null : changedMap,
             History = observer.History,
-            IsWritten = isWritten,
+            IsWritten = isExternalChange,
             Memory = memory,
         };
     }
@@ -159,36 +163,47 @@ internal sealed record RolloutSubject(
             null,
             cancellationToken
         );
-        Dictionary<string, ServerSetup> loaded = (
-            from pod in pods
-            let settings = files.Loaded(pod)
-            where settings is not null && SetupDifference.Between(settings, files.Present).Any()
-            select (pod.Name(), settings)
-        ).ToDictionary();
-        return servers.All(loaded.ContainsKey) ? change.With(loaded, files.Present) : change;
+        var loadedSettings = new Dictionary<string, ServerSetup>();
+        foreach (JsonElement pod in pods)
+        {
+            ServerSetup? settings = files.Loaded(pod);
+            if (settings is not null && SetupDifference.Between(settings, files.Present).Any())
+            {
+                loadedSettings.Add(pod.Name(), settings);
+            }
+        }
+
+        return servers.All(loadedSettings.ContainsKey) ? change.With(loadedSettings, files.Present) : change;
     }
 
     // Without the permission to read ConfigMaps, a restart still works.
-    private static async Task<(string? ConfigMap, ObservedPod[] Pods)> WaitingSettingsAsync(
+    private static async Task<(string? ConfigMap, ObservedPod[] Pods)> FindPendingSettingsAsync(
         ClusterConnection cluster,
         ObservedWorkload workload,
         CancellationToken cancellationToken
     )
     {
-        ConfigMapChange? settings = workload.IsOnDelete
-            ? await cluster.TryAsync(
-                "cannot read the settings",
-                async () =>
-                    await new GitOpsReader(cluster.Api).SettingsAsync(
-                        await cluster.GetAsync(workload, cancellationToken),
-                        cancellationToken
-                    ),
-                ErrorId.KubernetesForbidden
-            )
-            : null;
-        ObservedPod[] pods = settings is null
-            ? []
-            : [.. settings.Outdated(await cluster.Observer.PodsAsync(workload, cancellationToken))];
-        return (pods.Length == 0 ? null : settings!.ConfigMap, pods);
+        if (!workload.IsOnDelete)
+        {
+            return (null, []);
+        }
+
+        ConfigMapChange? change = await cluster.TryAsync(
+            "cannot read the settings",
+            async () =>
+            {
+                JsonElement workloadJson = await cluster.GetAsync(workload, cancellationToken);
+                return await new GitOpsReader(cluster.Api).SettingsAsync(workloadJson, cancellationToken);
+            },
+            ErrorId.KubernetesForbidden
+        );
+        if (change is null)
+        {
+            return (null, []);
+        }
+
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
+        ObservedPod[] outdatedPods = [.. change.Outdated(pods)];
+        return (outdatedPods.Length == 0 ? null : change.ConfigMap, outdatedPods);
     }
 }

@@ -18,15 +18,19 @@ internal sealed class SelectorChecker(ClusterConnection cluster, RolloutSubject 
             view.Observation,
             updatedRevision: subject.Template?.PodRevision
         );
-        IReadOnlyDictionary<string, string> next = subject.Template?.Template.Labels() ?? workload.TemplateLabels;
-        if (!subject.ChangesServers || LostLabels.Of(view, subject.Change.For(view), plan, next) is not { } labels)
+        IReadOnlyDictionary<string, string> desiredLabels = subject.Template?.Template.Labels()
+            ?? workload.TemplateLabels;
+        if (
+            !subject.ChangesServers
+            || LostLabels.Of(view, subject.Change.For(view), plan, desiredLabels) is not { } labels
+        )
         {
             return RolloutFinding.None;
         }
 
         try
         {
-            return RolloutFinding.Refuse(await RefusalAsync(labels, cancellationToken));
+            return RolloutFinding.Refuse(await FindRefusalAsync(labels, cancellationToken));
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
@@ -37,21 +41,20 @@ internal sealed class SelectorChecker(ClusterConnection cluster, RolloutSubject 
         }
     }
 
-    private async Task<PlanRefusal?> RefusalAsync(LostLabels labels, CancellationToken cancellationToken)
+    private async Task<PlanRefusal?> FindRefusalAsync(LostLabels labels, CancellationToken cancellationToken)
     {
-        foreach (
-            JsonElement service in await cluster.Api.ListAsync(
-                KubernetesResource.Services,
-                workload.Namespace,
-                null,
-                null,
-                cancellationToken
-            )
-        )
+        IReadOnlyList<JsonElement> services = await cluster.Api.ListAsync(
+            KubernetesResource.Services,
+            workload.Namespace,
+            null,
+            null,
+            cancellationToken
+        );
+        foreach (JsonElement service in services)
         {
             Dictionary<string, string> selector = ServiceSelectors.Normal(service);
-            string[] lost = labels.In(selector);
-            if (lost.Length == 0)
+            string[] lostLabels = labels.In(selector);
+            if (lostLabels.Length == 0)
             {
                 continue;
             }
@@ -64,7 +67,10 @@ internal sealed class SelectorChecker(ClusterConnection cluster, RolloutSubject 
                 null,
                 cancellationToken
             );
-            if (labels.Refusal(workload, service.Name(), lost, [.. pods.Select(WorkloadReader.Pod)]) is { } refusal)
+            if (
+                labels.Refusal(workload, service.Name(), lostLabels, [.. pods.Select(WorkloadReader.Pod)]) is
+                { } refusal
+            )
             {
                 return refusal;
             }

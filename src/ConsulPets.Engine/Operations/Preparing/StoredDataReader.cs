@@ -10,7 +10,7 @@ namespace ConsulPets.Engine.Operations;
 internal sealed class StoredDataReader(ClusterConnection cluster, PreparedTemplate template, bool inPlace)
 {
     // If both exist, every version uses raft.db (hashicorp/consul, agent/consul/server.go, setupRaft).
-    private const string FindWal = "cd \"$0/raft\" && if [ -d wal ] && [ ! -e raft.db ]; then echo yes; fi";
+    private const string FindWalScript = "cd \"$0/raft\" && if [ -d wal ] && [ ! -e raft.db ]; then echo yes; fi";
 
     public async Task<StoredData> ReadAsync(
         VersionChange change,
@@ -18,10 +18,10 @@ internal sealed class StoredDataReader(ClusterConnection cluster, PreparedTempla
         CancellationToken cancellationToken
     )
     {
-        string? problem = null;
-        ClusterConnection reading = cluster with { OnDetail = text => problem ??= text };
+        string? firstProblem = null;
+        ClusterConnection recordingCluster = cluster with { OnDetail = text => firstProblem ??= text };
         SnapshotContent? content = RollbackRules.NeedsRecords(change, set.LeaderName())
-            ? await reading.TryAsync("Cannot read a snapshot", () =>
+            ? await recordingCluster.TryAsync("Cannot read a snapshot", () =>
                 SnapshotTester.ReadAsync(
                     cluster.Agent(set.Workload, change.Servers[^1].Pod),
                     cancellationToken,
@@ -29,38 +29,51 @@ internal sealed class StoredDataReader(ClusterConnection cluster, PreparedTempla
                 )
             )
             : null;
-        var ignored = new List<ObservedPod>();
+        var podsWithIgnoredLog = new List<ObservedPod>();
         foreach (ObservedPod pod in RollbackRules.NeedLogStore(change, inPlace))
         {
-            if (
-                await reading.TryAsync($"Cannot read the volume of {pod.Name}", () =>
-                    IgnoresLogAsync(change, pod, cancellationToken)
-                )
-            )
+            bool ignoresLog = await recordingCluster.TryAsync($"Cannot read the volume of {pod.Name}", () =>
+                WouldIgnoreLogAsync(change, pod, cancellationToken)
+            );
+            if (ignoresLog)
             {
-                ignored.Add(pod);
+                podsWithIgnoredLog.Add(pod);
             }
         }
 
-        return new StoredData(content, ignored, problem) { DropsEnterpriseData = DropsEnterpriseData() };
+        return new StoredData(content, podsWithIgnoredLog, firstProblem)
+        {
+            DropsEnterpriseData = DropsEnterpriseData(),
+        };
     }
 
-    private async Task<bool> IgnoresLogAsync(VersionChange change, ObservedPod pod, CancellationToken cancellationToken)
+    private async Task<bool> WouldIgnoreLogAsync(
+        VersionChange change,
+        ObservedPod pod,
+        CancellationToken cancellationToken
+    )
     {
         using var output = new MemoryStream();
         await new PodCommand(cluster.Api.Connection, change.Workload.Namespace, pod.Name, pod.Container).RunAsync(
-            ["sh", "-c", FindWal, pod.DataFolder],
+            ["sh", "-c", FindWalScript, pod.DataFolder],
             output,
             cancellationToken
         );
 
+        bool usesWal = output.Length > 0;
+        if (!usesWal)
+        {
+            return false;
+        }
+
         // Another volume can contain another configuration.
-        return output.Length > 0
-            && (
-                change.To!.Series < ConsulVersions.Wal.Optional
-                || template.ChangesVolumes
-                || await cluster.Agent(change.Workload, pod).ConfiguredLogStoreAsync(cancellationToken) != "wal"
-            );
+        if (change.To!.Series < ConsulVersions.Wal.Optional || template.ChangesVolumes)
+        {
+            return true;
+        }
+
+        string? logStore = await cluster.Agent(change.Workload, pod).ConfiguredLogStoreAsync(cancellationToken);
+        return logStore != "wal";
     }
 
     // Consul 1.18 and later can be told to drop what only Consul Enterprise stores (hashicorp/consul#19311).

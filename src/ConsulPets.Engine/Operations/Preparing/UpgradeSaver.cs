@@ -4,13 +4,13 @@ using ConsulPets.Operations;
 namespace ConsulPets.Engine.Operations;
 
 /// <summary>Saves the snapshot with which a set can return to its present version.</summary>
-/// <param name="place">A new file or a folder. Null for a folder of the current user.</param>
+/// <param name="requestedPath">A new file or a folder. Null for a folder of the current user.</param>
 /// <remarks>It is a local file, because a Secret holds only 1 MB and not every set has a backup volume.</remarks>
-internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
+internal sealed class UpgradeSaver(ClusterConnection cluster, string? requestedPath)
 {
-    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxSnapshotAge = TimeSpan.FromSeconds(30);
 
-    private (VersionChange Change, string Path, long Time)? saved;
+    private (VersionChange Change, string Path, long Time)? lastSave;
 
     /// <summary>Receives the path of the file.</summary>
     public Action<string>? OnSaved { get; init; }
@@ -25,21 +25,21 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
     public Func<string, Task> OnUnwritable { get; init; } = static _ => Task.CompletedTask;
 
     /// <summary>
-    /// Whether the user has asked for a snapshot by naming its place. It is then saved before any change.
+    /// Whether the user has asked for a snapshot by specifying its path. It is then saved before any change.
     /// </summary>
-    public bool IsRequested => place is not null;
+    public bool IsRequested => requestedPath is not null;
 
     public bool HasSaved { get; private set; }
 
     /// <summary>
-    /// The place of the snapshot to return to, which the operation stores with its writes. Null if it stays.
+    /// The location of the snapshot to return to, which the operation stores with its writes. Null if it stays.
     /// </summary>
     public UpgradeSnapshot? Record { get; private set; }
 
     /// <summary>Why the requested snapshot is not saved, for the result. Null if nothing prevents it.</summary>
     public string? Omission { get; set; }
 
-    /// <summary>What the plan says about the place of the file.</summary>
+    /// <summary>What the plan says about the location of the file.</summary>
     public string? Remark { get; init; }
 
     /// <summary>Whether the token may save a snapshot. Null before <see cref="CheckAsync"/>.</summary>
@@ -47,7 +47,7 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
 
     // Not the current folder, which can be read-only, or a checkout that a pipeline publishes.
     public string Place { get; } =
-        place
+        requestedPath
         ?? Path.GetFullPath(
             Path.Combine(
                 Environment.GetFolderPath(
@@ -63,7 +63,7 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
     /// <exception cref="ConsulPetsException">ConsulPermissionDenied, SnapshotExists.</exception>
     public async Task<string?> CheckAsync(VersionChange change, CancellationToken cancellationToken)
     {
-        if (File.Exists(Place) && !await IsEarlierAsync(change, Place, cancellationToken))
+        if (File.Exists(Place) && !await IsSnapshotOfSetAsync(change, Place, cancellationToken))
         {
             throw new ConsulPetsException(
                 ErrorId.SnapshotExists,
@@ -77,26 +77,34 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
         IsAllowed ??= await cluster
             .Agent(change.Workload, change.Servers[^1].Pod)
             .MaySaveSnapshotAsync(stale: !change.HasLeader, cancellationToken);
-        if (IsAllowed == true && Remark is not null)
+        if (IsAllowed is true)
         {
-            cluster.OnRemark?.Invoke(Remark);
+            if (Remark is not null)
+            {
+                cluster.OnRemark?.Invoke(Remark);
+            }
+
+            return null;
         }
 
-        return IsAllowed == true ? null
-            : place is null ? UpgradeRules.NoSnapshotWarning
-            : throw UpgradeRules.NoSnapshotRefusal(change).ToException(change.Workload.FullName);
+        if (IsRequested)
+        {
+            throw UpgradeRules.NoSnapshotRefusal(change).ToException(change.Workload.FullName);
+        }
+
+        return UpgradeRules.NoSnapshotWarning;
     }
 
     public FirstStep Step(ObservedWorkload set) =>
         new(FirstStepKind.SaveSnapshot, new("save a snapshot of", set.Name, $"to {Place}"));
 
-    /// <summary>Returns whether the place has a snapshot of a set already.</summary>
+    /// <summary>Returns whether the destination has a snapshot of a set already.</summary>
     public bool HasFileOf(ObservedWorkload set) =>
         File.Exists(Place)
         || (Directory.Exists(Place) && Directory.EnumerateFiles(Place, $"{set.Namespace}-{set.Name}-*.snap").Any());
 
     /// <summary>
-    /// Saves it before anything is written, so that a failure changes nothing. No existing file is lost.
+    /// Saves the snapshot before anything is written, so that a failure changes nothing. No existing file is lost.
     /// </summary>
     /// <param name="isUpgrade">
     /// False for a snapshot that is only requested. The one from before the last upgrade then stays the one to return
@@ -108,18 +116,22 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
         try
         {
             // A path that ends with a separator is a folder itself.
-            Directory.CreateDirectory(place is null ? Place : Path.GetDirectoryName(Place) ?? Place);
+            string? requestedFolder = IsRequested ? Path.GetDirectoryName(Place) : null;
+            Directory.CreateDirectory(requestedFolder ?? Place);
             string file = SnapshotFile.PathFor(Place, $"{workload.Namespace}-{workload.Name}-{change.From.Number}");
             if (File.Exists(file) && !isUpgrade)
             {
                 file = SnapshotFile.Beside(file, DateTime.UtcNow);
             }
 
-            await (
-                File.Exists(file) && await IsEarlierAsync(change, file, cancellationToken)
-                    ? ReplaceAsync(change, file, cancellationToken)
-                    : WriteAsync(change, file, cancellationToken)
-            );
+            if (File.Exists(file) && await IsSnapshotOfSetAsync(change, file, cancellationToken))
+            {
+                await ReplaceAsync(change, file, cancellationToken);
+            }
+            else
+            {
+                await WriteAsync(change, file, cancellationToken);
+            }
         }
         catch (Exception exception)
             when (exception is ConsulPetsException { EndsCommand: false } || UserFile.IsProblem(exception))
@@ -137,44 +149,47 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
             );
         }
 
-        string path = saved!.Value.Path;
+        string path = lastSave!.Value.Path;
         HasSaved = true;
         OnSaved?.Invoke(path);
 
         // During a rollout, the data can already contain records of the newer version. The earlier snapshot stays the
         // one to return to.
-        if (isUpgrade && change.From == change.Servers[^1].Build && !(change.To?.Series < change.From.Series))
+        bool allRunSameVersion = change.From == change.Servers[^1].Build;
+        bool isSameOrNewerSeries = change.To is not null && change.To.Series >= change.From.Series;
+        if (isUpgrade && allRunSameVersion && isSameOrNewerSeries)
         {
-            Record = RecordOf(change, path);
+            Record = CreateRecord(change, path);
         }
     }
 
-    /// <summary>Saves it again if the first server is about to change, and the operation has waited for that.</summary>
+    /// <summary>
+    /// Saves the snapshot again if the first server is about to change, and the operation has waited for that.
+    /// </summary>
     /// <returns>Whether it was saved, so that the observation is outdated.</returns>
     public async Task<bool> RenewAsync(OperationStep step, PetSetObservation set, CancellationToken cancellationToken)
     {
-        if (
-            saved is not var (change, path, time)
-            || step.Kind
-                is not (
-                    OperationStepKind.PauseCleanup
-                    or OperationStepKind.RestartInPlace
-                    or OperationStepKind.DeletePod
-                    or OperationStepKind.SetPartition
-                )
-        )
+        bool startsServerChange =
+            step.Kind
+            is OperationStepKind.PauseCleanup
+                or OperationStepKind.RestartInPlace
+                or OperationStepKind.DeletePod
+                or OperationStepKind.SetPartition;
+        if (lastSave is null || !startsServerChange)
         {
             return false;
         }
 
+        (VersionChange change, string path, long savedAt) = lastSave.Value;
+
         bool isOutdated =
-            cluster.Clock.GetElapsedTime(time) >= Fresh && !set.Pods.Any(pod => pod.Image == change.Image);
+            cluster.Clock.GetElapsedTime(savedAt) >= MaxSnapshotAge && !set.Pods.Any(pod => pod.Image == change.Image);
         if (isOutdated)
         {
             await WriteAsync(change, path, cancellationToken);
         }
 
-        saved = null;
+        lastSave = null;
         return isOutdated;
     }
 
@@ -182,35 +197,40 @@ internal sealed class UpgradeSaver(ClusterConnection cluster, string? place)
     {
         await new SnapshotSaver(cluster, change.Workload, stale: !change.HasLeader).SaveAsync(
             path,
-            overwrites: saved is not null,
+            overwrites: lastSave is not null,
             cancellationToken
         );
-        saved = (change, path, cluster.Clock.GetTimestamp());
+        lastSave = (change, path, cluster.Clock.GetTimestamp());
     }
 
     // A script expects the newest data at its path. The earlier file moves only when the new one is complete.
     private async Task ReplaceAsync(VersionChange change, string path, CancellationToken cancellationToken)
     {
-        string fresh = SnapshotFile.Beside(path, DateTime.UtcNow);
-        await WriteAsync(change, fresh, cancellationToken);
-        string earlier = SnapshotFile.Beside(path, File.GetLastWriteTimeUtc(path));
-        File.Move(path, earlier);
-        File.Move(fresh, path);
-        saved = saved!.Value with { Path = path };
-        OnMoved?.Invoke(earlier);
+        string temporaryPath = SnapshotFile.Beside(path, DateTime.UtcNow);
+        await WriteAsync(change, temporaryPath, cancellationToken);
+        string archivePath = SnapshotFile.Beside(path, File.GetLastWriteTimeUtc(path));
+        File.Move(path, archivePath);
+        File.Move(temporaryPath, path);
+        lastSave = lastSave!.Value with { Path = path };
+        OnMoved?.Invoke(archivePath);
     }
 
     // A script can name the same file for each of its updates.
-    private static async Task<bool> IsEarlierAsync(
+    private static async Task<bool> IsSnapshotOfSetAsync(
         VersionChange change,
         string path,
         CancellationToken cancellationToken
-    ) =>
-        change.Workload.UpgradeSnapshot == RecordOf(change, path)
-        || (await SnapshotFile.ReadAsync(path, cancellationToken))
-            .Servers.Intersect(change.Servers.Select(static server => server.Pod.Name))
-            .Any();
+    )
+    {
+        if (change.Workload.UpgradeSnapshot == CreateRecord(change, path))
+        {
+            return true;
+        }
 
-    private static UpgradeSnapshot RecordOf(VersionChange change, string path) =>
+        IEnumerable<string> snapshotServers = (await SnapshotFile.ReadAsync(path, cancellationToken)).Servers;
+        return change.Servers.Any(server => snapshotServers.Contains(server.Pod.Name));
+    }
+
+    private static UpgradeSnapshot CreateRecord(VersionChange change, string path) =>
         new(change.FromImage, $"{change.From}", path, Environment.MachineName);
 }

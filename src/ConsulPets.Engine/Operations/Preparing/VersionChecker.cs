@@ -27,11 +27,11 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
 
         isRollback ??= await IsRollbackAsync(image, cancellationToken);
         bool isWaived = subject.Waivers.VersionRules;
-        bool isNamed = subject.Change.Named.Contains(SetupKey.Image);
+        bool isImageSpecified = subject.Change.Named.Contains(SetupKey.Image);
+        bool checksDowngrade = !isWaived && !isRollback.Value;
         if (
-            !isWaived
-            && isRollback == false
-            && DowngradeRule.Refusal(workload, pods, image, reported, isNamed) is { } downgrade
+            checksDowngrade
+            && DowngradeRule.Refusal(workload, pods, image, reported, isImageSpecified) is { } downgradeRefusal
         )
         {
             IReadOnlyList<ConsulRevision>? revisions = await cluster.TryAsync("cannot read the revisions", () =>
@@ -39,7 +39,7 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
             );
             return (
                 null,
-                RolloutFinding.Refuse(DowngradeRule.WithRollback(downgrade, workload, image, revisions ?? []))
+                RolloutFinding.Refuse(DowngradeRule.WithRollback(downgradeRefusal, workload, image, revisions ?? []))
             );
         }
 
@@ -53,36 +53,41 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
             return (null, RolloutFinding.None);
         }
 
-        if (!isWaived && FollowsUpgradeRules(change) && UpgradeRules.Refusal(change) is { } unsupported)
+        if (!isWaived && FollowsUpgradeRules(change) && UpgradeRules.Refusal(change) is { } upgradeRefusal)
         {
-            return (change, RolloutFinding.Refuse(unsupported));
+            return (change, RolloutFinding.Refuse(upgradeRefusal));
         }
 
-        var data = new StoredDataReader(cluster, template, subject.View.Operation.InPlace);
-        if (
-            RollbackRules.Refusal(change, await data.ReadAsync(change, set, cancellationToken), isWaived) is
-            { } unreadable
-        )
+        var dataReader = new StoredDataReader(cluster, template, subject.View.Operation.InPlace);
+        StoredData storedData = await dataReader.ReadAsync(change, set, cancellationToken);
+        if (RollbackRules.Refusal(change, storedData, isWaived) is { } dataRefusal)
         {
-            return (change, RolloutFinding.Refuse(unreadable));
+            return (change, RolloutFinding.Refuse(dataRefusal));
         }
 
-        return (
-            change,
-            NeedsSnapshot(change) ? await BeforeUpgradeAsync(change, set, cancellationToken) : RolloutFinding.None
-        );
+        if (!NeedsSnapshot(change))
+        {
+            return (change, RolloutFinding.None);
+        }
+
+        RolloutFinding finding = await PlanUpgradeAsync(change, set, cancellationToken);
+        return (change, finding);
     }
 
     /// <summary>Checks again before the first write, and saves the snapshot.</summary>
-    /// <param name="reported">The version that the program in the image reports. Null if it did not run.</param>
-    public async Task ConfirmAsync(string? reported, CancellationToken cancellationToken)
+    /// <param name="reportedVersion">The version that the program in the image reports. Null if it did not run.</param>
+    public async Task ConfirmAsync(string? reportedVersion, CancellationToken cancellationToken)
     {
-        if (subject.Template is null && reported is null)
+        if (subject.Template is null && reportedVersion is null)
         {
             return;
         }
 
-        (VersionChange? change, RolloutFinding finding) = await CheckAsync(reported, set: null, cancellationToken);
+        (VersionChange? change, RolloutFinding finding) = await CheckAsync(
+            reportedVersion,
+            set: null,
+            cancellationToken
+        );
         preparer.Report(finding, workload);
         if (finding.Steps.Any(static step => step.Kind == FirstStepKind.SaveSnapshot))
         {
@@ -90,7 +95,7 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
         }
     }
 
-    private async Task<RolloutFinding> BeforeUpgradeAsync(
+    private async Task<RolloutFinding> PlanUpgradeAsync(
         VersionChange change,
         PetSetObservation set,
         CancellationToken cancellationToken
@@ -99,7 +104,7 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
         UpgradeSaver? saver = preparer.Saver;
         string? snapshotWarning = saver is null ? null : await saver.CheckAsync(change, cancellationToken);
         ObservedWan? wan = await new DependentReader(cluster).WanAsync(set, cancellationToken);
-        return new()
+        return new RolloutFinding
         {
             Warnings = [.. UpgradeRules.Warnings(change).Append(snapshotWarning).OfType<string>()],
             Notes = [.. UpgradeRules.Notes(change).Append(UpgradeRules.OrderNote(change, wan)).OfType<string>()],
@@ -108,13 +113,16 @@ internal sealed class VersionChecker(RolloutPreparer preparer, RolloutSubject su
     }
 
     // A commit that returns to an earlier image is a rollback too.
-    private async Task<bool> IsRollbackAsync(string image, CancellationToken cancellationToken) =>
-        subject.View.Operation.Kind == OperationKind.Undo
-        || (
-            subject.IsWritten
-            && workload.Controller is not null
-            && await new RevisionReader(cluster, workload).HasRunAsync(image, cancellationToken)
-        );
+    private async Task<bool> IsRollbackAsync(string image, CancellationToken cancellationToken)
+    {
+        if (subject.View.Operation.Kind == OperationKind.Undo)
+        {
+            return true;
+        }
+
+        bool isFromGit = subject.IsWritten && workload.Controller is not null;
+        return isFromGit && await new RevisionReader(cluster, workload).HasRunAsync(image, cancellationToken);
+    }
 
     // A rollback to a newer version is an upgrade too.
     private bool FollowsUpgradeRules(VersionChange change) => isRollback == false || change.CanBeUpgrade;
