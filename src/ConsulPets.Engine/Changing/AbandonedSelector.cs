@@ -14,10 +14,19 @@ internal sealed class AbandonedSelector(ClusterConnection cluster, ObservedWorkl
         // The order of these reads matters. A command can restore the selector at any time, so the Service must be the
         // same before and after the others.
         ReadAhead.End();
-        return await ReadAsync() is { } before
-            && ServiceSelectors.Temporary(before) is not null
-            && !await CanBeInUseAsync(cancellationToken)
-            && (await ReadAsync())?.ResourceVersion() == before.ResourceVersion();
+        JsonElement? firstRead = await ReadAsync();
+        if (firstRead is null || ServiceSelectors.Temporary(firstRead.Value) is null)
+        {
+            return false;
+        }
+
+        if (await CanBeInUseAsync(cancellationToken))
+        {
+            return false;
+        }
+
+        JsonElement? secondRead = await ReadAsync();
+        return secondRead is not null && secondRead.Value.ResourceVersion() == firstRead.Value.ResourceVersion();
 
         Task<JsonElement?> ReadAsync() =>
             cluster.Api.FindInListAsync(KubernetesResource.Services, workload.Namespace, service, cancellationToken);
@@ -25,11 +34,14 @@ internal sealed class AbandonedSelector(ClusterConnection cluster, ObservedWorkl
 
     private async Task<bool> CanBeInUseAsync(CancellationToken cancellationToken)
     {
-        ObservedWorkload now = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
-        if (
-            !now.HasOperation
-            || !(await cluster.Observer.PodsAsync(now, cancellationToken)).Any(static pod => pod.IsOutsideService)
-        )
+        ObservedWorkload currentWorkload = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
+        if (!currentWorkload.HasOperation)
+        {
+            return false;
+        }
+
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(currentWorkload, cancellationToken);
+        if (!pods.Any(static pod => pod.IsOutsideService))
         {
             return false;
         }
@@ -40,7 +52,7 @@ internal sealed class AbandonedSelector(ClusterConnection cluster, ObservedWorkl
             async () => await IsLeaseHeldAsync(cancellationToken),
             ErrorId.KubernetesForbidden
         );
-        return isHeld != false;
+        return isHeld ?? true;
     }
 
     private async Task<bool> IsLeaseHeldAsync(CancellationToken cancellationToken)
@@ -55,12 +67,17 @@ internal sealed class AbandonedSelector(ClusterConnection cluster, ObservedWorkl
         {
             Pause = static () => TimeSpan.FromSeconds(1),
         };
-        string? unchanged = await waiter.TryWaitAsync(
+        string? timeoutReason = await waiter.TryWaitAsync(
             async () =>
-                (await ReadAsync())?.ResourceVersion() == lease.ResourceVersion() ? "the Lease is not renewed" : null,
+            {
+                JsonElement? currentLease = await ReadAsync();
+                bool isUnchanged =
+                    currentLease is not null && currentLease.Value.ResourceVersion() == lease.ResourceVersion();
+                return isUnchanged ? "the Lease is not renewed" : null;
+            },
             cancellationToken
         );
-        return unchanged is null;
+        return timeoutReason is null;
 
         Task<JsonElement?> ReadAsync() =>
             cluster.Api.FindAsync(

@@ -9,7 +9,7 @@ internal sealed record QuotaExcess(string Name, decimal Requested, decimal Used,
 {
     public decimal Missing => Used + Requested - Limit;
 
-    /// <summary>Returns the place of a quota's value in the resources of a container.</summary>
+    /// <summary>Returns the path of a quota's value in the resources of a container.</summary>
     public static (string Field, string Resource) PlaceOf(string name) =>
         name.Split('.', 2) is [var field and ("limits" or "requests"), var resource]
             ? (field, resource)
@@ -27,14 +27,23 @@ internal sealed record QuotaExcess(string Name, decimal Requested, decimal Used,
             return 1;
         }
 
-        ILookup<bool, decimal> values = pod.Items("spec", "initContainers")
-            .Select(static container => (Container: container, IsInitial: container.Text("restartPolicy") != "Always"))
-            .Concat(
-                pod.Items("spec", "containers").Select(static container => (Container: container, IsInitial: false))
-            )
-            .ToLookup(static item => item.IsInitial, item => UseOf(Name, item.Container));
+        // Sidecars run together with the containers. Other init containers run one at a time, before the containers.
+        decimal runningUse = pod.Items("spec", "containers").Sum(container => UseOf(Name, container));
+        decimal maxInitUse = 0;
+        foreach (JsonElement container in pod.Items("spec", "initContainers"))
+        {
+            if (container.Text("restartPolicy") == "Always")
+            {
+                runningUse += UseOf(Name, container);
+            }
+            else
+            {
+                maxInitUse = Math.Max(maxInitUse, UseOf(Name, container));
+            }
+        }
+
         decimal overhead = Quantity.Parse(pod.TextOrNull("spec", "overhead", PlaceOf(Name).Resource)) ?? 0;
-        return Math.Max(values[false].Sum(), values[true].DefaultIfEmpty().Max()) + overhead;
+        return Math.Max(runningUse, maxInitUse) + overhead;
     }
 }
 
@@ -49,7 +58,7 @@ internal sealed record LimitRule(string Kind, string Resource, decimal Value, de
 internal sealed partial record AdmissionRejection(string Reason)
 {
     /// <summary>Empty if no quota is exceeded.</summary>
-    public IReadOnlyList<QuotaExcess> Quota { get; init; } = ExcessIn(Reason);
+    public IReadOnlyList<QuotaExcess> Quota { get; init; } = ParseQuotaExcesses(Reason);
 
     public IEnumerable<LimitRule> Limits =>
         LimitRange()
@@ -57,8 +66,8 @@ internal sealed partial record AdmissionRejection(string Reason)
             .Select(static rule => new LimitRule(
                 rule.Groups["kind"].Value,
                 rule.Groups["resource"].Value,
-                Number(rule.Groups["value"].Value),
-                Number(rule.Groups["actual"].Value)
+                ParseQuantity(rule.Groups["value"].Value),
+                ParseQuantity(rule.Groups["actual"].Value)
             ));
 
     /// <summary>
@@ -72,40 +81,57 @@ internal sealed partial record AdmissionRejection(string Reason)
     public bool IsCertain => Limits.Any() || Certain().IsMatch(Reason);
 
     /// <returns>Null if the request has failed for another reason, so that it says nothing about the Pod.</returns>
-    public static AdmissionRejection? Of(ConsulPetsException exception) =>
-        exception.ErrorId is ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid
-        && !Unanswered().IsMatch(exception.Message)
-            ? OfText(exception.Message)
-            : null;
+    public static AdmissionRejection? Of(ConsulPetsException exception)
+    {
+        if (exception.ErrorId is not (ErrorId.KubernetesForbidden or ErrorId.KubernetesInvalid))
+        {
+            return null;
+        }
+
+        return Unanswered().IsMatch(exception.Message) ? null : OfText(exception.Message);
+    }
 
     /// <param name="text">The message of an error, or of a controller's Event.</param>
     public static AdmissionRejection OfText(string text) => new(Preamble().Replace(text, string.Empty).TrimEnd('.'));
 
-    private static QuotaExcess[] ExcessIn(string reason)
+    private static QuotaExcess[] ParseQuotaExcesses(string reason)
     {
-        Match exceeded = ExceededQuota().Match(reason);
-        return exceeded.Success
-            ?
-            [
-                .. Values(3)
-                    .Select(limit => new QuotaExcess(limit.Key, Value(1, limit.Key), Value(2, limit.Key), limit.Value)),
-            ]
-            : [];
+        Match match = ExceededQuota().Match(reason);
+        if (!match.Success)
+        {
+            return [];
+        }
 
-        decimal Value(int group, string name) => Values(group).GetValueOrDefault(name);
+        Dictionary<string, decimal> requests = ParseGroup(1);
+        Dictionary<string, decimal> usage = ParseGroup(2);
+        Dictionary<string, decimal> limits = ParseGroup(3);
+        return
+        [
+            .. limits.Select(limit => new QuotaExcess(
+                limit.Key,
+                requests.GetValueOrDefault(limit.Key),
+                usage.GetValueOrDefault(limit.Key),
+                limit.Value
+            )),
+        ];
 
-        Dictionary<string, decimal> Values(int group) =>
-            exceeded
+        Dictionary<string, decimal> ParseGroup(int group) =>
+            match
                 .Groups[group]
                 .Value.Split(',')
                 .Select(static value => value.Split('='))
-                .ToDictionary(static value => value[0], static value => Number(value[^1]), StringComparer.Ordinal);
+                .ToDictionary(
+                    static value => value[0],
+                    static value => ParseQuantity(value[^1]),
+                    StringComparer.Ordinal
+                );
     }
 
-    private static decimal Number(string quantity) => quantity.Length == 0 ? 0 : Quantity.Parse(quantity) ?? 0;
+    private static decimal ParseQuantity(string quantity) => quantity.Length == 0 ? 0 : Quantity.Parse(quantity) ?? 0;
 
     [GeneratedRegex(
-        """^(The cluster rejected|Your account is not allowed to|(\(combined from similar events\): )?Error creating)[^:]*: """
+        """^(The cluster rejected|Your account is not allowed to|"""
+            + """(\(combined from similar events\): )?Error creating)[^:]*: """
             + """(pods? "[^"]*" is (forbidden|invalid): )?""",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant
     )]
@@ -118,7 +144,8 @@ internal sealed partial record AdmissionRejection(string Reason)
     private static partial Regex ExceededQuota();
 
     [GeneratedRegex(
-        @"((?<kind>minimum|maximum) (?<resource>[\w-]+) usage|(?<resource>[\w-]+) max limit to request (?<kind>ratio)) per \w+ is (?<value>\w+)"
+        @"((?<kind>minimum|maximum) (?<resource>[\w-]+) usage|"
+            + @"(?<resource>[\w-]+) max limit to request (?<kind>ratio)) per \w+ is (?<value>\w+)"
             + @"(, but limit is (?<actual>\w+))?",
         RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture
     )]

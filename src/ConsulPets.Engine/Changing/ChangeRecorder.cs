@@ -10,25 +10,25 @@ namespace ConsulPets.Engine.Changing;
 /// <param name="command">The command with its parameters. Everyone who can list Events reads it.</param>
 internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>What changes for the servers, without values that can be secret. Empty if nothing does.</summary>
     public string Changes { get; init; } = string.Empty;
 
-    /// <param name="find">
+    /// <param name="findSet">
     /// Returns the set, or null if it does not exist. The change can create, replace, or delete it.
     /// </param>
     public async Task RunAsync(
-        Func<CancellationToken, Task<ObservedWorkload?>> find,
+        Func<CancellationToken, Task<ObservedWorkload?>> findSet,
         Func<Task> change,
         CancellationToken cancellationToken
     )
     {
-        DateTimeOffset started = cluster.Clock.GetUtcNow();
+        DateTimeOffset startedAt = cluster.Clock.GetUtcNow();
         ObservedWorkload? set = null;
         cancellationToken.ThrowIfCancellationRequested();
-        await TryAsync(StartAsync);
-        (string Type, string Reason, string Verb) end = ("Normal", "CommandCompleted", "Completed");
+        await TryRecordAsync(RecordStartAsync);
+        (string Type, string Reason, string Verb) endEvent = ("Normal", "CommandCompleted", "Completed");
         try
         {
             await change();
@@ -36,41 +36,52 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
         catch (Exception exception)
         {
             // The message of an error can contain local paths and lines of logs.
-            string id = exception is ConsulPetsException known ? $" ({known.ErrorId})" : string.Empty;
-            end = cancellationToken.IsCancellationRequested
+            string errorSuffix = exception is ConsulPetsException moduleError
+                ? $" ({moduleError.ErrorId})"
+                : string.Empty;
+            endEvent = cancellationToken.IsCancellationRequested
                 ? ("Warning", "CommandInterrupted", "Interrupted")
-                : ("Warning", "CommandFailed", $"Failed{id}");
+                : ("Warning", "CommandFailed", $"Failed{errorSuffix}");
             throw;
         }
         finally
         {
-            await TryAsync(async timeoutToken =>
+            await TryRecordAsync(async timeoutToken =>
             {
-                await StartAsync(timeoutToken);
+                await RecordStartAsync(timeoutToken);
                 if (set is not null)
                 {
-                    await WriteAsync(set, end, cluster.Clock.GetUtcNow(), timeoutToken);
+                    await WriteEventAsync(set, endEvent, cluster.Clock.GetUtcNow(), timeoutToken);
                 }
             });
         }
 
         // kubectl finds Events by UID, so a set that the change has created gets its first Event afterwards.
-        async Task StartAsync(CancellationToken cancellationToken)
+        async Task RecordStartAsync(CancellationToken cancellationToken)
         {
-            if (await find(cancellationToken) is { } found && found.Uid != set?.Uid)
+            if (await findSet(cancellationToken) is { } currentSet && currentSet.Uid != set?.Uid)
             {
                 // The time is part of the name, which the Event of a replaced set already has.
-                started = started.AddTicks(set is null ? 0 : 1);
-                set = found;
-                await WriteAsync(found, ("Normal", "CommandStarted", "Started"), started, cancellationToken);
+                if (set is not null)
+                {
+                    startedAt = startedAt.AddTicks(1);
+                }
+
+                set = currentSet;
+                await WriteEventAsync(
+                    currentSet,
+                    ("Normal", "CommandStarted", "Started"),
+                    startedAt,
+                    cancellationToken
+                );
             }
         }
     }
 
     // The token is new, because a canceled command writes its last Event too.
-    private async Task TryAsync(Func<CancellationToken, Task> write)
+    private async Task TryRecordAsync(Func<CancellationToken, Task> write)
     {
-        using var timeoutSource = new CancellationTokenSource(Limit, cluster.Clock);
+        using var timeoutSource = new CancellationTokenSource(WriteTimeout, cluster.Clock);
         try
         {
             await write(timeoutSource.Token);
@@ -82,7 +93,7 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
         }
     }
 
-    private Task<bool> WriteAsync(
+    private Task<bool> WriteEventAsync(
         ObservedWorkload set,
         (string Type, string Reason, string Verb) kind,
         DateTimeOffset time,
@@ -90,7 +101,14 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
     )
     {
         string timestamp = time.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
-        var item = new JsonObject
+        long nanoseconds = (time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+        string message = $"{kind.Verb}: {command} ({Environment.UserName}@{Environment.MachineName})";
+        if (Changes.Length > 0)
+        {
+            message += $". Changes: {Changes}";
+        }
+
+        var eventJson = new JsonObject
         {
             ["apiVersion"] = "v1",
             ["kind"] = "Event",
@@ -98,9 +116,7 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
             // As in client-go, the name ends with the time in nanoseconds. It orders the Events of one second.
             ["metadata"] = new JsonObject
             {
-                ["name"] = FormattableString.Invariant(
-                    $"{set.Name}.{(time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick:x}"
-                ),
+                ["name"] = FormattableString.Invariant($"{set.Name}.{nanoseconds:x}"),
                 ["namespace"] = set.Namespace,
             },
             ["involvedObject"] = new JsonObject
@@ -113,14 +129,12 @@ internal sealed class ChangeRecorder(ClusterConnection cluster, string command)
             },
             ["type"] = kind.Type,
             ["reason"] = kind.Reason,
-            ["message"] =
-                $"{kind.Verb}: {command} ({Environment.UserName}@{Environment.MachineName})"
-                + (Changes.Length == 0 ? null : $". Changes: {Changes}"),
+            ["message"] = message,
             ["source"] = new JsonObject { ["component"] = KubernetesApi.FieldManager },
             ["firstTimestamp"] = timestamp,
             ["lastTimestamp"] = timestamp,
             ["count"] = 1,
         };
-        return cluster.Api.TryCreateAsync(KubernetesResource.Events, item, cancellationToken);
+        return cluster.Api.TryCreateAsync(KubernetesResource.Events, eventJson, cancellationToken);
     }
 }

@@ -8,12 +8,12 @@ namespace ConsulPets.Engine.Changing;
 internal sealed class ClusterLock : IAsyncDisposable
 {
     private readonly List<OperationLease> leases = [];
-    private CancellationTokenSource? lost;
+    private CancellationTokenSource? lossSource;
 
     private ClusterLock() { }
 
     /// <summary>Canceled when a Lease is lost. The command must not write anything afterwards.</summary>
-    public CancellationToken Lost => lost!.Token;
+    public CancellationToken Lost => lossSource!.Token;
 
     public bool HasEnded => leases.Any(static lease => lease.HasEnded);
 
@@ -30,31 +30,39 @@ internal sealed class ClusterLock : IAsyncDisposable
         CancellationToken cancellationToken
     )
     {
+        IEnumerable<ObservedNeighbor> neighbors = await new MergeReader(cluster).RefuseAsync(
+            workload,
+            cancellationToken
+        );
         ObservedWorkload[] sets =
         [
-            .. (await new MergeReader(cluster).RefuseAsync(workload, cancellationToken))
+            .. neighbors
                 .Select(static neighbor => neighbor.Workload)
                 .Append(workload)
                 .OrderBy(static set => set.FullName, StringComparer.Ordinal),
         ];
-        var taken = new ClusterLock();
+        var clusterLock = new ClusterLock();
         try
         {
             foreach (ObservedWorkload set in sets)
             {
-                taken.leases.Add(
-                    await OperationLease.TakeAsync(cluster, set, waits: sets.Length > 1, cancellationToken)
+                OperationLease lease = await OperationLease.TakeAsync(
+                    cluster,
+                    set,
+                    waits: sets.Length > 1,
+                    cancellationToken
                 );
+                clusterLock.leases.Add(lease);
             }
 
-            taken.lost = CancellationTokenSource.CreateLinkedTokenSource([
-                .. taken.leases.Select(static lease => lease.Lost),
+            clusterLock.lossSource = CancellationTokenSource.CreateLinkedTokenSource([
+                .. clusterLock.leases.Select(static lease => lease.Lost),
             ]);
-            return taken;
+            return clusterLock;
         }
         catch
         {
-            await taken.DisposeAsync();
+            await clusterLock.DisposeAsync();
             throw;
         }
     }
@@ -66,6 +74,6 @@ internal sealed class ClusterLock : IAsyncDisposable
             await lease.DisposeAsync();
         }
 
-        lost?.Dispose();
+        lossSource?.Dispose();
     }
 }

@@ -1,9 +1,9 @@
 namespace ConsulPets.Engine.Changing;
 
-/// <summary>Waits until nothing is missing. Checks again after each event, and after a pause.</summary>
+/// <summary>Waits until a check returns no reason to wait. Checks again after each event, and after a pause.</summary>
 internal sealed class ClusterWaiter(TimeProvider clock, TimeSpan timeout)
 {
-    /// <summary>Receives what is missing, each time it changes.</summary>
+    /// <summary>Receives the reason to wait, each time it changes.</summary>
     public Action<string>? OnWaiting { get; init; }
 
     /// <summary>The events that end a pause. Null for none.</summary>
@@ -12,41 +12,48 @@ internal sealed class ClusterWaiter(TimeProvider clock, TimeSpan timeout)
     /// <summary>Returns the longest time until the next check.</summary>
     public Func<TimeSpan> Pause { get; init; } = static () => TimeSpan.FromSeconds(10);
 
-    /// <param name="check">Returns what is missing; null if nothing is.</param>
-    /// <param name="problem">Returns the error after the timeout, for what is missing.</param>
+    /// <param name="check">Returns the reason to wait, or null to end the wait.</param>
+    /// <param name="createTimeoutError">Returns the error after the timeout, for the last reason to wait.</param>
     public async Task WaitAsync(
         Func<Task<string?>> check,
-        Func<string, ConsulPetsException> problem,
+        Func<string, ConsulPetsException> createTimeoutError,
         CancellationToken cancellationToken
     )
     {
-        if (await TryWaitAsync(check, cancellationToken) is { } missing)
+        if (await TryWaitAsync(check, cancellationToken) is { } reason)
         {
-            throw problem(missing);
+            throw createTimeoutError(reason);
         }
     }
 
-    /// <summary>Returns what is still missing after the timeout; null if nothing is.</summary>
+    /// <summary>Returns the last reason to wait after a timeout, or null on success.</summary>
     public async Task<string?> TryWaitAsync(Func<Task<string?>> check, CancellationToken cancellationToken)
     {
-        long started = clock.GetTimestamp();
-        string? reported = null;
-        while (await check() is { } missing)
+        long startedAt = clock.GetTimestamp();
+        string? reportedReason = null;
+        while (await check() is { } reason)
         {
-            if (missing != reported)
+            if (reason != reportedReason)
             {
-                reported = missing;
-                OnWaiting?.Invoke(missing);
+                reportedReason = reason;
+                OnWaiting?.Invoke(reason);
             }
 
-            TimeSpan left = timeout - clock.GetElapsedTime(started);
-            if (left <= TimeSpan.Zero)
+            TimeSpan remainingTime = timeout - clock.GetElapsedTime(startedAt);
+            if (remainingTime <= TimeSpan.Zero)
             {
-                return missing;
+                return reason;
             }
 
-            TimeSpan pause = TimeSpan.FromTicks(Math.Min(Pause().Ticks, left.Ticks));
-            await (Events?.NextAsync(pause, cancellationToken) ?? Task.Delay(pause, clock, cancellationToken));
+            TimeSpan pause = TimeSpan.FromTicks(Math.Min(Pause().Ticks, remainingTime.Ticks));
+            if (Events is null)
+            {
+                await Task.Delay(pause, clock, cancellationToken);
+            }
+            else
+            {
+                await Events.NextAsync(pause, cancellationToken);
+            }
         }
 
         return null;

@@ -8,7 +8,7 @@ namespace ConsulPets.Engine.Changing;
 /// </summary>
 internal static class HelperPod
 {
-    private static readonly string[] PodFields =
+    private static readonly string[] InheritedFields =
     [
         "runtimeClassName",
         "securityContext",
@@ -17,12 +17,12 @@ internal static class HelperPod
     ];
 
     /// <param name="owner">Kubernetes deletes the Pod together with this object.</param>
-    /// <param name="servers">The Pod of a server, or the template.</param>
+    /// <param name="serverPod">The Pod of a server, or the template.</param>
     public static JsonObject Build(
         string name,
         string namespaceName,
         JsonObject owner,
-        JsonElement servers,
+        JsonElement serverPod,
         JsonObject spec
     ) =>
         new()
@@ -34,26 +34,26 @@ internal static class HelperPod
                 ["name"] = name,
                 ["namespace"] = namespaceName,
 
-                // Not those of the set, whose Services and controller select Pods by them.
-                ["labels"] = Sidecars.Labels(servers, new() { [PetSetLabels.ManagedBy] = PetSetLabels.Manager }),
-                ["annotations"] = Sidecars.Annotations(servers),
+                // Not the labels of the set, whose Services and controller select Pods by them.
+                ["labels"] = Sidecars.Labels(serverPod, new() { [PetSetLabels.ManagedBy] = PetSetLabels.Manager }),
+                ["annotations"] = Sidecars.Annotations(serverPod),
                 ["ownerReferences"] = new JsonArray(owner),
             },
             ["spec"] = spec,
         };
 
-    /// <param name="servers">The Pod of a server, or the template.</param>
-    /// <param name="server">Its Consul container.</param>
+    /// <param name="serverPod">The Pod of a server, or the template.</param>
+    /// <param name="consulContainer">Its Consul container.</param>
     /// <param name="container">What the new container has instead of the server's settings, or in addition.</param>
     public static JsonObject Spec(
-        JsonElement servers,
-        JsonElement server,
+        JsonElement serverPod,
+        JsonElement consulContainer,
         JsonObject container,
         params JsonNode[] volumes
     )
     {
-        JsonElement source = servers.GetProperty("spec");
-        JsonObject spec = source.Copy(PodFields);
+        JsonElement source = serverPod.GetProperty("spec");
+        JsonObject spec = source.Copy(InheritedFields);
 
         // Rules about other Pods would keep it away from the nodes of the servers.
         if (source.Find("affinity", "nodeAffinity") is not null)
@@ -62,7 +62,12 @@ internal static class HelperPod
         }
 
         foreach (
-            (string field, JsonNode? value) in server.Copy("image", "imagePullPolicy", "resources", "securityContext")
+            (string field, JsonNode? value) in consulContainer.Copy(
+                "image",
+                "imagePullPolicy",
+                "resources",
+                "securityContext"
+            )
         )
         {
             container[field] ??= value!.DeepClone();
@@ -76,8 +81,8 @@ internal static class HelperPod
     }
 
     /// <summary>Returns a Pod that runs one small command to its end, for <see cref="ShortPod"/>.</summary>
-    /// <param name="servers">The Pod of a server, or the template.</param>
-    /// <param name="server">Its Consul container.</param>
+    /// <param name="serverPod">The Pod of a server, or the template.</param>
+    /// <param name="consulContainer">Its Consul container.</param>
     /// <param name="command">What it writes to <c>/dev/termination-log</c> is the result.</param>
     /// <param name="volumes">
     /// The volumes, for example <see cref="ClaimVolume"/>, each with its <see cref="Mount"/>.
@@ -86,8 +91,8 @@ internal static class HelperPod
         string name,
         string namespaceName,
         JsonObject owner,
-        JsonElement servers,
-        JsonElement server,
+        JsonElement serverPod,
+        JsonElement consulContainer,
         IEnumerable<string> command,
         params (JsonObject Volume, JsonObject Mount)[] volumes
     )
@@ -95,59 +100,61 @@ internal static class HelperPod
         var container = new JsonObject
         {
             ["name"] = "task",
-            ["command"] = new JsonArray([.. command.Select(static word => (JsonNode)word)]),
-            ["resources"] = HelperResources.OfShell(server),
+            ["command"] = new JsonArray([.. command.Select(static argument => (JsonNode)argument)]),
+            ["resources"] = HelperResources.OfShell(consulContainer),
             ["terminationMessagePolicy"] = "FallbackToLogsOnError",
             ["volumeMounts"] = new JsonArray([.. volumes.Select(static volume => volume.Mount)]),
         };
-        JsonObject spec = Spec(servers, server, container, [.. volumes.Select(static volume => volume.Volume)]);
+        JsonObject spec = Spec(
+            serverPod,
+            consulContainer,
+            container,
+            [.. volumes.Select(static volume => volume.Volume)]
+        );
 
         // A deletion then does not wait for the kubelet, and the next command can use the name at once.
         spec["terminationGracePeriodSeconds"] = 0;
-        return Build(name, namespaceName, owner, servers, spec);
+        return Build(name, namespaceName, owner, serverPod, spec);
     }
 
     /// <summary>Copies the license of the servers. Consul Enterprise does not start without one.</summary>
     /// <param name="configuredPath">The result of <see cref="ServerLicense.ConfiguredPathAsync"/>.</param>
     public static void AddLicense(
         JsonObject spec,
-        JsonElement servers,
-        JsonElement server,
+        JsonElement serverPod,
+        JsonElement consulContainer,
         string? configuredPath = null
     )
     {
         JsonNode container = spec["containers"]![0]!;
         JsonObject[] variables =
         [
-            .. server
+            .. consulContainer
                 .Items("env")
                 .Where(static variable => variable.Text("name") is ServerLicense.Variable or ServerLicense.PathVariable)
                 .Select(static variable => JsonObject.Create(variable)!),
         ];
         string? path = ServerLicense.PathIn([
-            .. server.Items("env").Select(static variable => variable.Text("value")),
-            .. server.Texts("command"),
-            .. server.Texts("args"),
+            .. consulContainer.Items("env").Select(static variable => variable.Text("value")),
+            .. consulContainer.Texts("command"),
+            .. consulContainer.Texts("args"),
         ]) ?? configuredPath;
 
         // Consul prefers the variables to license_path.
-        foreach (
-            JsonObject variable in variables.Length == 0 && path is not null
-                ? [Variable(ServerLicense.PathVariable, path)]
-                : variables
-        )
+        if (variables.Length == 0 && path is not null)
+        {
+            variables = [Variable(ServerLicense.PathVariable, path)];
+        }
+
+        foreach (JsonObject variable in variables)
         {
             container["env"]!.AsArray().Add(variable);
-            IEnumerable<(JsonElement, JsonElement)> files =
-                from mount in server.Items("volumeMounts")
-                join volume in servers.Items("spec", "volumes") on mount.Text("name") equals volume.Text("name")
-                where
-                    $"{variable["value"]}/".StartsWith(
-                        $"{mount.Text("mountPath").TrimEnd('/')}/",
-                        StringComparison.Ordinal
-                    ) && volume.Find("emptyDir") is null
+            IEnumerable<(JsonElement, JsonElement)> licenseMounts =
+                from mount in consulContainer.Items("volumeMounts")
+                join volume in serverPod.Items("spec", "volumes") on mount.Text("name") equals volume.Text("name")
+                where IsInFolder($"{variable["value"]}", mount.Text("mountPath")) && volume.Find("emptyDir") is null
                 select (mount, volume);
-            foreach ((JsonElement mount, JsonElement volume) in files)
+            foreach ((JsonElement mount, JsonElement volume) in licenseMounts)
             {
                 container["volumeMounts"]!.AsArray().Add(JsonObject.Create(mount));
                 spec["volumes"]!.AsArray().Add(JsonObject.Create(volume));
@@ -183,4 +190,7 @@ internal static class HelperPod
         };
 
     public static JsonObject EmptyVolume(string name) => new() { ["name"] = name, ["emptyDir"] = new JsonObject() };
+
+    private static bool IsInFolder(string path, string folder) =>
+        $"{path}/".StartsWith($"{folder.TrimEnd('/')}/", StringComparison.Ordinal);
 }

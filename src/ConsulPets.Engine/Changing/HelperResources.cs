@@ -9,10 +9,10 @@ namespace ConsulPets.Engine.Changing;
 internal static class HelperResources
 {
     /// <summary>Returns what a shell with small tools needs, for example to copy a file or to resolve a name.</summary>
-    public static JsonObject OfShell(JsonElement server) => Of(server, ("100m", "250m"), ("32Mi", "64Mi"));
+    public static JsonObject OfShell(JsonElement server) => Create(server, ("100m", "250m"), ("32Mi", "64Mi"));
 
     /// <summary>Returns what rclone needs, or a command of Consul that loads no data.</summary>
-    public static JsonObject OfProgram(JsonElement server) => Of(server, ("100m", "500m"), ("128Mi", "256Mi"));
+    public static JsonObject OfProgram(JsonElement server) => Create(server, ("100m", "500m"), ("128Mi", "256Mi"));
 
     /// <summary>
     /// Returns what a backup needs. It loads the data, so it has the limits of a server. Its requests are small,
@@ -25,7 +25,9 @@ internal static class HelperResources
         foreach ((string resource, string limit) in server.Map("resources", "limits"))
         {
             limits[resource] = limit;
-            if (requests[resource] is { } request && Quantity.Parse(limit) < Quantity.Parse((string?)request))
+            decimal? requestAmount = Quantity.Parse((string?)requests[resource]);
+            decimal? limitAmount = Quantity.Parse(limit);
+            if (requestAmount is not null && limitAmount is not null && limitAmount.Value < requestAmount.Value)
             {
                 requests[resource] = limit;
             }
@@ -35,7 +37,7 @@ internal static class HelperResources
     }
 
     // A quota can require a value for local storage too.
-    private static JsonObject Of(
+    private static JsonObject Create(
         JsonElement server,
         (string Request, string Limit) cpu,
         (string Request, string Limit) memory

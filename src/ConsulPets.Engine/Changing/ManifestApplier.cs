@@ -25,24 +25,35 @@ internal sealed partial class ManifestApplier(ClusterConnection cluster)
                 return await cluster.Api.ApplyAsync(item.Resource, item.Json, force, dryRun, cancellationToken);
             }
             catch (ConsulPetsException exception)
-                when (UndeclaredField(exception.Message, item.Optional) is { } field && Remove(item.Json, field))
+                when (FindUndeclaredField(exception.Message, item.Optional) is { } field)
             {
+                if (!TryRemoveField(item.Json, field))
+                {
+                    throw;
+                }
                 cluster.OnDetail?.Invoke($"the cluster's {item.Resource.Kind} has no field {field}, so it is omitted");
             }
         }
     }
 
-    private static string? UndeclaredField(string message, IReadOnlyList<string> optional) =>
-        message.Contains("field not declared in schema", StringComparison.Ordinal)
-            ? optional.FirstOrDefault(field =>
-                FieldPath().Matches(message).Any(match => match.Value.TrimStart('.') == field)
-            )
-            : null;
+    private static string? FindUndeclaredField(string message, IReadOnlyList<string> optionalFields)
+    {
+        if (!message.Contains("field not declared in schema", StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        HashSet<string> reportedFields =
+        [
+            .. FieldPath().Matches(message).Select(static match => match.Value.TrimStart('.')),
+        ];
+        return optionalFields.FirstOrDefault(reportedFields.Contains);
+    }
 
     [GeneratedRegex(@"\.spec(\.\w+)+", RegexOptions.CultureInvariant)]
     private static partial Regex FieldPath();
 
-    private static bool Remove(JsonObject json, string path)
+    private static bool TryRemoveField(JsonObject json, string path)
     {
         string[] parts = path.Split('.');
         JsonObject? parent = json;

@@ -23,11 +23,11 @@ internal sealed class OperationLease : IAsyncDisposable
     private readonly string holder = FormattableString.Invariant(
         $"{Environment.UserName}@{Environment.MachineName}, process {Environment.ProcessId}, run {Guid.NewGuid():n}"
     );
-    private readonly CancellationTokenSource ending = new();
-    private readonly CancellationTokenSource lost = new();
-    private long renewed;
-    private long renewedByWallClock;
-    private Task renewing = Task.CompletedTask;
+    private readonly CancellationTokenSource disposalSource = new();
+    private readonly CancellationTokenSource lossSource = new();
+    private long renewedAt;
+    private long renewedAtUtcTicks;
+    private Task renewalTask = Task.CompletedTask;
 
     private OperationLease(ClusterConnection cluster, ObservedWorkload workload)
     {
@@ -36,7 +36,7 @@ internal sealed class OperationLease : IAsyncDisposable
     }
 
     /// <summary>Canceled when the Lease is lost. The command must not write anything afterwards.</summary>
-    public CancellationToken Lost => lost.Token;
+    public CancellationToken Lost => lossSource.Token;
 
     /// <summary>Whether the previous holder did not release the Lease.</summary>
     public bool IsTakenOver { get; private set; }
@@ -46,11 +46,11 @@ internal sealed class OperationLease : IAsyncDisposable
     /// needs a timer. While a computer sleeps, only its wall clock advances.
     /// </summary>
     public bool HasEnded =>
-        !ending.IsCancellationRequested
+        !disposalSource.IsCancellationRequested
         && (
-            lost.IsCancellationRequested
-            || cluster.Clock.GetElapsedTime(renewed) >= Duration
-            || cluster.Clock.GetUtcNow().UtcTicks - renewedByWallClock >= Duration.Ticks
+            lossSource.IsCancellationRequested
+            || cluster.Clock.GetElapsedTime(renewedAt) >= Duration
+            || cluster.Clock.GetUtcNow().UtcTicks - renewedAtUtcTicks >= Duration.Ticks
         );
 
     private string Name => NameOf(workload);
@@ -71,49 +71,49 @@ internal sealed class OperationLease : IAsyncDisposable
         try
         {
             await lease.AcquireAsync(waits, cancellationToken);
-            lease.renewing = lease.HoldAsync();
+            lease.renewalTask = lease.HoldAsync();
             return lease;
         }
         catch
         {
-            lease.ending.Dispose();
-            lease.lost.Dispose();
+            lease.disposalSource.Dispose();
+            lease.lossSource.Dispose();
             throw;
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        bool hasEnded = HasEnded;
-        await ending.CancelAsync();
-        await renewing;
+        bool hasExpired = HasEnded;
+        await disposalSource.CancelAsync();
+        await renewalTask;
 
         // A Lease that has ended stays, so that the next command takes it over and deletes the helper Pods.
-        if (!hasEnded && !lost.IsCancellationRequested)
+        if (!hasExpired && !lossSource.IsCancellationRequested)
         {
             await ReleaseAsync();
         }
 
-        ending.Dispose();
-        lost.Dispose();
+        disposalSource.Dispose();
+        lossSource.Dispose();
     }
 
     private async Task AcquireAsync(bool waits, CancellationToken cancellationToken)
     {
-        string? seenVersion = null;
-        long since = 0;
+        string? lastVersion = null;
+        long unchangedSince = 0;
         while (true)
         {
-            JsonElement? found = await cluster.Api.FindAsync(
+            JsonElement? currentLease = await cluster.Api.FindAsync(
                 KubernetesResource.Leases,
                 workload.Namespace,
                 Name,
                 cancellationToken
             );
-            string other = found?.TextOrNull("spec", "holderIdentity") ?? string.Empty;
-            if (other.Length == 0 || other == holder)
+            string currentHolder = currentLease?.TextOrNull("spec", "holderIdentity") ?? string.Empty;
+            if (currentHolder.Length == 0 || currentHolder == holder)
             {
-                if (await TryWriteAsync(found, cancellationToken))
+                if (await TryWriteAsync(currentLease, cancellationToken))
                 {
                     return;
                 }
@@ -121,24 +121,24 @@ internal sealed class OperationLease : IAsyncDisposable
                 continue;
             }
 
-            string version = found!.Value.ResourceVersion();
-            if (version != seenVersion)
+            string version = currentLease!.Value.ResourceVersion();
+            if (version != lastVersion)
             {
-                if (seenVersion is not null && !waits)
+                if (lastVersion is not null && !waits)
                 {
-                    throw Locked(other);
+                    throw CreateLockedError(currentHolder);
                 }
 
-                seenVersion = version;
-                since = cluster.Clock.GetTimestamp();
+                lastVersion = version;
+                unchangedSince = cluster.Clock.GetTimestamp();
             }
 
             TimeSpan duration = TimeSpan.FromSeconds(
-                found.Value.Number("spec", "leaseDurationSeconds") ?? (long)Duration.TotalSeconds
+                currentLease.Value.Number("spec", "leaseDurationSeconds") ?? (long)Duration.TotalSeconds
             );
-            if (cluster.Clock.GetElapsedTime(since) >= duration)
+            if (cluster.Clock.GetElapsedTime(unchangedSince) >= duration)
             {
-                if (await TryWriteAsync(found, cancellationToken))
+                if (await TryWriteAsync(currentLease, cancellationToken))
                 {
                     IsTakenOver = true;
                     return;
@@ -146,11 +146,11 @@ internal sealed class OperationLease : IAsyncDisposable
 
                 if (!waits)
                 {
-                    throw Locked(other);
+                    throw CreateLockedError(currentHolder);
                 }
             }
 
-            cluster.OnWaiting?.Invoke($"waiting for {other}, which holds the lock of '{workload.Name}'");
+            cluster.OnWaiting?.Invoke($"waiting for {currentHolder}, which holds the lock of '{workload.Name}'");
             await Task.Delay(CheckInterval, cluster.Clock, cancellationToken);
         }
     }
@@ -164,9 +164,9 @@ internal sealed class OperationLease : IAsyncDisposable
         }
         finally
         {
-            if (!ending.IsCancellationRequested)
+            if (!disposalSource.IsCancellationRequested)
             {
-                await lost.CancelAsync();
+                await lossSource.CancelAsync();
             }
         }
     }
@@ -176,33 +176,37 @@ internal sealed class OperationLease : IAsyncDisposable
         TimeSpan pause = RenewalInterval;
         while (true)
         {
-            await Task.Delay(pause, cluster.Clock, ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (ending.IsCancellationRequested || HasEnded)
+            await Task.Delay(pause, cluster.Clock, disposalSource.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (disposalSource.IsCancellationRequested || HasEnded)
             {
                 return;
             }
 
             // A request that hangs must not outlive the Lease, because another operator can take it over then.
-            TimeSpan left = Duration - cluster.Clock.GetElapsedTime(renewed);
+            TimeSpan remainingTime = Duration - cluster.Clock.GetElapsedTime(renewedAt);
             using var deadline = new CancellationTokenSource(
-                left > TimeSpan.Zero ? left : TimeSpan.Zero,
+                remainingTime > TimeSpan.Zero ? remainingTime : TimeSpan.Zero,
                 cluster.Clock
             );
-            using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(ending.Token, deadline.Token);
-            bool isTaken = false;
+            using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(
+                disposalSource.Token,
+                deadline.Token
+            );
+            bool isLost = false;
             bool isRenewed = false;
             try
             {
-                JsonElement? found = await cluster.Api.FindAsync(
+                JsonElement? currentLease = await cluster.Api.FindAsync(
                     KubernetesResource.Leases,
                     workload.Namespace,
                     Name,
                     timeoutSource.Token
                 );
-                isTaken = found?.TextOrNull("spec", "holderIdentity") != holder;
-                isRenewed = !isTaken && await TryWriteAsync(found, timeoutSource.Token);
+                isLost = !IsHolder(currentLease);
+                isRenewed = !isLost && await TryWriteAsync(currentLease, timeoutSource.Token);
             }
-            catch (OperationCanceledException) when (ending.IsCancellationRequested)
+            catch (OperationCanceledException) when (disposalSource.IsCancellationRequested)
             {
                 return;
             }
@@ -218,9 +222,9 @@ internal sealed class OperationLease : IAsyncDisposable
             }
 
             if (
-                isTaken
+                isLost
                 || (!isRenewed && deadline.IsCancellationRequested)
-                || cluster.Clock.GetElapsedTime(renewed) >= Duration
+                || cluster.Clock.GetElapsedTime(renewedAt) >= Duration
             )
             {
                 return;
@@ -231,28 +235,32 @@ internal sealed class OperationLease : IAsyncDisposable
     }
 
     // Returns false if another command has written the Lease.
-    private async Task<bool> TryWriteAsync(JsonElement? found, CancellationToken cancellationToken)
+    private async Task<bool> TryWriteAsync(JsonElement? currentLease, CancellationToken cancellationToken)
     {
-        (long asked, DateTimeOffset time) = (cluster.Clock.GetTimestamp(), cluster.Clock.GetUtcNow());
+        long requestedAt = cluster.Clock.GetTimestamp();
+        DateTimeOffset time = cluster.Clock.GetUtcNow();
         string now = time.ToString("yyyy-MM-dd'T'HH:mm:ss.ffffff'Z'", CultureInfo.InvariantCulture);
-        bool isRenewal = found?.TextOrNull("spec", "holderIdentity") == holder;
-        JsonObject lease = Manifest(
+        bool isRenewal = IsHolder(currentLease);
+        string? acquireTime = isRenewal ? currentLease?.TextOrNull("spec", "acquireTime") : null;
+        long transitions = currentLease?.Number("spec", "leaseTransitions") ?? 0;
+        JsonObject lease = CreateManifest(
             new JsonObject
             {
                 ["holderIdentity"] = holder,
                 ["leaseDurationSeconds"] = (int)Duration.TotalSeconds,
-                ["acquireTime"] = isRenewal ? found?.TextOrNull("spec", "acquireTime") ?? now : now,
+                ["acquireTime"] = acquireTime ?? now,
                 ["renewTime"] = now,
-                ["leaseTransitions"] = (found?.Number("spec", "leaseTransitions") ?? 0) + (isRenewal ? 0 : 1),
+                ["leaseTransitions"] = isRenewal ? transitions : transitions + 1,
             },
-            found
+            currentLease
         );
-        bool isWritten = found is null
+        bool isWritten = currentLease is null
             ? await cluster.Api.TryCreateAsync(KubernetesResource.Leases, lease, cancellationToken)
             : await cluster.Api.TryReplaceAsync(KubernetesResource.Leases, lease, cancellationToken);
         if (isWritten)
         {
-            (renewed, renewedByWallClock) = (asked, time.UtcTicks);
+            renewedAt = requestedAt;
+            renewedAtUtcTicks = time.UtcTicks;
         }
 
         return isWritten;
@@ -261,23 +269,30 @@ internal sealed class OperationLease : IAsyncDisposable
     private async Task ReleaseAsync()
     {
         // The token is new, because a canceled command releases the Lease too.
-        using var atMost = new CancellationTokenSource(TimeSpan.FromSeconds(5), cluster.Clock);
+        using var timeoutSource = new CancellationTokenSource(TimeSpan.FromSeconds(5), cluster.Clock);
         for (int attempt = 0; attempt < ReleaseAttempts; attempt++)
         {
             try
             {
-                // A renewal that was canceled on its way can still arrive, and cause a conflict.
+                JsonElement? currentLease = await cluster.Api.FindAsync(
+                    KubernetesResource.Leases,
+                    workload.Namespace,
+                    Name,
+                    timeoutSource.Token
+                );
+                if (!IsHolder(currentLease))
+                {
+                    return;
+                }
+
+                var spec = new JsonObject { ["holderIdentity"] = string.Empty, ["leaseDurationSeconds"] = 1 };
+
+                // A canceled renewal can still arrive, and cause a conflict.
                 if (
-                    await cluster.Api.FindAsync(KubernetesResource.Leases, workload.Namespace, Name, atMost.Token)
-                        is not { } found
-                    || found.TextOrNull("spec", "holderIdentity") != holder
-                    || await cluster.Api.TryReplaceAsync(
+                    await cluster.Api.TryReplaceAsync(
                         KubernetesResource.Leases,
-                        Manifest(
-                            new JsonObject { ["holderIdentity"] = string.Empty, ["leaseDurationSeconds"] = 1 },
-                            found
-                        ),
-                        atMost.Token
+                        CreateManifest(spec, currentLease),
+                        timeoutSource.Token
                     )
                 )
                 {
@@ -293,26 +308,18 @@ internal sealed class OperationLease : IAsyncDisposable
 
     // Kubernetes deletes the Lease with its owner, the set. A renewal keeps the owner, because the command can replace
     // the set.
-    private JsonObject Manifest(JsonObject spec, JsonElement? found)
+    private JsonObject CreateManifest(JsonObject spec, JsonElement? currentLease)
     {
+        JsonArray owners = IsHolder(currentLease)
+            ? new JsonArray([.. currentLease!.Value.Owners().Select(static owner => JsonObject.Create(owner))])
+            : new JsonArray(HelperPod.Owner(workload));
         var metadata = new JsonObject
         {
             ["name"] = Name,
             ["namespace"] = workload.Namespace,
-            ["ownerReferences"] =
-                found?.TextOrNull("spec", "holderIdentity") == holder
-                    ? new JsonArray([.. found!.Value.Owners().Select(static owner => JsonObject.Create(owner))])
-                    : new JsonArray(
-                        new JsonObject
-                        {
-                            ["apiVersion"] = KubernetesResource.Of(workload.Kind).ApiVersion,
-                            ["kind"] = KubernetesResource.Of(workload.Kind).Kind,
-                            ["name"] = workload.Name,
-                            ["uid"] = workload.Uid,
-                        }
-                    ),
+            ["ownerReferences"] = owners,
         };
-        if (found is { } lease)
+        if (currentLease is { } lease)
         {
             metadata["resourceVersion"] = lease.ResourceVersion();
         }
@@ -326,10 +333,13 @@ internal sealed class OperationLease : IAsyncDisposable
         };
     }
 
-    private ConsulPetsException Locked(string other) =>
+    private bool IsHolder(JsonElement? lease) =>
+        lease is not null && lease.Value.TextOrNull("spec", "holderIdentity") == holder;
+
+    private ConsulPetsException CreateLockedError(string currentHolder) =>
         new(
             ErrorId.PetSetIsLocked,
-            $"Another command is changing '{workload.Name}': {other}.",
+            $"Another command is changing '{workload.Name}': {currentHolder}.",
             "Wait until it has finished, then retry.",
             workload.FullName
         );

@@ -12,15 +12,15 @@ internal sealed class PodCreator(ClusterConnection cluster, string namespaceName
     /// <summary>A quota counts a Pod a moment before it exists, and a moment after it is gone.</summary>
     public static readonly TimeSpan QuotaDelay = TimeSpan.FromSeconds(3);
 
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(500);
 
     /// <returns>False if a Pod with this name exists.</returns>
     /// <exception cref="ConsulPetsException">KubernetesForbidden, KubernetesInvalid, and others.</exception>
     public async Task<bool> TryCreateAsync(JsonObject pod, CancellationToken cancellationToken)
     {
-        var fit = new PodFit(pod);
-        long started = cluster.Clock.GetTimestamp();
-        long lastBusy = started;
+        var adjuster = new PodFit(pod);
+        long startedAt = cluster.Clock.GetTimestamp();
+        long lastHelperSeenAt = startedAt;
         while (true)
         {
             try
@@ -29,18 +29,17 @@ internal sealed class PodCreator(ClusterConnection cluster, string namespaceName
             }
             catch (ConsulPetsException exception) when (AdmissionRejection.Of(exception) is { } rejection)
             {
-                IReadOnlyList<JsonElement> others =
+                IReadOnlyList<JsonElement> helperPods =
                     rejection.Quota.Count == 0 ? [] : await HelpersAsync(cancellationToken);
-                if (others.Any(other => other.Name() == pod.Name()))
+                if (helperPods.Any(helperPod => helperPod.Name() == pod.Name()))
                 {
                     return false;
                 }
 
                 // A Pod that has run for long, for example because of a sidecar, does not end soon.
-                bool isBusy =
-                    cluster.Clock.GetElapsedTime(started) < ShortPod.StartTimeout
-                    && others.Any(other => cluster.Clock.GetUtcNow() - other.Created() < ShortPod.StartTimeout);
-                if (!isBusy && fit.TryChange(rejection))
+                bool waitsForHelper =
+                    cluster.Clock.GetElapsedTime(startedAt) < ShortPod.StartTimeout && helperPods.Any(IsRecent);
+                if (!waitsForHelper && adjuster.TryChange(rejection))
                 {
                     continue;
                 }
@@ -50,14 +49,18 @@ internal sealed class PodCreator(ClusterConnection cluster, string namespaceName
                     throw;
                 }
 
-                lastBusy = isBusy ? cluster.Clock.GetTimestamp() : lastBusy;
-                if (cluster.Clock.GetElapsedTime(lastBusy) >= QuotaDelay)
+                if (waitsForHelper)
                 {
-                    throw NoRoom(pod.Name(), rejection, exception);
+                    lastHelperSeenAt = cluster.Clock.GetTimestamp();
+                }
+
+                if (cluster.Clock.GetElapsedTime(lastHelperSeenAt) >= QuotaDelay)
+                {
+                    throw CreateQuotaError(pod.Name(), rejection, exception);
                 }
 
                 cluster.OnWaiting?.Invoke($"{pod.Name()}: waiting for room in the quota");
-                await Task.Delay(Interval, cluster.Clock, cancellationToken);
+                await Task.Delay(RetryInterval, cluster.Clock, cancellationToken);
             }
         }
     }
@@ -67,18 +70,30 @@ internal sealed class PodCreator(ClusterConnection cluster, string namespaceName
     {
         ReadAhead.End();
         string selector = $"{PetSetLabels.ManagedBy}={PetSetLabels.Manager}";
-        return
-        [
-            .. (
-                await cluster.Api.ListAsync(KubernetesResource.Pods, namespaceName, selector, null, cancellationToken)
-            ).Where(static pod =>
-                pod.Text("status", "phase") is not ("Succeeded" or "Failed")
-                && pod.Owners().All(static owner => !owner.Is("controller") || owner.Text("kind") == "Job")
-            ),
-        ];
+        IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(
+            KubernetesResource.Pods,
+            namespaceName,
+            selector,
+            null,
+            cancellationToken
+        );
+        return [.. pods.Where(IsActiveHelper)];
     }
 
-    private ConsulPetsException NoRoom(string name, AdmissionRejection rejection, ConsulPetsException cause) =>
+    private static bool IsActiveHelper(JsonElement pod)
+    {
+        bool hasEnded = pod.Text("status", "phase") is "Succeeded" or "Failed";
+        return !hasEnded && pod.Owners().All(static owner => !owner.Is("controller") || owner.Text("kind") == "Job");
+    }
+
+    private bool IsRecent(JsonElement pod) =>
+        pod.Created() is { } createdAt && cluster.Clock.GetUtcNow() - createdAt < ShortPod.StartTimeout;
+
+    private ConsulPetsException CreateQuotaError(
+        string name,
+        AdmissionRejection rejection,
+        ConsulPetsException cause
+    ) =>
         new(
             cause.ErrorId,
             $"The quota of the namespace has no room for the short-lived Pod '{name}': {rejection.Reason}.",

@@ -11,11 +11,11 @@ namespace ConsulPets.Engine.Changing;
 /// </param>
 internal sealed class PodFit(JsonObject pod)
 {
-    private const int MostChanges = 8;
+    private const int MaxChanges = 8;
     private const decimal Mi = 1024 * 1024;
 
     // With less, Consul and rclone do not start, or take minutes.
-    private static readonly Dictionary<string, decimal> Least = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, decimal> Minimums = new(StringComparer.Ordinal)
     {
         ["limits.cpu"] = 0.1m,
         ["limits.memory"] = 128 * Mi,
@@ -25,15 +25,16 @@ internal sealed class PodFit(JsonObject pod)
 
     // The resources whose request a quota has lowered. A ratio must then lower the limit, instead of raising the
     // request again.
-    private readonly HashSet<string> capped = [];
-    private int changes;
+    private readonly HashSet<string> cappedResources = [];
+    private int changeCount;
 
     private JsonNode? Resources => pod["spec"]!["containers"]![0]!["resources"];
 
     /// <returns>False if no change can help. The Pod then stays as it is.</returns>
     public bool TryChange(AdmissionRejection rejection)
     {
-        if (++changes > MostChanges)
+        changeCount++;
+        if (changeCount > MaxChanges)
         {
             return false;
         }
@@ -43,18 +44,26 @@ internal sealed class PodFit(JsonObject pod)
             return Sidecars.Allow(pod);
         }
 
-        JsonNode before = Resources ?? new JsonObject();
-        JsonNode resources = before.DeepClone();
-        if (
-            !rejection.Limits.All(rule => Obey(resources, rule))
-            || !rejection.Quota.All(excess => Lower(resources, excess))
-        )
+        JsonNode previousResources = Resources ?? new JsonObject();
+        JsonNode resources = previousResources.DeepClone();
+        foreach (LimitRule rule in rejection.Limits)
         {
-            return false;
+            if (!TryApplyLimitRule(resources, rule))
+            {
+                return false;
+            }
+        }
+
+        foreach (QuotaExcess excess in rejection.Quota)
+        {
+            if (!TryFitQuota(resources, excess))
+            {
+                return false;
+            }
         }
 
         Use(resources);
-        return !JsonNode.DeepEquals(before, resources);
+        return !JsonNode.DeepEquals(previousResources, resources);
     }
 
     /// <summary>Sets the resources of all containers.</summary>
@@ -68,76 +77,92 @@ internal sealed class PodFit(JsonObject pod)
         }
     }
 
-    private bool Obey(JsonNode resources, LimitRule rule)
+    private bool TryApplyLimitRule(JsonNode resources, LimitRule rule)
     {
-        (decimal? request, decimal? limit) = (
-            Get(resources, "requests", rule.Resource),
-            Get(resources, "limits", rule.Resource)
-        );
+        decimal? request = FindAmount(resources, "requests", rule.Resource);
+        decimal? limit = FindAmount(resources, "limits", rule.Resource);
         switch (rule.Kind)
         {
             case "minimum":
-                Set(resources, "requests", rule.Resource, Math.Max(request ?? 0, rule.Value));
-                return !capped.Contains(rule.Resource);
+                SetAmount(resources, "requests", rule.Resource, Math.Max(request ?? 0, rule.Value));
+                return !cappedResources.Contains(rule.Resource);
             case "maximum":
-                decimal allowed = rule.Value - Math.Max(0, rule.Actual - limit ?? 0);
-                Set(resources, "limits", rule.Resource, Math.Min(limit ?? allowed, allowed));
-                return allowed > 0;
-            case "ratio" when limit is null || capped.Contains(rule.Resource):
-                Set(resources, "limits", rule.Resource, request * rule.Value ?? 0);
+                decimal otherContainersLimit = limit is null ? 0 : Math.Max(0, rule.Actual - limit.Value);
+                decimal maxLimit = rule.Value - otherContainersLimit;
+                SetAmount(resources, "limits", rule.Resource, Math.Min(limit ?? maxLimit, maxLimit));
+                return maxLimit > 0;
+            case "ratio" when limit is null || cappedResources.Contains(rule.Resource):
+                SetAmount(resources, "limits", rule.Resource, (request ?? 0) * rule.Value);
                 return request is not null;
             default:
-                decimal unit = UnitOf(rule.Resource);
-                Set(
-                    resources,
-                    "requests",
-                    rule.Resource,
-                    Math.Max(request ?? 0, Math.Ceiling(limit!.Value / rule.Value / unit) * unit)
-                );
+                decimal unit = GetUnit(rule.Resource);
+                decimal minRequest = Math.Ceiling(limit!.Value / rule.Value / unit) * unit;
+                SetAmount(resources, "requests", rule.Resource, Math.Max(request ?? 0, minRequest));
                 return true;
         }
     }
 
-    private bool Lower(JsonNode resources, QuotaExcess excess)
+    private bool TryFitQuota(JsonNode resources, QuotaExcess excess)
     {
         (string field, string resource) = QuotaExcess.PlaceOf(excess.Name);
 
         // Without a value, a LimitRange has added its default. A value that this rejection has lowered already can be
         // low enough.
-        decimal asked = Get(Resources, field, resource) ?? excess.Requested;
-        decimal room = Math.Floor((asked - excess.Missing) / UnitOf(resource)) * UnitOf(resource);
-        if (!Least.TryGetValue($"{field}.{resource}", out decimal least) || room < Math.Min(least, asked))
+        decimal requestedAmount = FindAmount(Resources, field, resource) ?? excess.Requested;
+        decimal availableAmount =
+            Math.Floor((requestedAmount - excess.Missing) / GetUnit(resource)) * GetUnit(resource);
+        if (
+            !Minimums.TryGetValue($"{field}.{resource}", out decimal minimum)
+            || availableAmount < Math.Min(minimum, requestedAmount)
+        )
         {
             return false;
         }
 
         if (field == "requests")
         {
-            capped.Add(resource);
+            cappedResources.Add(resource);
         }
 
-        Set(resources, field, resource, Math.Min(room, Get(resources, field, resource) ?? room));
+        SetAmount(
+            resources,
+            field,
+            resource,
+            Math.Min(availableAmount, FindAmount(resources, field, resource) ?? availableAmount)
+        );
         return true;
     }
 
-    private static decimal? Get(JsonNode? resources, string field, string resource) =>
+    private static decimal? FindAmount(JsonNode? resources, string field, string resource) =>
         Quantity.Parse(resources?[field]?[resource]?.ToString());
 
     // A request is never above its limit, so the other value follows.
-    private static void Set(JsonNode resources, string field, string resource, decimal value)
+    private static void SetAmount(JsonNode resources, string field, string resource, decimal value)
     {
         Write(field);
-        if (Get(resources, "requests", resource) > Get(resources, "limits", resource))
+        decimal? request = FindAmount(resources, "requests", resource);
+        decimal? limit = FindAmount(resources, "limits", resource);
+        if (request is not null && limit is not null && request.Value > limit.Value)
         {
             Write(field == "limits" ? "requests" : "limits");
         }
 
-        void Write(string place) =>
-            (resources[place] ??= new JsonObject())[resource] =
-                resource == "cpu" ? Invariant($"{Math.Floor(value * 1000):0}m")
-                : value % Mi == 0 ? Invariant($"{value / Mi:0}Mi")
-                : Invariant($"{Math.Floor(value):0}");
+        void Write(string targetField)
+        {
+            JsonNode amounts = resources[targetField] ??= new JsonObject();
+            amounts[resource] = FormatQuantity(resource, value);
+        }
     }
 
-    private static decimal UnitOf(string resource) => resource == "cpu" ? 0.001m : Mi;
+    private static string FormatQuantity(string resource, decimal value)
+    {
+        if (resource == "cpu")
+        {
+            return Invariant($"{Math.Floor(value * 1000):0}m");
+        }
+
+        return value % Mi == 0 ? Invariant($"{value / Mi:0}Mi") : Invariant($"{Math.Floor(value):0}");
+    }
+
+    private static decimal GetUnit(string resource) => resource == "cpu" ? 0.001m : Mi;
 }

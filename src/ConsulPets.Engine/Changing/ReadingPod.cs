@@ -16,21 +16,21 @@ internal static class ReadingPod
         "sleep 60; while grep -qsxE 'cat|rclone' /proc/[0-9]*/comm; do sleep 5; done",
     ];
 
-    private const int LongestLifeSeconds = 4 * 3600;
+    private const int MaxLifetimeSeconds = 4 * 3600;
 
     /// <param name="pod">A Pod whose container runs <see cref="Life"/>.</param>
-    /// <param name="notStarted">Returns the error for the last state of a Pod that does not start.</param>
+    /// <param name="createStartError">Returns the error for the last state of a Pod that does not start.</param>
     public static Task RunAsync(
         ClusterConnection cluster,
         JsonObject pod,
         string[] command,
         Stream output,
-        Func<string, ConsulPetsException> notStarted,
+        Func<string, ConsulPetsException> createStartError,
         CancellationToken cancellationToken
     )
     {
         pod["spec"]!["terminationGracePeriodSeconds"] = 1;
-        return UseAsync(cluster, pod, ShortPod.StartTimeout, ReadAsync, notStarted, cancellationToken);
+        return UseAsync(cluster, pod, ShortPod.StartTimeout, ReadAsync, createStartError, cancellationToken);
 
         Task ReadAsync()
         {
@@ -51,13 +51,14 @@ internal static class ReadingPod
         JsonObject pod,
         TimeSpan startTimeout,
         Func<Task> work,
-        Func<string, ConsulPetsException> notStarted,
+        Func<string, ConsulPetsException> createStartError,
         CancellationToken cancellationToken
     )
     {
-        (string namespaceName, string name) = ((string)pod["metadata"]!["namespace"]!, pod.Name());
+        string namespaceName = (string)pod["metadata"]!["namespace"]!;
+        string name = pod.Name();
         string container = ShortPod.ContainerOf(pod);
-        pod["spec"]!["activeDeadlineSeconds"] = LongestLifeSeconds;
+        pod["spec"]!["activeDeadlineSeconds"] = MaxLifetimeSeconds;
         return new ShortPod(cluster).UseAsync(
             pod,
             async events =>
@@ -67,31 +68,42 @@ internal static class ReadingPod
                     Events = events,
                     OnWaiting = state => cluster.OnWaiting?.Invoke($"{name}: {state}"),
                 };
-                await waiter.WaitAsync(StateAsync, notStarted, cancellationToken);
+                await waiter.WaitAsync(CheckStartedAsync, createStartError, cancellationToken);
                 await work();
                 return true;
             },
             cancellationToken
         );
 
-        async Task<string?> StateAsync()
+        async Task<string?> CheckStartedAsync()
         {
-            JsonElement? found = await cluster.Api.FindInListAsync(
+            JsonElement? json = await cluster.Api.FindInListAsync(
                 KubernetesResource.Pods,
                 namespaceName,
                 name,
                 cancellationToken
             );
-            ObservedPod started = found is { } json
-                ? WorkloadReader.Pod(json, container)
-                : throw notStarted("it does not exist");
-            return started.Running ? null
-                : started.Waiting.FirstOrDefault(static waiting =>
-                    waiting is { IsImageProblem: true, Reason: not "ErrImagePull" }
-                )
-                    is { } problem
-                    ? throw notStarted(problem.Message)
-                : ShortPod.StateOf(started);
+            if (json is null)
+            {
+                throw createStartError("it does not exist");
+            }
+
+            ObservedPod observedPod = WorkloadReader.Pod(json.Value, container);
+            if (observedPod.Running)
+            {
+                return null;
+            }
+
+            // After ErrImagePull, the kubelet tries again.
+            string? imageProblem = observedPod
+                .Waiting.FirstOrDefault(static state => state.IsImageProblem && state.Reason != "ErrImagePull")
+                ?.Message;
+            if (imageProblem is not null)
+            {
+                throw createStartError(imageProblem);
+            }
+
+            return ShortPod.StateOf(observedPod);
         }
     }
 }

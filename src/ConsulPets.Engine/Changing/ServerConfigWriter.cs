@@ -8,29 +8,34 @@ internal sealed class ServerConfigWriter(KubernetesApi api)
 {
     private readonly ServerConfigMaps maps = new(api);
 
-    /// <summary>Changes <c>bootstrap_expect</c> in all of them, for the next server that starts without data.</summary>
+    /// <summary>
+    /// Changes <c>bootstrap_expect</c> in all server ConfigMaps, for the next server that starts without data.
+    /// </summary>
     /// <returns>
     /// False if another client changed a ConfigMap at the same time. The next run changes what is left.
     /// </returns>
     public async Task<bool> SetBootstrapExpectAsync(
         ObservedWorkload workload,
-        int servers,
+        int serverCount,
         CancellationToken cancellationToken
     )
     {
         bool isWritten = true;
-        foreach (
-            JsonElement map in (await maps.FindAsync(workload, cancellationToken)).Where(ServerConfigMaps.CanChange)
-        )
+        IEnumerable<JsonElement> configMaps = await maps.FindAsync(workload, cancellationToken);
+        foreach (JsonElement map in configMaps.Where(ServerConfigMaps.CanChange))
         {
-            var data = new JsonObject(
-                from file in map.Map("data")
-                where BootstrapSettings.Read(file.Value) is { } current && current != servers
-                select new KeyValuePair<string, JsonNode?>(file.Key, BootstrapSettings.Change(file.Value, servers))
-            );
+            var data = new JsonObject();
+            foreach ((string file, string text) in map.Map("data"))
+            {
+                if (BootstrapSettings.Read(text) is { } currentCount && currentCount != serverCount)
+                {
+                    data[file] = BootstrapSettings.Change(text, serverCount);
+                }
+            }
+
             if (map.Is("immutable"))
             {
-                await ReplaceAsync(workload.Namespace, map, data, cancellationToken);
+                await ReplaceImmutableMapAsync(workload.Namespace, map, data, cancellationToken);
             }
             else if (data.Count > 0)
             {
@@ -58,11 +63,11 @@ internal sealed class ServerConfigWriter(KubernetesApi api)
         // The set can have been resized since the update was prepared, or since an earlier update created this
         // ConfigMap.
         JsonObject data = map["data"]!.AsObject();
-        if (
-            ServerConfigMaps.Values(await maps.FindAsync(workload, cancellationToken)).Cast<int?>().Max() is { } servers
-        )
+        IReadOnlyList<JsonElement> configMaps = await maps.FindAsync(workload, cancellationToken);
+        int? bootstrapExpect = ServerConfigMaps.Values(configMaps).Cast<int?>().Max();
+        if (bootstrapExpect is { } serverCount)
         {
-            data[ServerConfigMaps.File] = BootstrapSettings.Change((string)data[ServerConfigMaps.File]!, servers);
+            data[ServerConfigMaps.File] = BootstrapSettings.Change((string)data[ServerConfigMaps.File]!, serverCount);
         }
 
         if (!await api.TryCreateAsync(KubernetesResource.ConfigMaps, map, cancellationToken))
@@ -80,7 +85,7 @@ internal sealed class ServerConfigWriter(KubernetesApi api)
 
     // A server reads the new ConfigMap only when its Pod is replaced. That is sufficient, because only a server without
     // data needs the value. If this is interrupted, the copy remains, and the next run continues with it.
-    private async Task ReplaceAsync(
+    private async Task ReplaceImmutableMapAsync(
         string namespaceName,
         JsonElement map,
         JsonObject changes,

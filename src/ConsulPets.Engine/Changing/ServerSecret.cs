@@ -15,36 +15,37 @@ internal sealed class ServerSecret(KubernetesApi api, string namespaceName, stri
     /// Throws an exception if another tool writes the Secret from its own source, because it would undo a rotation.
     /// </summary>
     /// <exception cref="ConsulPetsException">SecretIsManaged, KubernetesForbidden.</exception>
-    public async Task CheckManagerAsync(CancellationToken cancellationToken) =>
-        await CheckManagerAsync(
-            api,
-            await FindAsync(cancellationToken) ?? default,
-            KubernetesResource.Secrets.Kind,
-            cancellationToken
-        );
+    public async Task CheckManagerAsync(CancellationToken cancellationToken)
+    {
+        JsonElement secret = await FindAsync(cancellationToken) ?? default;
+        await CheckManagerAsync(api, secret, KubernetesResource.Secrets.Kind, cancellationToken);
+    }
 
     /// <inheritdoc cref="CheckManagerAsync(CancellationToken)"/>
-    /// <param name="found">The Secret or ConfigMap. Undefined if it is missing.</param>
+    /// <param name="json">The Secret or ConfigMap. Undefined if it is missing.</param>
     public static async Task CheckManagerAsync(
         KubernetesApi api,
-        JsonElement found,
+        JsonElement json,
         string kind,
         CancellationToken cancellationToken
     )
     {
-        if (found.ValueKind != JsonValueKind.Object)
+        if (json.ValueKind != JsonValueKind.Object)
         {
             return;
         }
 
-        string path = $"{found.Namespace()}/{found.Name()}";
-        ManagingTool? tool = ManagingTool.Of(found)
-            ?? (
-                (await new GitOpsReader(api).FindAsync(kind, found, cancellationToken)).Value
-                    is { Mode: SyncMode.ByItself } controller
-                    ? ManagingTool.Of(controller)
-                    : null
-            );
+        string path = $"{json.Namespace()}/{json.Name()}";
+        ManagingTool? tool = ManagingTool.Of(json);
+        if (tool is null)
+        {
+            Fact<GitOpsController> controller = await new GitOpsReader(api).FindAsync(kind, json, cancellationToken);
+            if (controller.Value is { Mode: SyncMode.ByItself })
+            {
+                tool = ManagingTool.Of(controller.Value);
+            }
+        }
+
         if (tool is not null)
         {
             throw new ConsulPetsException(
@@ -56,11 +57,11 @@ internal sealed class ServerSecret(KubernetesApi api, string namespaceName, stri
         }
     }
 
-    /// <param name="version">The resource version that was read.</param>
+    /// <param name="resourceVersion">The resource version that was read.</param>
     /// <param name="data">The new values of entries, or null to remove an entry.</param>
     /// <returns>False if another client changed the Secret after it was read.</returns>
     public Task<bool> TryChangeAsync(
-        string version,
+        string resourceVersion,
         IReadOnlyDictionary<string, string?> data,
         CancellationToken cancellationToken,
         JsonObject? annotations = null
@@ -71,7 +72,11 @@ internal sealed class ServerSecret(KubernetesApi api, string namespaceName, stri
             name,
             new JsonObject
             {
-                ["metadata"] = new JsonObject { ["resourceVersion"] = version, ["annotations"] = annotations ?? [] },
+                ["metadata"] = new JsonObject
+                {
+                    ["resourceVersion"] = resourceVersion,
+                    ["annotations"] = annotations ?? [],
+                },
                 ["data"] = SecretData.Encode(data),
             },
             cancellationToken

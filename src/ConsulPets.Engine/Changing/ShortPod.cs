@@ -24,7 +24,7 @@ internal sealed class ShortPod(ClusterConnection cluster)
     private static readonly TimeSpan DeletionTimeout = TimeSpan.FromSeconds(10);
 
     // How long a Pod that has a node can wait for a problem to pass.
-    private static readonly TimeSpan LongestProblem = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StuckTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// Runs a Pod of <see cref="HelperPod.ForCommand"/> to its end. The command must succeed again if it has run
@@ -42,17 +42,23 @@ internal sealed class ShortPod(ClusterConnection cluster)
             events => WaitAsync(pod, events, cancellationToken),
             cancellationToken
         );
-        return
-            result.LacksImage
-            && await cluster.TryAsync("cannot read the pull Secrets", () =>
-                MissingPullSecretAsync(pod, cancellationToken)
-            )
-                is { } secret
-            ? result with
-            {
-                Output = $"the pull Secret '{secret}' does not exist in this namespace: {result.Output}",
-            }
-            : result;
+        if (!result.LacksImage)
+        {
+            return result;
+        }
+
+        string? secret = await cluster.TryAsync("cannot read the pull Secrets", () =>
+            FindMissingPullSecretAsync(pod, cancellationToken)
+        );
+        if (secret is null)
+        {
+            return result;
+        }
+
+        return result with
+        {
+            Output = $"the pull Secret '{secret}' does not exist in this namespace: {result.Output}",
+        };
     }
 
     /// <summary>Does some work while a Pod exists.</summary>
@@ -66,7 +72,7 @@ internal sealed class ShortPod(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
-        (string namespaceName, string name) = PlaceOf(pod);
+        (string namespaceName, string name) = GetNamespaceAndName(pod);
         await using ClusterEvents events = new ClusterEvents(cluster, namespaceName).Watch(
             KubernetesResource.Pods,
             null,
@@ -78,7 +84,7 @@ internal sealed class ShortPod(ClusterConnection cluster)
             {
                 cluster.OnWaiting?.Invoke($"deleting the Pod {name} of an interrupted command");
                 await DeleteAsync(namespaceName, name, cancellationToken);
-                await events.NextAsync(LongestProblem, cancellationToken);
+                await events.NextAsync(StuckTimeout, cancellationToken);
             }
 
             return await work(events);
@@ -96,15 +102,14 @@ internal sealed class ShortPod(ClusterConnection cluster)
         cluster.TryAsync($"{workload.FullName}: cannot delete the Pods of an interrupted command", async () =>
         {
             string selector = $"{PetSetLabels.ManagedBy}={PetSetLabels.Manager}";
-            foreach (
-                JsonElement pod in await cluster.Api.ListAsync(
-                    KubernetesResource.Pods,
-                    workload.Namespace,
-                    selector,
-                    null,
-                    cancellationToken
-                )
-            )
+            IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(
+                KubernetesResource.Pods,
+                workload.Namespace,
+                selector,
+                null,
+                cancellationToken
+            );
+            foreach (JsonElement pod in pods)
             {
                 // The set owns servers and helper Pods, but it is the controller only of the servers.
                 if (pod.Owners().Any(owner => owner.Find("controller") is null && BelongsTo(workload, owner)))
@@ -122,20 +127,23 @@ internal sealed class ShortPod(ClusterConnection cluster)
             return true;
         });
 
-    private async Task<string?> MissingPullSecretAsync(JsonObject pod, CancellationToken cancellationToken)
+    private async Task<string?> FindMissingPullSecretAsync(JsonObject pod, CancellationToken cancellationToken)
     {
         foreach (JsonNode? secret in pod["spec"]!["imagePullSecrets"] as JsonArray ?? [])
         {
-            if (
-                (string?)secret!["name"] is [_, ..] name
-                && await cluster.Api.FindAsync(
-                    KubernetesResource.Secrets,
-                    PlaceOf(pod).Namespace,
-                    name,
-                    cancellationToken
-                )
-                    is null
-            )
+            string? name = (string?)secret!["name"];
+            if (string.IsNullOrEmpty(name))
+            {
+                continue;
+            }
+
+            JsonElement? json = await cluster.Api.FindAsync(
+                KubernetesResource.Secrets,
+                GetNamespaceAndName(pod).Namespace,
+                name,
+                cancellationToken
+            );
+            if (json is null)
             {
                 return name;
             }
@@ -158,12 +166,12 @@ internal sealed class ShortPod(ClusterConnection cluster)
     // The token is new, because a canceled command deletes the Pod too.
     private async Task CleanUpAsync(string namespaceName, string name)
     {
-        using var atMost = new CancellationTokenSource(DeletionTimeout, cluster.Clock);
+        using var timeoutSource = new CancellationTokenSource(DeletionTimeout, cluster.Clock);
         for (int attempt = 0; attempt < DeletionAttempts; attempt++)
         {
             try
             {
-                await DeleteAsync(namespaceName, name, atMost.Token);
+                await DeleteAsync(namespaceName, name, timeoutSource.Token);
                 return;
             }
             catch (Exception exception) when (exception is ConsulPetsException or OperationCanceledException)
@@ -174,13 +182,13 @@ internal sealed class ShortPod(ClusterConnection cluster)
     }
 
     private async Task<ShortPodResult> WaitAsync(
-        JsonObject created,
+        JsonObject manifest,
         ClusterEvents events,
         CancellationToken cancellationToken
     )
     {
-        (string namespaceName, string name) = PlaceOf(created);
-        long? stuck = null;
+        (string namespaceName, string name) = GetNamespaceAndName(manifest);
+        long? stuckSince = null;
         bool isRunning = false;
         string pullProblem = string.Empty;
         ShortPodResult? result = null;
@@ -189,11 +197,17 @@ internal sealed class ShortPod(ClusterConnection cluster)
             Events = events,
             OnWaiting = state => cluster.OnWaiting?.Invoke($"{name}: {state}"),
         };
-        string? last = await waiter.TryWaitAsync(CheckAsync, cancellationToken);
-        return result
-            ?? (isRunning ? new(null, $"the Pod {name} does not finish", HasStarted: true) : NotStarted(last));
+        string? lastState = await waiter.TryWaitAsync(CheckAsync, cancellationToken);
+        if (result is not null)
+        {
+            return result;
+        }
 
-        ShortPodResult NotStarted(string? state) =>
+        return isRunning
+            ? new ShortPodResult(null, $"the Pod {name} does not finish", HasStarted: true)
+            : CreateNotStartedResult(lastState);
+
+        ShortPodResult CreateNotStartedResult(string? state) =>
             new(null, $"the Pod {name} does not start: {state}", pullProblem.Length > 0);
 
         async Task<string?> CheckAsync()
@@ -206,32 +220,51 @@ internal sealed class ShortPod(ClusterConnection cluster)
             );
             result = json is null
                 ? new ShortPodResult(null, $"the Pod {name} was deleted")
-                : EndOf(json.Value, ContainerOf(created));
+                : FindResult(json.Value, ContainerOf(manifest));
             if (result is not null)
             {
                 return null;
             }
 
-            ObservedPod pod = WorkloadReader.Pod(json!.Value, ContainerOf(created));
+            ObservedPod pod = WorkloadReader.Pod(json!.Value, ContainerOf(manifest));
             string state = StateOf(pod);
             isRunning = pod.Running;
             if (
-                pod.Waiting.FirstOrDefault(waiting => waiting.IsImageProblem && waiting.Container == pod.Container) is
+                pod.Waiting.FirstOrDefault(container =>
+                    container.IsImageProblem && container.Container == pod.Container
+                ) is
                 { } problem
             )
             {
                 // The kubelet tries again after the first failure. Later, its message lacks the cause.
-                pullProblem =
-                    problem.Reason == "ErrImagePull" || pullProblem.Length == 0 ? problem.Message : pullProblem;
-                result =
-                    problem.Reason == "ErrImagePull" ? null : new ShortPodResult(null, pullProblem, LacksImage: true);
+                bool willRetry = problem.Reason == "ErrImagePull";
+                if (willRetry || pullProblem.Length == 0)
+                {
+                    pullProblem = problem.Message;
+                }
+
+                if (!willRetry)
+                {
+                    result = new ShortPodResult(null, pullProblem, LacksImage: true);
+                    return null;
+                }
             }
 
             // Without a detail, the Pod makes progress. Without a node, an autoscaler can be adding one.
-            stuck = pod.PhaseDetail is null || pod.Node is null ? null : stuck ?? cluster.Clock.GetTimestamp();
-            result ??=
-                stuck is { } since && cluster.Clock.GetElapsedTime(since) >= LongestProblem ? NotStarted(state) : null;
-            return result is null ? state : null;
+            if (pod.PhaseDetail is null || pod.Node is null)
+            {
+                stuckSince = null;
+                return state;
+            }
+
+            stuckSince ??= cluster.Clock.GetTimestamp();
+            if (cluster.Clock.GetElapsedTime(stuckSince.Value) < StuckTimeout)
+            {
+                return state;
+            }
+
+            result = CreateNotStartedResult(state);
+            return null;
         }
     }
 
@@ -247,13 +280,13 @@ internal sealed class ShortPod(ClusterConnection cluster)
             _ => pod.Phase,
         };
 
-    private static (string Namespace, string Name) PlaceOf(JsonObject pod) =>
+    private static (string Namespace, string Name) GetNamespaceAndName(JsonObject pod) =>
         ((string)pod["metadata"]!["namespace"]!, pod.Name());
 
     private Task<bool> DeleteAsync(string namespaceName, string name, CancellationToken cancellationToken) =>
         cluster.Api.DeleteAsync(KubernetesResource.Pods, namespaceName, name, uid: null, cancellationToken);
 
-    private static ShortPodResult? EndOf(JsonElement pod, string container)
+    private static ShortPodResult? FindResult(JsonElement pod, string container)
     {
         // With a reason, Kubernetes ended the Pod, for example because the node is full.
         if (pod.Text("status", "phase") == "Failed" && pod.TextOrNull("status", "reason") is { } reason)
@@ -265,7 +298,10 @@ internal sealed class ShortPod(ClusterConnection cluster)
             .Where(status => status.Text("name") == container)
             .Select(static status => status.Find("state", "terminated"))
             .OfType<JsonElement>()
-            .Select(static end => new ShortPodResult(end.Count("exitCode"), end.Text("message").Trim()))
+            .Select(static termination => new ShortPodResult(
+                termination.Count("exitCode"),
+                termination.Text("message").Trim()
+            ))
             .FirstOrDefault();
     }
 }

@@ -7,22 +7,21 @@ namespace ConsulPets.Engine.Changing;
 /// A copy of a StatefulSet that is replaced. If the command is interrupted before it creates the new StatefulSet, the
 /// next run creates it from here. It is a Secret, because a Pod template can contain secrets.
 /// </summary>
-internal sealed class StatefulSetCopy(ClusterConnection cluster, string namespaceName, string set)
+internal sealed class StatefulSetCopy(ClusterConnection cluster, string namespaceName, string setName)
 {
     private const string Entry = "statefulset.json";
 
     private readonly KubernetesApi api = cluster.Api;
 
-    private string Name => NameOf(set);
+    private string Name => NameOf(setName);
 
-    public static string NameOf(string set) => $"{set}-statefulset";
+    public static string NameOf(string setName) => $"{setName}-statefulset";
 
     public async Task<JsonObject?> FindAsync(CancellationToken cancellationToken)
     {
         JsonElement? secret = await api.FindAsync(KubernetesResource.Secrets, namespaceName, Name, cancellationToken);
-        return secret is { } found && SecretData.Entry(found, Entry) is { } text
-            ? JsonNode.Parse(text)!.AsObject()
-            : null;
+        string? text = secret is null ? null : SecretData.Entry(secret.Value, Entry);
+        return text is null ? null : JsonNode.Parse(text)!.AsObject();
     }
 
     public Task SaveAsync(JsonObject statefulSet, CancellationToken cancellationToken) =>
@@ -48,37 +47,42 @@ internal sealed class StatefulSetCopy(ClusterConnection cluster, string namespac
     /// <summary>Creates the StatefulSet, unless it exists.</summary>
     public async Task CreateStatefulSetAsync(CancellationToken cancellationToken)
     {
-        JsonObject manifest = await FindAsync(cancellationToken) ?? throw PetSetObserver.NotFound(namespaceName, set);
-        var writer = new WorkloadWriter(cluster, PetSetKind.StatefulSet, namespaceName, set);
+        JsonObject manifest = await FindAsync(cancellationToken)
+            ?? throw PetSetObserver.NotFound(namespaceName, setName);
+        var writer = new WorkloadWriter(cluster, PetSetKind.StatefulSet, namespaceName, setName);
         await writer.CreateWithoutRolloutAsync(manifest, cancellationToken);
     }
 
     /// <summary>Returns the error for a set that does not exist. An interrupted command can have deleted it.</summary>
-    /// <param name="notFound">The error to return if no interrupted command has deleted it.</param>
+    /// <param name="defaultError">The error to return if no interrupted command has deleted it.</param>
     public async Task<ConsulPetsException> MissingAsync(
-        ConsulPetsException notFound,
+        ConsulPetsException defaultError,
         CancellationToken cancellationToken
     )
     {
         try
         {
-            return await FindAsync(cancellationToken) is { } copy
-                ? new ConsulPetsException(
-                    ErrorId.PetSetNotFound,
-                    $"An interrupted command has deleted the StatefulSet '{set}'. "
-                        + "Its servers still run, but Kubernetes does not replace them.",
-                    Advice.Run(
-                        "To create the StatefulSet again",
-                        $"Update-ConsulPetSet {set} -StorageSize "
-                            + $"{copy.ObjectsAt("spec.volumeClaimTemplates[].spec.resources.requests")[0]["storage"]}"
-                    ),
-                    $"{namespaceName}/{set}"
-                )
-                : notFound;
+            JsonObject? copy = await FindAsync(cancellationToken);
+            if (copy is null)
+            {
+                return defaultError;
+            }
+
+            JsonNode? storageSize = copy.ObjectsAt("spec.volumeClaimTemplates[].spec.resources.requests")[0]["storage"];
+            return new ConsulPetsException(
+                ErrorId.PetSetNotFound,
+                $"An interrupted command has deleted the StatefulSet '{setName}'. "
+                    + "Its servers still run, but Kubernetes does not replace them.",
+                Advice.Run(
+                    "To create the StatefulSet again",
+                    $"Update-ConsulPetSet {setName} -StorageSize {storageSize}"
+                ),
+                $"{namespaceName}/{setName}"
+            );
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.KubernetesForbidden)
         {
-            return notFound;
+            return defaultError;
         }
     }
 

@@ -21,10 +21,11 @@ internal readonly record struct StepResult(bool IsDone, string? Waiting)
     /// <summary>Returns the result of a decision that contains no step.</summary>
     /// <exception cref="ConsulPetsException">The refusal.</exception>
     public static StepResult Without<TStep>(Decision<TStep> decision, ObservedWorkload workload)
-        where TStep : struct, Enum =>
-        decision.Refusal is { } refusal ? throw refusal.ToException(workload.FullName)
-        : decision.Waiting is { } reason ? Wait(reason)
-        : Done;
+        where TStep : struct, Enum
+    {
+        decision.Refusal?.Throw(workload.FullName);
+        return decision.Waiting is { } reason ? Wait(reason) : Done;
+    }
 }
 
 /// <summary>
@@ -33,7 +34,7 @@ internal readonly record struct StepResult(bool IsDone, string? Waiting)
 /// <param name="subject">The change, for messages, for example <c>The rotation of the gossip key of</c>.</param>
 internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload workload, string subject)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>The message if the Lease is lost.</summary>
     public string LossMessage { get; init; } =
@@ -53,7 +54,7 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
         Func<CancellationToken, Task<StepResult>> step,
         TimeSpan timeout,
         CancellationToken cancellationToken
-    ) => RunAsync(running => RepeatAsync(step, timeout, null, running), cancellationToken);
+    ) => RunAsync(leaseCancellation => RepeatAsync(step, timeout, null, leaseCancellation), cancellationToken);
 
     /// <summary>Runs a change that does not wait for anything, or that calls <see cref="RepeatAsync"/>.</summary>
     /// <param name="change">The change. Its token is canceled if the Lease is lost.</param>
@@ -61,30 +62,30 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
     public async Task RunAsync(Func<CancellationToken, Task> change, CancellationToken cancellationToken)
     {
         await using ClusterLock lease = await ClusterLock.TakeAsync(cluster, workload, cancellationToken);
-        using var running = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Lost);
+        using var leaseCancellation = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Lost);
         RequestGuard.Set(() =>
         {
             if (lease.HasEnded)
             {
-                throw Loss();
+                throw CreateLeaseLostError();
             }
         });
         try
         {
             if (lease.IsTakenOver)
             {
-                await new ShortPod(cluster).DeleteLeftOverAsync(workload, running.Token);
+                await new ShortPod(cluster).DeleteLeftOverAsync(workload, leaseCancellation.Token);
             }
 
-            await change(running.Token);
+            await change(leaseCancellation.Token);
         }
         catch (OperationCanceledException)
             when (lease.Lost.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
         {
-            throw Loss();
+            throw CreateLeaseLostError();
         }
 
-        ConsulPetsException Loss() =>
+        ConsulPetsException CreateLeaseLostError() =>
             new(
                 ErrorId.LeaseLost,
                 LossMessage,
@@ -107,23 +108,23 @@ internal sealed class StepRunner(ClusterConnection cluster, ObservedWorkload wor
         {
             Events = events,
             OnWaiting = cluster.OnWaiting,
-            Pause = () => result.EndsSoon && events is not null ? Interval / 5 : Interval,
+            Pause = () => result.EndsSoon && events is not null ? PollInterval / 5 : PollInterval,
         };
 
         // Each write is progress, and starts the timeout again.
         while (!result.IsDone)
         {
-            if (await waiter.TryWaitAsync(NextAsync, cancellationToken) is { } reason)
+            if (await waiter.TryWaitAsync(RunStepAsync, cancellationToken) is { } reason)
             {
-                string set = workload.FullName;
+                string setName = workload.FullName;
                 string message = FormattableString.Invariant(
-                    $"{subject} '{set}' made no progress for {timeout.TotalSeconds:0} s: {reason.TrimEnd('.')}."
+                    $"{subject} '{setName}' made no progress for {timeout.TotalSeconds:0} s: {reason.TrimEnd('.')}."
                 );
-                throw new ConsulPetsException(ErrorId.WaitTimedOut, message, Advice, set);
+                throw new ConsulPetsException(ErrorId.WaitTimedOut, message, Advice, setName);
             }
         }
 
-        async Task<string?> NextAsync()
+        async Task<string?> RunStepAsync()
         {
             try
             {

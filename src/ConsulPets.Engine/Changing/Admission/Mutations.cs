@@ -6,16 +6,16 @@ namespace ConsulPets.Engine.Changing;
 /// <summary>Finds what admission has added to a write, by comparing its result with what was intended.</summary>
 internal static class Mutations
 {
-    private const string Deadline = "activeDeadlineSeconds";
+    private const string DeadlineField = "activeDeadlineSeconds";
 
     /// <summary>Returns the additions to a patch that stop a container. Null if there are none.</summary>
     /// <remarks>Of the fields that a patch can change, only an image and the deadline have that effect.</remarks>
     public static PodMutation? InPod(JsonElement before, JsonObject patch, JsonElement result)
     {
-        Dictionary<string, string> intended = Images(before);
+        Dictionary<string, string> intendedImages = Images(before);
         foreach ((string container, string image) in Images(JsonSerializer.SerializeToElement(patch)))
         {
-            intended[container] = image;
+            intendedImages[container] = image;
         }
 
         // An init container that has ended does not run again. One with a restart policy is a sidecar.
@@ -23,23 +23,23 @@ internal static class Mutations
         {
             if (container.Find("restartPolicy") is null)
             {
-                intended.Remove(container.Text("name"));
+                intendedImages.Remove(container.Text("name"));
             }
         }
 
-        List<string> changes = ChangedImages(intended, Images(result));
-        if (before.Number("spec", Deadline) != result.Number("spec", Deadline))
+        List<string> changes = DescribeImageChanges(intendedImages, Images(result));
+        if (before.Number("spec", DeadlineField) != result.Number("spec", DeadlineField))
         {
-            changes.Add($"spec.{Deadline}");
+            changes.Add($"spec.{DeadlineField}");
         }
 
         return changes.Count == 0 ? null : new PodMutation(before.Name(), Phrases.List(changes));
     }
 
     /// <summary>Compares the Pod templates of two workloads. Returns null if they are the same.</summary>
-    public static TemplateMutation? InTemplate(JsonElement intended, JsonElement result)
+    public static TemplateMutation? InTemplate(JsonElement intendedWorkload, JsonElement result)
     {
-        JsonElement before = intended.Template();
+        JsonElement before = intendedWorkload.Template();
         JsonElement after = result.Template();
         string hash = OperationAnnotation.HashOf(after);
         if (hash == OperationAnnotation.HashOf(before))
@@ -48,9 +48,10 @@ internal static class Mutations
         }
 
         // Only images are shown with their values, because other fields can contain secrets.
-        List<string> changes = ChangedImages(Images(before), Images(after));
-        changes.AddRange(Paths(MergePatch.Between(WithoutImages(before), WithoutImages(after))));
-        return new TemplateMutation(intended.Name(), Phrases.List(changes), hash, RollsOutChanges(result));
+        List<string> changes = DescribeImageChanges(Images(before), Images(after));
+        JsonObject otherChanges = MergePatch.Between(WithoutImages(before), WithoutImages(after));
+        changes.AddRange(ListPaths(otherChanges));
+        return new TemplateMutation(intendedWorkload.Name(), Phrases.List(changes), hash, RollsOutChanges(result));
     }
 
     /// <summary>Returns the containers and the init containers of a Pod or a template.</summary>
@@ -74,7 +75,10 @@ internal static class Mutations
         return isDaemonSet || partition < workload.Count("spec", "replicas");
     }
 
-    private static List<string> ChangedImages(Dictionary<string, string> before, Dictionary<string, string> after)
+    private static List<string> DescribeImageChanges(
+        Dictionary<string, string> before,
+        Dictionary<string, string> after
+    )
     {
         IEnumerable<string> changes =
             from container in before.Keys.Intersect(after.Keys)
@@ -96,14 +100,14 @@ internal static class Mutations
         return copy;
     }
 
-    private static List<string> Paths(JsonObject patch)
+    private static List<string> ListPaths(JsonObject patch)
     {
         var paths = new List<string>();
         foreach ((string name, JsonNode? value) in patch)
         {
             if (value is JsonObject { Count: > 0 } fields)
             {
-                paths.AddRange(Paths(fields).Select(path => $"{name}.{path}"));
+                paths.AddRange(ListPaths(fields).Select(path => $"{name}.{path}"));
             }
             else
             {

@@ -10,8 +10,8 @@ internal static class RolloutPause
     /// <param name="workload">The workload with the webhook's change.</param>
     public static JsonObject AddTo(JsonObject body, JsonElement workload, TemplateMutation mutation)
     {
-        JsonObject paused = body.DeepClone().AsObject();
-        JsonNode metadata = paused["metadata"] ??= new JsonObject();
+        JsonObject pausingBody = body.DeepClone().AsObject();
+        JsonNode metadata = pausingBody["metadata"] ??= new JsonObject();
         JsonNode annotations = metadata["annotations"] ??= new JsonObject();
         string? operation = workload.Annotations().GetValueOrDefault(OperationAnnotation.Name);
         OperationState? state = OperationAnnotation.TryRead<OperationState>(operation);
@@ -19,7 +19,7 @@ internal static class RolloutPause
         {
             int replicas = workload.Count("spec", "replicas");
             bool usesPartition = CanUsePartition(workload);
-            JsonNode spec = paused["spec"] ??= new JsonObject();
+            JsonNode spec = pausingBody["spec"] ??= new JsonObject();
             spec["updateStrategy"] = usesPartition ? UpdateStrategy.Partition(replicas) : UpdateStrategy.OnDelete();
             state = usesPartition ? state?.WithPartition(replicas) : state?.WithOnDelete();
 
@@ -35,7 +35,7 @@ internal static class RolloutPause
             );
         }
 
-        return paused;
+        return pausingBody;
     }
 
     /// <summary>Returns the partition before a pause that still lasts. Null if there is no such pause.</summary>

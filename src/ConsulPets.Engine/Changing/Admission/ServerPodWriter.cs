@@ -47,10 +47,14 @@ internal sealed class ServerPodWriter(KubernetesApi api, ObservedWorkload worklo
     /// <summary>Does the second half of <see cref="PatchAsync"/>.</summary>
     public async Task<bool> SendAsync(PodPreview preview, JsonObject patch, CancellationToken cancellationToken)
     {
-        if (
-            await api.PatchPodAsync(workload.Namespace, podName, patch, dryRun: false, cancellationToken)
-            is not { } result
-        )
+        JsonElement? response = await api.PatchPodAsync(
+            workload.Namespace,
+            podName,
+            patch,
+            dryRun: false,
+            cancellationToken
+        );
+        if (response is not { } result)
         {
             return false;
         }

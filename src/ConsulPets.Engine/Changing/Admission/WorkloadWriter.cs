@@ -20,7 +20,7 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
     /// <summary>Returns what any write would change in the template. Null if nothing, or if that is unknown.</summary>
     public async Task<TemplateMutation?> PreviewAsync(CancellationToken cancellationToken)
     {
-        DryRun? dryRun = await IfAllowedAsync(() => DryRunAsync([], cancellationToken));
+        DryRun? dryRun = await RunIfAllowedAsync(() => DryRunAsync([], cancellationToken));
         return dryRun?.Mutation;
     }
 
@@ -34,15 +34,18 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
     )
     {
         // A dry run with the name of an existing set returns only a conflict.
-        JsonObject renamed = manifest.DeepClone().AsObject();
-        renamed["metadata"]!["name"] = $"{name}-dry-run";
-        JsonElement? result = await IfAllowedAsync(() =>
-            cluster.Api.TryOutCreateAsync(resource, renamed, cancellationToken)
+        JsonObject renamedManifest = manifest.DeepClone().AsObject();
+        renamedManifest["metadata"]!["name"] = $"{name}-dry-run";
+        JsonElement? result = await RunIfAllowedAsync(() =>
+            cluster.Api.TryOutCreateAsync(resource, renamedManifest, cancellationToken)
         );
-        if (
-            result is null
-            || Mutations.InTemplate(JsonSerializer.SerializeToElement(manifest), result.Value) is not { } mutation
-        )
+        if (result is null)
+        {
+            return null;
+        }
+
+        TemplateMutation? mutation = Mutations.InTemplate(JsonSerializer.SerializeToElement(manifest), result.Value);
+        if (mutation is null)
         {
             return null;
         }
@@ -107,21 +110,21 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
     /// </summary>
     public async Task CreateWithoutRolloutAsync(JsonObject manifest, CancellationToken cancellationToken)
     {
-        if (await cluster.Api.TryOutCreateAsync(resource, manifest, cancellationToken) is not { } expected)
+        if (await cluster.Api.TryOutCreateAsync(resource, manifest, cancellationToken) is not { } expectedWorkload)
         {
             return;
         }
 
-        if (Mutations.InTemplate(JsonSerializer.SerializeToElement(manifest), expected) is { } mutation)
+        if (Mutations.InTemplate(JsonSerializer.SerializeToElement(manifest), expectedWorkload) is { } mutation)
         {
             cluster.OnDetail?.Invoke(mutation.Note);
-            manifest = RolloutPause.AddTo(manifest, expected, mutation);
+            manifest = RolloutPause.AddTo(manifest, expectedWorkload, mutation);
         }
 
         await cluster.Api.TryCreateAsync(resource, manifest, cancellationToken);
-        if (await cluster.Api.FindAsync(resource, namespaceName, name, cancellationToken) is { } created)
+        if (await cluster.Api.FindAsync(resource, namespaceName, name, cancellationToken) is { } createdWorkload)
         {
-            await VerifyAsync(expected, created);
+            await VerifyAsync(expectedWorkload, createdWorkload);
         }
     }
 
@@ -129,9 +132,9 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
     /// Checks that a write has started no rollout of an unexpected template. Otherwise, it pauses that rollout.
     /// </summary>
     /// <exception cref="ConsulPetsException">AdmissionCausedRestart, and others.</exception>
-    public async Task VerifyAsync(JsonElement expected, JsonElement result)
+    public async Task VerifyAsync(JsonElement expectedWorkload, JsonElement result)
     {
-        if (Mutations.InTemplate(expected, result) is not { StartsRollout: true } mutation)
+        if (Mutations.InTemplate(expectedWorkload, result) is not { StartsRollout: true } mutation)
         {
             return;
         }
@@ -149,7 +152,7 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
 
     private async Task<JsonElement?> SendAsync(
         JsonObject patch,
-        JsonElement expected,
+        JsonElement expectedWorkload,
         CancellationToken cancellationToken
     )
     {
@@ -163,7 +166,7 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
         );
         if (result is not null)
         {
-            await VerifyAsync(expected, result.Value);
+            await VerifyAsync(expectedWorkload, result.Value);
         }
 
         return result;
@@ -175,19 +178,19 @@ internal sealed class WorkloadWriter(ClusterConnection cluster, PetSetKind kind,
             cluster.Api.FindAsync(resource, namespaceName, name, cancellationToken),
             cluster.Api.MergeAsync(resource, namespaceName, name, patch, dryRun: true, cancellationToken)
         );
-        if (responses is not [{ } live, { } result])
+        if (responses is not [{ } currentWorkload, { } result])
         {
             return null;
         }
 
         // Another client can have changed the template between the two requests.
-        TemplateMutation? mutation = Mutations.InTemplate(live, result);
-        bool isAmbiguous = mutation is not null && live.ResourceVersion() != result.ResourceVersion();
+        TemplateMutation? mutation = Mutations.InTemplate(currentWorkload, result);
+        bool isAmbiguous = mutation is not null && currentWorkload.ResourceVersion() != result.ResourceVersion();
         return isAmbiguous ? null : new DryRun(result, mutation);
     }
 
     // An account that can only read still gets a plan.
-    private Task<T?> IfAllowedAsync<T>(Func<Task<T>> dryRun) =>
+    private Task<T?> RunIfAllowedAsync<T>(Func<Task<T>> dryRun) =>
         cluster.TryAsync(
             "cannot check what admission adds to a write",
             dryRun,
