@@ -11,13 +11,15 @@ internal sealed class AutopilotConfigurator(ConsulClient agent, ObservedConsul c
     public async Task<ConsulAutopilot> ReadAsync(CancellationToken cancellationToken)
     {
         // Without a leader, Consul holds requests that are not stale for 7 s.
-        Task<AutopilotConfiguration> settings = agent.AutopilotConfigurationAsync(
+        Task<AutopilotConfiguration> configurationTask = agent.AutopilotConfigurationAsync(
             stale: !consul.HasLeader,
             cancellationToken
         );
-        Task<AutopilotVerdict>? verdict = consul.HasLeader ? agent.AutopilotVerdictAsync(cancellationToken) : null;
-        await Task.WhenAll(settings, verdict ?? Task.CompletedTask);
-        return AutopilotProjection.ToAutopilot(await settings, verdict is null ? null : await verdict, observation);
+        Task<AutopilotVerdict>? healthTask = consul.HasLeader ? agent.AutopilotVerdictAsync(cancellationToken) : null;
+        await Task.WhenAll(configurationTask, healthTask ?? Task.CompletedTask);
+        AutopilotConfiguration configuration = await configurationTask;
+        AutopilotVerdict? health = healthTask is null ? null : await healthTask;
+        return AutopilotProjection.ToAutopilot(configuration, health, observation);
     }
 
     /// <param name="force">Whether MinQuorum can be larger than the number of servers.</param>
@@ -30,18 +32,18 @@ internal sealed class AutopilotConfigurator(ConsulClient agent, ObservedConsul c
     {
         if (consul is { IsDenied: false, HasLeader: false })
         {
-            throw NoLeader();
+            throw CreateNoLeaderError();
         }
 
         AutopilotConfiguration settings = await agent.AutopilotConfigurationAsync(stale: false, cancellationToken);
 
+        int peerCount = consul.Peers is null
+            ? (await agent.RaftAddressesAsync(cancellationToken)).Count
+            : consul.Peers.Count(peer => !consul.NeedsNoVote(peer.Id));
+
         // Raft can lack an unavailable server that the set will start again.
-        int servers = Math.Max(
-            consul.Peers?.Count(peer => !consul.NeedsNoVote(peer.Id))
-                ?? (await agent.RaftAddressesAsync(cancellationToken)).Count,
-            observation?.ExpectedVoters ?? 0
-        );
-        return (settings, AutopilotPlanner.Plan(Target, change, settings, servers, force));
+        int serverCount = Math.Max(peerCount, observation?.ExpectedVoters ?? 0);
+        return (settings, AutopilotPlanner.Plan(Target, change, settings, serverCount, force));
     }
 
     /// <summary>Writes a change, unless the configuration has changed since it was read.</summary>
@@ -58,8 +60,11 @@ internal sealed class AutopilotConfigurator(ConsulClient agent, ObservedConsul c
 
         // The response to an earlier request can be lost, or another user made the same change. Then nothing is left to
         // do.
-        AutopilotConfiguration now = await agent.AutopilotConfigurationAsync(stale: false, cancellationToken);
-        if (change.ApplyTo(now) != now)
+        AutopilotConfiguration currentSettings = await agent.AutopilotConfigurationAsync(
+            stale: false,
+            cancellationToken
+        );
+        if (change.ApplyTo(currentSettings) != currentSettings)
         {
             throw new ConsulPetsException(
                 ErrorId.AutopilotChanged,
@@ -70,7 +75,7 @@ internal sealed class AutopilotConfigurator(ConsulClient agent, ObservedConsul c
         }
     }
 
-    private ConsulPetsException NoLeader() =>
+    private ConsulPetsException CreateNoLeaderError() =>
         new(
             ErrorId.NoConsulLeader,
             $"'{Target}' has no leader, and only a leader can change Autopilot's configuration.",

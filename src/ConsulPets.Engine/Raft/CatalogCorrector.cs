@@ -16,18 +16,18 @@ internal sealed class CatalogCorrector(ClusterConnection cluster, ObservedWorklo
         ConsulClient agent = cluster.Agent(set);
         IReadOnlyList<CatalogNode> nodes = await agent.CatalogNodesAsync(cancellationToken);
         CatalogRules.Decision decision = CatalogRules.Decide(set.Consul!.Members, nodes);
-        if (decision.Missing is { } missing)
+        if (decision.Missing is { } missingServer)
         {
-            return StepResult.Wait($"{missing} is not registered in the catalog yet");
+            return StepResult.Wait($"{missingServer} is not registered in the catalog yet");
         }
 
-        if (decision.Outdated is not { } outdated)
+        if (decision.Outdated is not { } outdatedNode)
         {
             return StepResult.Done;
         }
 
-        await agent.ReplaceNodeAsync(outdated, decision.Server!, cancellationToken);
-        OnReplaced?.Invoke(outdated.Name);
+        await agent.ReplaceNodeAsync(outdatedNode, decision.Server!, cancellationToken);
+        OnReplaced?.Invoke(outdatedNode.Name);
         return StepResult.Written;
     }
 }

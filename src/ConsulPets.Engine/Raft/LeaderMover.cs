@@ -5,63 +5,67 @@ namespace ConsulPets.Engine.Raft;
 /// <summary>Transfers leadership, and waits for the new leader.</summary>
 internal sealed class LeaderMover(ClusterConnection cluster)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan LongestComparison = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan ComparisonTimeout = TimeSpan.FromSeconds(10);
 
     // Null until the first plan with a transfer.
-    private DataComparison? data;
+    private DataComparison? dataComparison;
 
-    /// <param name="to">The server that is to lead; null for the most current healthy voter.</param>
+    /// <param name="targetName">The server that is to lead; null for the most current healthy voter.</param>
     public async Task<(PetSetObservation Observation, LeaderTransfer Move)> PlanAsync(
         ObservedWorkload workload,
-        string? to,
+        string? targetName,
         CancellationToken cancellationToken
     )
     {
-        (PetSetObservation observation, LeaderTransfer move) = await cluster.Observer.CheckWithRetryAsync(
+        (PetSetObservation observation, LeaderTransfer transfer) = await cluster.Observer.CheckWithRetryAsync(
             workload,
             default,
-            seen => LeaderTransferPlanner.Plan(to, seen, data),
+            set => LeaderTransferPlanner.Plan(targetName, set, dataComparison),
             // An older server can be unhealthy for a moment.
-            (plan, seen) =>
-                WaitRules.CanPassSoon(plan.Plan.Refusal, seen)
-                || (to is null && plan.Warning is not null && WaitRules.CanRecoverSoon(seen)),
+            (plan, set) =>
+                WaitRules.CanPassSoon(plan.Plan.Refusal, set)
+                || (targetName is null && plan.Warning is not null && WaitRules.CanRecoverSoon(set)),
             cancellationToken
         );
-        if (data is not null || move.Plan.Steps.Count == 0)
+        if (dataComparison is not null || transfer.Plan.Steps.Count == 0)
         {
-            return (observation, move);
+            return (observation, transfer);
         }
 
-        data = await CompareAsync(observation, cancellationToken);
-        return (observation, LeaderTransferPlanner.Plan(to, observation, data));
+        dataComparison = await CompareAsync(observation, cancellationToken);
+        return (observation, LeaderTransferPlanner.Plan(targetName, observation, dataComparison));
     }
 
     /// <summary>Plans again, transfers leadership, and returns an observation with the new leader.</summary>
-    /// <param name="to">The server that is to lead; null for the most current healthy voter.</param>
+    /// <param name="targetName">The server that is to lead; null for the most current healthy voter.</param>
     public async Task<PetSetObservation> MoveAsync(
         ObservedWorkload workload,
-        string? to,
+        string? targetName,
         TimeSpan timeout,
         CancellationToken cancellationToken
     )
     {
         workload = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
-        (PetSetObservation observation, LeaderTransfer move) = await PlanAsync(workload, to, cancellationToken);
-        move.Plan.Refusal?.Throw(to ?? workload.Name);
-        if (move.Plan.Steps.Count == 0)
+        (PetSetObservation observation, LeaderTransfer transfer) = await PlanAsync(
+            workload,
+            targetName,
+            cancellationToken
+        );
+        transfer.Plan.Refusal?.Throw(targetName ?? workload.Name);
+        if (transfer.Plan.Steps.Count == 0)
         {
-            if (to is null)
+            if (targetName is null)
             {
-                cluster.OnWarning?.Invoke(move.Warning!);
+                cluster.OnWarning?.Invoke(transfer.Warning!);
             }
 
             return observation;
         }
 
-        ObservedPeer from = move.From!;
-        ObservedPeer successor = move.To!;
-        var choice = new LeaderData(observation, data!);
+        ObservedPeer previousLeader = transfer.From!;
+        ObservedPeer successor = transfer.To!;
+        var leaderData = new LeaderData(observation, dataComparison!);
         ConsulPetsException? failure = null;
         try
         {
@@ -81,47 +85,61 @@ internal sealed class LeaderMover(ClusterConnection cluster)
         }
 
         ObservedPeer? leader = null;
-        await new ClusterWaiter(cluster.Clock, timeout)
+        var waiter = new ClusterWaiter(cluster.Clock, timeout)
         {
             OnWaiting = cluster.OnWaiting,
-            Pause = static () => Interval,
-        }.WaitAsync(
-            async () =>
-            {
-                observation = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
-                leader = observation.Consul?.Leader;
+            Pause = static () => PollInterval,
+        };
+        if (await waiter.TryWaitAsync(CheckLeaderAsync, cancellationToken) is { } waitReason)
+        {
+            string problem = leader is null ? "no leader is known" : waitReason;
+            throw CreateNotTransferredError(
+                FormattableString.Invariant($"{problem} after {timeout.TotalSeconds:0} seconds.")
+            );
+        }
 
-                // Consul refused, and the leader is the same. After a lost response, it can still change.
-                return leader is null ? "no leader yet"
-                    : leader.Id != from.Id ? null
-                    : failure is { ErrorId: ErrorId.ConsulRequestFailed or ErrorId.ConsulBusy }
-                        ? throw NotTransferred(failure.Message)
-                    : $"{from.Name} still leads";
-            },
-            missing =>
-                NotTransferred(
-                    FormattableString.Invariant(
-                        $"{(leader is null ? "no leader is known" : missing)} after {timeout.TotalSeconds:0} seconds."
-                    )
-                ),
-            cancellationToken
-        );
-        if (leader!.Id != successor.Id && choice.Warning(leader) is { } warning)
+        if (leader!.Id != successor.Id && leaderData.Warning(leader) is { } warning)
         {
             cluster.OnWarning?.Invoke(warning);
         }
 
-        return leader.Id == successor.Id || to is null
-            ? observation
-            : throw OtherLeader(workload.Name, leader.Name, to);
+        if (leader.Id != successor.Id && targetName is not null)
+        {
+            throw CreateOtherLeaderError(workload.Name, leader.Name, targetName);
+        }
 
-        ConsulPetsException NotTransferred(string reason) =>
+        return observation;
+
+        async Task<string?> CheckLeaderAsync()
+        {
+            observation = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
+            leader = observation.Consul?.Leader;
+            if (leader is null)
+            {
+                return "no leader yet";
+            }
+
+            if (leader.Id != previousLeader.Id)
+            {
+                return null;
+            }
+
+            // Consul refused, and the leader is the same. After a lost response, the leader can still change.
+            if (failure is { ErrorId: ErrorId.ConsulRequestFailed or ErrorId.ConsulBusy })
+            {
+                throw CreateNotTransferredError(failure.Message);
+            }
+
+            return $"{previousLeader.Name} still leads";
+        }
+
+        ConsulPetsException CreateNotTransferredError(string reason) =>
             new(
                 ErrorId.LeaderTransferTimedOut,
-                $"Leadership of '{workload.Name}' was not transferred from '{from.Name}' to '{successor.Name}': "
-                    + $"{reason}",
+                $"Leadership of '{workload.Name}' was not transferred from '{previousLeader.Name}' to "
+                    + $"'{successor.Name}': {reason}",
                 Advice.Run("To check the servers' health", $"Get-ConsulAutopilot -PetSet {workload.Name}"),
-                to ?? workload.Name,
+                targetName ?? workload.Name,
                 failure
             );
     }
@@ -130,16 +148,16 @@ internal sealed class LeaderMover(ClusterConnection cluster)
     private async Task<DataComparison> CompareAsync(PetSetObservation set, CancellationToken cancellationToken)
     {
         var comparer = new DataComparer(cluster);
-        Fact<DataComparison> read = await ClusterConnection.ReadAsync<DataComparison>(
+        Fact<DataComparison> comparison = await ClusterConnection.ReadAsync<DataComparison>(
             async timeoutToken =>
             {
                 await comparer.CompareAsync(set, timeoutToken);
                 return comparer.For(set);
             },
-            LongestComparison,
+            ComparisonTimeout,
             cancellationToken
         );
-        DataComparison result = read.Value ?? new() { Obstacle = read.Failure!.Message.TrimEnd('.') };
+        DataComparison result = comparison.Value ?? new() { Obstacle = comparison.Failure!.Message.TrimEnd('.') };
         if ((result.Obstacle ?? result.Waiting) is { } reason)
         {
             cluster.OnRemark?.Invoke($"The data of the servers was not compared: {reason}.");
@@ -148,11 +166,11 @@ internal sealed class LeaderMover(ClusterConnection cluster)
         return result;
     }
 
-    private static ConsulPetsException OtherLeader(string set, string leader, string to) =>
+    private static ConsulPetsException CreateOtherLeaderError(string set, string leader, string targetName) =>
         new(
             ErrorId.LeaderNotInPetSet,
-            $"An election made '{leader}' the leader of '{set}' instead of '{to}'.",
+            $"An election made '{leader}' the leader of '{set}' instead of '{targetName}'.",
             "To transfer leadership to the server that you chose, retry.",
-            to
+            targetName
         );
 }

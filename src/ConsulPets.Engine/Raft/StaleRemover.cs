@@ -11,11 +11,11 @@ internal sealed class StaleRemover(ClusterConnection cluster)
     /// <summary>The time between two observations. A server that only missed a probe is alive again by then.</summary>
     public static readonly TimeSpan BetweenObservations = TimeSpan.FromSeconds(5);
 
-    private static readonly ConsulQuestions EveryAgent = new(EveryAgent: true);
-    private static readonly ConsulQuestions EveryAgentAndWan = new(Wan: true, EveryAgent: true);
+    private static readonly ConsulQuestions AskEveryAgent = new(EveryAgent: true);
+    private static readonly ConsulQuestions AskEveryAgentAndWan = new(Wan: true, EveryAgent: true);
     private static readonly TimeSpan MemberTimeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
     private readonly TimeProvider clock = cluster.Clock;
 
     /// <summary>
@@ -48,55 +48,62 @@ internal sealed class StaleRemover(ClusterConnection cluster)
             }
         }
 
-        return isKnown || failure is null ? isKnown : throw failure;
+        if (!isKnown && failure is not null)
+        {
+            throw failure;
+        }
+
+        return isKnown;
     }
 
     /// <summary>Returns what two observations agree is stale.</summary>
     public async Task<IReadOnlyList<StalePet>> FindAsync(
         ObservedWorkload workload,
-        TimeSpan apart,
+        TimeSpan confirmationDelay,
         CancellationToken cancellationToken
     )
     {
-        PetSetObservation first = await cluster.Observer.ObserveAsync(workload, EveryAgentAndWan, cancellationToken);
-        if (
-            ConsulPreconditions.Refusal(first)
-                is { ErrorId: not (ErrorId.NoConsulLeader or ErrorId.ConsulHealthUnknown) } refusal
-            && first.Workload.Replicas > 0
-        )
+        PetSetObservation firstObservation = await cluster.Observer.ObserveAsync(
+            workload,
+            AskEveryAgentAndWan,
+            cancellationToken
+        );
+        PlanRefusal? refusal = ConsulPreconditions.Refusal(firstObservation);
+        bool isTolerated = refusal is { ErrorId: ErrorId.NoConsulLeader or ErrorId.ConsulHealthUnknown };
+        if (refusal is not null && !isTolerated && firstObservation.Workload.Replicas > 0)
         {
             throw refusal.ToException(workload.Name);
         }
 
-        if (StaleRules.Find(first).Count == 0)
+        if (StaleRules.Find(firstObservation).Count == 0)
         {
             return [];
         }
 
-        await Task.Delay(apart, clock, cancellationToken);
-        PetSetObservation second = await cluster.Observer.ObserveAgainAsync(
+        await Task.Delay(confirmationDelay, clock, cancellationToken);
+        PetSetObservation secondObservation = await cluster.Observer.ObserveAgainAsync(
             workload,
-            EveryAgentAndWan,
+            AskEveryAgentAndWan,
             cancellationToken
         );
-        return StaleRules.Confirm(first, second);
+        return StaleRules.Confirm(firstObservation, secondObservation);
     }
 
     public async Task<(PetSetObservation Observation, ConsulPetPlan Plan)> PlanAsync(
-        StalePet stale,
+        StalePet staleItem,
         string namespaceName,
         CancellationToken cancellationToken
     )
     {
         ObservedWorkload workload = await cluster.Observer.GetWorkloadAsync(
             namespaceName,
-            stale.PetSet,
+            staleItem.PetSet,
             cancellationToken
         );
         return await PlanAsync(
             workload,
-            EveryAgentAndWan,
-            current => RemoveStalePlanner.Plan(stale, current),
+            AskEveryAgentAndWan,
+            set => RemoveStalePlanner.Plan(staleItem, set),
             cancellationToken
         );
     }
@@ -114,8 +121,8 @@ internal sealed class StaleRemover(ClusterConnection cluster)
         );
         return await PlanAsync(
             workload,
-            EveryAgent,
-            current => RemoveRaftPeerPlanner.Plan(nodeId, current with { Neighbors = neighbors }),
+            AskEveryAgent,
+            set => RemoveRaftPeerPlanner.Plan(nodeId, set with { Neighbors = neighbors }),
             cancellationToken
         );
     }
@@ -123,48 +130,52 @@ internal sealed class StaleRemover(ClusterConnection cluster)
     /// <summary>
     /// Plans again, and removes a stale member or volume. An interrupted removal continues when it is run again.
     /// </summary>
-    public async Task RemoveAsync(StalePet stale, ObservedWorkload workload, CancellationToken cancellationToken)
+    public async Task RemoveAsync(StalePet staleItem, ObservedWorkload workload, CancellationToken cancellationToken)
     {
         workload = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
         (PetSetObservation observation, ConsulPetPlan plan) = await PlanAsync(
             workload,
-            EveryAgentAndWan,
-            current => RemoveStalePlanner.Plan(stale, current),
+            AskEveryAgentAndWan,
+            set => RemoveStalePlanner.Plan(staleItem, set),
             cancellationToken
         );
-        plan.Refusal?.Throw(stale);
+        plan.Refusal?.Throw(staleItem);
         if (plan.Steps.Count == 0)
         {
             return;
         }
 
-        if (stale.Kind == StalePetKind.Volume)
+        if (staleItem.Kind == StalePetKind.Volume)
         {
             await new PetSetClaims(cluster, workload.Namespace, workload.Name).CheckUnusedAsync(
-                [stale.Name],
+                [staleItem.Name],
                 cancellationToken
             );
-            string? uid = observation.Claims.FirstOrDefault(claim => claim.Name == stale.Name)?.Uid;
+            string? uid = observation.Claims.FirstOrDefault(claim => claim.Name == staleItem.Name)?.Uid;
             await cluster.Api.DeleteAsync(
                 KubernetesResource.Claims,
                 workload.Namespace,
-                stale.Name,
+                staleItem.Name,
                 uid,
                 cancellationToken
             );
             return;
         }
 
-        await RemoveMemberAsync(stale, observation, cancellationToken);
+        await RemoveMemberAsync(staleItem, observation, cancellationToken);
     }
 
     /// <summary>
     /// Removes a Raft peer if it is still dead 5 seconds after the first observation, and checks that Raft does not add
     /// it again.
     /// </summary>
-    public async Task RemoveAsync(PetSetObservation first, string nodeId, CancellationToken cancellationToken)
+    public async Task RemoveAsync(
+        PetSetObservation firstObservation,
+        string nodeId,
+        CancellationToken cancellationToken
+    )
     {
-        TimeSpan age = clock.GetUtcNow() - first.Taken;
+        TimeSpan age = clock.GetUtcNow() - firstObservation.Taken;
         if (age < BetweenObservations)
         {
             await Task.Delay(
@@ -174,7 +185,7 @@ internal sealed class StaleRemover(ClusterConnection cluster)
             );
         }
 
-        ObservedWorkload workload = await cluster.Observer.ReadAgainAsync(first.Workload, cancellationToken);
+        ObservedWorkload workload = await cluster.Observer.ReadAgainAsync(firstObservation.Workload, cancellationToken);
         (PetSetObservation observation, ConsulPetPlan plan) = await PlanAsync(workload, nodeId, cancellationToken);
         plan.Refusal?.Throw(nodeId);
         if (plan.Steps.Count == 0)
@@ -183,26 +194,31 @@ internal sealed class StaleRemover(ClusterConnection cluster)
         }
 
         await cluster.Agent(observation).RemoveRaftPeerAsync(nodeId, cancellationToken);
-        await new ClusterWaiter(cluster.Clock, PeerTimeout) { Pause = static () => Interval }.WaitAsync(
-            async () =>
-            {
-                observation = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
-                return observation.Consul is not { PeersAreStale: false, Peers: { } peers }
-                        ? $"Cannot check whether the Raft peer {nodeId} was removed, because there is no leader."
-                    : peers.Any(peer => peer.Id == nodeId)
-                        ? $"Raft still contains the peer {nodeId} after its removal. The server might be running again."
-                    : null;
-            },
-            // The leader adds a server again that is alive in gossip (the comment at RaftRemovePeerByID in Consul's
-            // source).
-            message => new ConsulPetsException(
+        var waiter = new ClusterWaiter(cluster.Clock, PeerTimeout) { Pause = static () => PollInterval };
+        if (await waiter.TryWaitAsync(CheckRemovedAsync, cancellationToken) is { } message)
+        {
+            throw new ConsulPetsException(
                 ErrorId.RaftPeerNotRemoved,
                 message,
                 Advice.Run("To check the peers", $"Get-ConsulRaftPeer -PetSet {workload.Name}"),
                 nodeId
-            ),
-            cancellationToken
-        );
+            );
+        }
+
+        async Task<string?> CheckRemovedAsync()
+        {
+            PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
+            if (set.Consul is not { PeersAreStale: false, Peers: { } peers })
+            {
+                return $"Cannot check whether the Raft peer {nodeId} was removed, because there is no leader.";
+            }
+
+            // The leader adds a server again that is alive in gossip (the comment at RaftRemovePeerByID in Consul's
+            // source).
+            return peers.Any(peer => peer.Id == nodeId)
+                ? $"Raft still contains the peer {nodeId} after its removal. The server might be running again."
+                : null;
+        }
     }
 
     private Task<(PetSetObservation Observation, ConsulPetPlan Plan)> PlanAsync(
@@ -220,71 +236,81 @@ internal sealed class StaleRemover(ClusterConnection cluster)
         );
 
     private async Task RemoveMemberAsync(
-        StalePet stale,
+        StalePet staleItem,
         PetSetObservation observation,
         CancellationToken cancellationToken
     )
     {
         ObservedWorkload workload = observation.Workload;
-        PetSetObservation? known = observation;
+        bool isFirstStep = true;
         bool hasLeft = false;
-        await new ClusterWaiter(cluster.Clock, MemberTimeout) { Pause = static () => Interval }.WaitAsync(
-            async () =>
-            {
-                observation = known
-                    ?? await cluster.Observer.RepeatAsync(
-                        () => cluster.Observer.ObserveAgainAsync(workload, EveryAgentAndWan, cancellationToken),
-                        static current => current.Consul is { Leader: null } && WaitRules.CanRecoverSoon(current),
-                        cancellationToken
-                    );
-                known = null;
-                if (RemoveStalePlanner.IsGone(stale, observation))
-                {
-                    return null;
-                }
-
-                if (observation.Consul is not { Leader: not null })
-                {
-                    throw ConsulPreconditions.Refusal(observation)!.ToException(workload.Name);
-                }
-
-                ConsulClient agent = cluster.Agent(observation);
-                if (!hasLeft && stale.Kind is StalePetKind.Member or StalePetKind.WanMember)
-                {
-                    await agent.ForceLeaveAsync(stale.Name, prune: true, cancellationToken);
-                    hasLeft = true;
-                }
-                else if (RemoveStalePlanner.Peer(stale, observation) is { } peer && IsDead(peer.Id, observation.Consul))
-                {
-                    // The leader removes the Raft peer of a member that left, but old versions can leave a voter behind
-                    // (hashicorp/consul#2742).
-                    await agent.RemoveRaftPeerAsync(peer.Id, cancellationToken);
-                }
-                else if (
-                    stale.Kind == StalePetKind.Member
-                    && observation.Consul.Members.Any(member => RemoveStalePlanner.IsThis(member, stale))
-                )
-                {
-                    // The first request changes the member from failed to left. The next one removes it from the list
-                    // of every agent.
-                    await ForceLeaveAsync(cluster, observation, stale.Name, cancellationToken);
-                }
-
-                return stale.Name;
-            },
-            name => new ConsulPetsException(
+        var waiter = new ClusterWaiter(cluster.Clock, MemberTimeout) { Pause = static () => PollInterval };
+        if (await waiter.TryWaitAsync(RunNextStepAsync, cancellationToken) is { } name)
+        {
+            throw new ConsulPetsException(
                 ErrorId.StaleMemberNotRemoved,
                 $"Consul still lists '{name}' after its removal.",
                 Advice.Run("Retry. To check what is stale", $"Find-StalePet -PetSet {workload.Name}"),
-                stale
-            ),
-            cancellationToken
-        );
+                staleItem
+            );
+        }
+
+        // Returns the name of the member until Consul no longer lists it.
+        async Task<string?> RunNextStepAsync()
+        {
+            if (!isFirstStep)
+            {
+                observation = await cluster.Observer.RepeatAsync(
+                    () => cluster.Observer.ObserveAgainAsync(workload, AskEveryAgentAndWan, cancellationToken),
+                    static set => set.Consul is { Leader: null } && WaitRules.CanRecoverSoon(set),
+                    cancellationToken
+                );
+            }
+
+            isFirstStep = false;
+            if (RemoveStalePlanner.IsGone(staleItem, observation))
+            {
+                return null;
+            }
+
+            if (observation.Consul is not { Leader: not null })
+            {
+                throw ConsulPreconditions.Refusal(observation)!.ToException(workload.Name);
+            }
+
+            ConsulClient agent = cluster.Agent(observation);
+            if (!hasLeft && staleItem.Kind is StalePetKind.Member or StalePetKind.WanMember)
+            {
+                await agent.ForceLeaveAsync(staleItem.Name, prune: true, cancellationToken);
+                hasLeft = true;
+            }
+            else if (RemoveStalePlanner.Peer(staleItem, observation) is { } peer && IsDead(peer.Id, observation.Consul))
+            {
+                // The leader removes the Raft peer of a member that left, but old versions can leave a voter behind
+                // (hashicorp/consul#2742).
+                await agent.RemoveRaftPeerAsync(peer.Id, cancellationToken);
+            }
+            else if (
+                staleItem.Kind == StalePetKind.Member
+                && observation.Consul.Members.Any(member => RemoveStalePlanner.IsThis(member, staleItem))
+            )
+            {
+                // The first request changes the member from failed to left. The next one removes it from the list
+                // of every agent.
+                await ForceLeaveAsync(cluster, observation, staleItem.Name, cancellationToken);
+            }
+
+            return staleItem.Name;
+        }
     }
 
-    private static bool IsDead(string id, ObservedConsul consul) =>
-        !consul.Members.Any(member =>
-            member.NodeId == id && member.Status is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving
-        )
-        && consul.Health?.Any(server => server.Id == id && server.Healthy) != true;
+    private static bool IsDead(string nodeId, ObservedConsul consul)
+    {
+        bool isInGossip = consul.Members.Any(member =>
+            member.NodeId == nodeId && member.Status is ConsulMemberStatus.Alive or ConsulMemberStatus.Leaving
+        );
+        bool isHealthy =
+            consul.Health is not null && consul.Health.Any(server => server.Id == nodeId && server.Healthy);
+        return !isInGossip && !isHealthy;
+    }
 }
