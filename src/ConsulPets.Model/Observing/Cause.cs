@@ -57,7 +57,7 @@ internal sealed record Cause(CauseKind Kind, string Check, string Detail, IReadO
 
     public Suggestion? Fix { get; init; }
 
-    /// <summary>When a cause that does not pass by itself last occurred. Null if it can pass.</summary>
+    /// <summary>When a persistent cause last occurred. Null if the cause can be transient.</summary>
     public DateTimeOffset? Occurrence { get; init; }
 
     /// <summary>How the affected servers differ from the others, and what changed last, in full sentences.</summary>
@@ -91,7 +91,15 @@ internal sealed record Cause(CauseKind Kind, string Check, string Detail, IReadO
     /// Returns whether the cause has occurred again since an earlier diagnosis. The first one proves little: a server
     /// that crashed can already have a new configuration, and only wait for its next start.
     /// </summary>
-    public bool Repeats(Cause? earlier) => earlier?.Kind == Kind && Occurrence > earlier.Occurrence;
+    public bool Repeats(Cause? earlier)
+    {
+        if (earlier?.Occurrence is not { } earlierTime || Occurrence is not { } time)
+        {
+            return false;
+        }
+
+        return earlier.Kind == Kind && time > earlierTime;
+    }
 
     public Advice AdviceFor(ObservedWorkload workload)
     {
@@ -100,7 +108,12 @@ internal sealed record Cause(CauseKind Kind, string Check, string Detail, IReadO
             return Remedy;
         }
 
-        string purpose = HasTwoClusters ? "start" : "fix it";
-        return Advice.Run($"{Remedy} To {(Fix.IsCure ? purpose : "see more")}".TrimStart(), Fix.For(workload));
+        string purpose = "see more";
+        if (Fix.IsCure)
+        {
+            purpose = HasTwoClusters ? "start" : "fix it";
+        }
+
+        return Advice.Run($"{Remedy} To {purpose}".TrimStart(), Fix.For(workload));
     }
 }

@@ -31,24 +31,24 @@ internal static partial class ConsulSettingDifferences
     /// </summary>
     public static IEnumerable<ConsulPetSetDifference> Versions(PetSetObservation observation)
     {
-        if (
-            Version().Match(observation.Workload.Image) is not { Success: true } match
-            || observation.Consul is not { } consul
-        )
+        Match match = VersionTagPattern().Match(observation.Workload.Image);
+        if (!match.Success || observation.Consul is not { } consul)
         {
             return [];
         }
 
         var matcher = new ServerMatcher(observation);
-        string wanted = match.Groups["version"].Value;
+        string desiredVersion = match.Groups["version"].Value;
         return consul
             .Members.Where(member =>
                 member.IsServer
                 && member.Status == ConsulMemberStatus.Alive
                 && matcher.Pod(member) is not null
-                && member.Build.Split('-', '+')[0] != wanted
+                && member.Build.Split('-', '+')[0] != desiredVersion
             )
-            .Select(member => Difference(observation, matcher.Pod(member)!.Name, "version", member.Build, wanted));
+            .Select(member =>
+                CreateDifference(observation, matcher.Pod(member)!.Name, "version", member.Build, desiredVersion)
+            );
     }
 
     /// <summary>
@@ -58,11 +58,11 @@ internal static partial class ConsulSettingDifferences
     public static IEnumerable<ConsulPetSetDifference> Autopilot(
         PetSetObservation observation,
         AutopilotConfiguration live,
-        WrittenAutopilot written
+        WrittenAutopilot configuredSettings
     )
     {
         int minQuorum =
-            written.MinQuorum is null or 0 || !live.HasMinQuorum
+            configuredSettings.MinQuorum is null or 0 || !live.HasMinQuorum
                 ? live.MinQuorum
                 : RaftQuorum.Majority(observation.ExpectedVoters);
         (string Name, string Live, string Desired)[] settings =
@@ -70,17 +70,17 @@ internal static partial class ConsulSettingDifferences
             (
                 "CleanupDeadServers",
                 $"{live.CleanupDeadServers}",
-                $"{written.CleanupDeadServers ?? Defaults.CleanupDeadServers}"
+                $"{configuredSettings.CleanupDeadServers ?? Defaults.CleanupDeadServers}"
             ),
             (
                 "LastContactThreshold",
                 ConsulDuration.Text(live.LastContactThreshold),
-                ConsulDuration.Text((written.LastContactThreshold ?? Defaults.LastContactThreshold)!.Value)
+                ConsulDuration.Text((configuredSettings.LastContactThreshold ?? Defaults.LastContactThreshold)!.Value)
             ),
             (
                 "MaxTrailingLogs",
                 FormattableString.Invariant($"{live.MaxTrailingLogs}"),
-                FormattableString.Invariant($"{written.MaxTrailingLogs ?? Defaults.MaxTrailingLogs}")
+                FormattableString.Invariant($"{configuredSettings.MaxTrailingLogs ?? Defaults.MaxTrailingLogs}")
             ),
             (
                 "MinQuorum",
@@ -90,13 +90,15 @@ internal static partial class ConsulSettingDifferences
             (
                 "ServerStabilizationTime",
                 ConsulDuration.Text(live.ServerStabilizationTime),
-                ConsulDuration.Text((written.ServerStabilizationTime ?? Defaults.ServerStabilizationTime)!.Value)
+                ConsulDuration.Text(
+                    (configuredSettings.ServerStabilizationTime ?? Defaults.ServerStabilizationTime)!.Value
+                )
             ),
         ];
         return settings
             .Where(static setting => setting.Live != setting.Desired)
             .Select(setting =>
-                Difference(
+                CreateDifference(
                     observation,
                     observation.Workload.Name,
                     $"autopilot.{setting.Name}",
@@ -106,7 +108,7 @@ internal static partial class ConsulSettingDifferences
             );
     }
 
-    private static ConsulPetSetDifference Difference(
+    private static ConsulPetSetDifference CreateDifference(
         PetSetObservation observation,
         string name,
         string path,
@@ -126,5 +128,5 @@ internal static partial class ConsulSettingDifferences
 
     // consul:1.21.4, or consul-enterprise:1.20.1-ent@sha256:...
     [GeneratedRegex(@":v?(?<version>[0-9]+\.[0-9]+\.[0-9]+)(?![0-9.])[^/]*$", RegexOptions.CultureInvariant)]
-    private static partial Regex Version();
+    private static partial Regex VersionTagPattern();
 }

@@ -53,8 +53,19 @@ internal sealed record GitOpsController(string Kind, string? Namespace, string? 
         };
 
     /// <summary>The name in messages, for example <c>Argo CD (Application 'argocd/consul')</c>.</summary>
-    public string Title =>
-        Name is null ? Tool : $"{Tool} ({Kind} '{(Namespace is null ? Name : $"{Namespace}/{Name}")}')";
+    public string Title
+    {
+        get
+        {
+            if (Name is null)
+            {
+                return Tool;
+            }
+
+            string fullName = Namespace is null ? Name : $"{Namespace}/{Name}";
+            return $"{Tool} ({Kind} '{fullName}')";
+        }
+    }
 }
 
 /// <summary>The last time that a controller changed the servers' settings without changing the Pod template.</summary>
@@ -64,5 +75,5 @@ internal sealed record ConfigMapChange(string ConfigMap, DateTimeOffset Time)
     /// Returns the Pods that can still run the previous settings. Both times come from the API server.
     /// </summary>
     public IEnumerable<ObservedPod> Outdated(IEnumerable<ObservedPod> pods) =>
-        pods.Where(pod => pod.Created < Time && !(pod.Changed?.FilesOf >= Time));
+        pods.Where(pod => pod.Created < Time && !pod.HasReloadedFilesOf(Time));
 }

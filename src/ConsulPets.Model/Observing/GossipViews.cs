@@ -14,11 +14,11 @@ internal static class GossipViews
             .. views
                 .SelectMany(static view => view)
                 .GroupBy(static member => member.Name, StringComparer.Ordinal)
-                .Select(static same => same.OrderBy(static member => Rank(member.Status)).First()),
+                .Select(static reports => reports.OrderBy(static member => GetRank(member.Status)).First()),
         ];
     }
 
-    private static int Rank(ConsulMemberStatus status) =>
+    private static int GetRank(ConsulMemberStatus status) =>
         status switch
         {
             ConsulMemberStatus.Alive => 0,

@@ -20,11 +20,22 @@ internal sealed record ObservedContainer(
     /// <summary>
     /// Returns whether it has ended, or ends again and again and has not outlived its previous run yet.
     /// </summary>
-    public bool IsFailing(DateTimeOffset now) =>
-        this is { Ready: false, End: { } end }
-        && (
-            !Running || (Restarts >= 2 && end.Ran < ShortRun && now - RunningSince < end.Ran + TimeSpan.FromSeconds(3))
-        );
+    public bool IsFailing(DateTimeOffset now)
+    {
+        if (Ready || End is not { } previousRun)
+        {
+            return false;
+        }
+
+        if (RunningSince is not { } startTime)
+        {
+            return true;
+        }
+
+        bool isCrashLooping = Restarts >= 2 && previousRun.Ran < ShortRun;
+        bool hasOutlivedPreviousRun = now - startTime >= previousRun.Ran + TimeSpan.FromSeconds(3);
+        return isCrashLooping && !hasOutlivedPreviousRun;
+    }
 
     public bool WasKilledAfter(DateTimeOffset time) => End is { IsOutOfMemory: true } end && end.Finished > time;
 }

@@ -56,19 +56,19 @@ internal sealed record ObservedPod
     /// <summary>
     /// Returns whether Consul still runs long after the signal of a restart in place. It can hang in its shutdown.
     /// </summary>
-    public bool HasNotStopped(DateTimeOffset now) =>
-        Running && Restarted is { } restart && restart.Container == ContainerId && !WasSignaledLately(now);
+    public bool HasNotStopped(DateTimeOffset now) => Running && IsRestartOverdue(now);
 
     /// <summary>
-    /// Returns the same, or whether the kubelet has not tried to start the stopped container again (kubernetes#137146).
+    /// Returns whether a restart in place is stuck: Consul still runs, or the kubelet has not tried to start the
+    /// stopped container again (kubernetes#137146).
     /// </summary>
-    public bool HangsInShutdown(DateTimeOffset now) =>
-        (Running || Waiting.Count == 0)
-        && Restarted is { } restart
-        && restart.Container == ContainerId
-        && !WasSignaledLately(now);
+    public bool HangsInShutdown(DateTimeOffset now) => (Running || Waiting.Count == 0) && IsRestartOverdue(now);
 
-    public bool WasSignaledLately(DateTimeOffset now) => Restarted?.IsWithin(InPlaceRestart.Longest, now) == true;
+    private bool IsRestartOverdue(DateTimeOffset now) =>
+        Restarted is not null && Restarted.Container == ContainerId && !WasSignaledLately(now);
+
+    public bool WasSignaledLately(DateTimeOffset now) =>
+        Restarted is not null && Restarted.IsWithin(InPlaceRestart.Longest, now);
 
     public string? Node { get; init; }
 
@@ -78,15 +78,22 @@ internal sealed record ObservedPod
     public IReadOnlyList<string> Addresses { get; init; } = [];
 
     /// <summary>Returns whether an address, with or without a port, is one of the Pod.</summary>
-    public bool HasAddress(string address) =>
-        PodIP is not null
-        && (
-            address == PodIP
-            || (
-                NetworkAddress.Parse(address) is { } wanted
-                && Addresses.Append(PodIP).Any(own => NetworkAddress.Parse(own) == wanted)
-            )
-        );
+    public bool HasAddress(string address)
+    {
+        if (PodIP is null)
+        {
+            return false;
+        }
+
+        if (address == PodIP)
+        {
+            return true;
+        }
+
+        var parsedAddress = NetworkAddress.Parse(address);
+        return parsedAddress is not null
+            && Addresses.Append(PodIP).Select(NetworkAddress.Parse).Contains(parsedAddress);
+    }
 
     /// <summary>The image of the Consul container.</summary>
     public required string Image { get; init; }
@@ -128,7 +135,15 @@ internal sealed record ObservedPod
     public string? CompleteRevision => Revision == InPlaceChange.Revision ? Changed?.From : Revision;
 
     /// <summary>Returns whether the server started with a change of its ConfigMaps, or has loaded it since.</summary>
-    public bool HasFilesOf(DateTimeOffset change) => RunningSince >= change || Changed?.FilesOf >= change;
+    public bool HasFilesOf(DateTimeOffset changeTime)
+    {
+        bool hasStartedSince = RunningSince is { } startTime && startTime >= changeTime;
+        return hasStartedSince || HasReloadedFilesOf(changeTime);
+    }
+
+    /// <summary>Returns whether an update in place has loaded a change of the ConfigMaps.</summary>
+    public bool HasReloadedFilesOf(DateTimeOffset changeTime) =>
+        Changed?.FilesOf is { } loadedChangeTime && loadedChangeTime >= changeTime;
 
     public IReadOnlyList<string> Claims { get; init; } = [];
 
@@ -143,8 +158,12 @@ internal sealed record ObservedPod
     public DateTimeOffset? ReadyChanged { get; init; }
 
     /// <summary>Returns whether a container fails by itself. A restart in place ends Consul once.</summary>
-    public bool IsFailing(ObservedContainer container, DateTimeOffset now) =>
-        container.IsFailing(now) && !(container.Name == Container && Restarts <= Restarted?.Restarts + 1);
+    public bool IsFailing(ObservedContainer container, DateTimeOffset now)
+    {
+        bool isRequestedRestart =
+            container.Name == Container && Restarted is not null && Restarts <= Restarted.Restarts + 1;
+        return container.IsFailing(now) && !isRequestedRestart;
+    }
 
     /// <summary>Containers that have not started, including init containers.</summary>
     public IReadOnlyList<ObservedWaiting> Waiting { get; init; } = [];

@@ -9,21 +9,27 @@ internal sealed record ObservedSession(string Id, string Name, string Node, bool
     public bool EndsByItself { get; init; }
 
     /// <summary>Returns "the sessions 'a', 'b'". A session without a name is shown by the start of its ID.</summary>
-    public static string Describe(IReadOnlyCollection<ObservedSession> sessions) =>
-        $"the session{(sessions.Count > 1 ? "s" : null)} "
-        + Phrases.List([
-            .. sessions
-                .Select(static session => $"'{(session.Name.Length > 0 ? session.Name : session.Id.Split('-')[0])}'")
-                .Distinct(),
-        ]);
+    public static string Describe(IReadOnlyCollection<ObservedSession> sessions)
+    {
+        string[] names = [.. sessions.Select(static session => $"'{session.DisplayName}'").Distinct()];
+        string pluralSuffix = sessions.Count > 1 ? "s" : string.Empty;
+        return $"the session{pluralSuffix} {Phrases.List(names)}";
+    }
 
     /// <summary>
     /// Returns the sentence for the result of a command. Null if none of the sessions has ended, or if that is unknown.
     /// </summary>
-    public static string? Ended(IEnumerable<ObservedSession> before, IReadOnlyList<ObservedSession>? after) =>
-        after is not null
-        && before.ExceptBy(after.Select(static session => session.Id), static session => session.Id).ToArray()
-            is [_, ..] ended
-            ? $"This has ended {Describe(ended)}."
-            : null;
+    public static string? Ended(IEnumerable<ObservedSession> before, IReadOnlyList<ObservedSession>? after)
+    {
+        if (after is null)
+        {
+            return null;
+        }
+
+        IEnumerable<string> remainingIds = after.Select(static session => session.Id);
+        ObservedSession[] endedSessions = [.. before.ExceptBy(remainingIds, static session => session.Id)];
+        return endedSessions.Length > 0 ? $"This has ended {Describe(endedSessions)}." : null;
+    }
+
+    private string DisplayName => Name.Length > 0 ? Name : Id.Split('-')[0];
 }

@@ -35,23 +35,23 @@ internal sealed record ObservedWan(
     /// </summary>
     public WanStatus StatusOf(string datacenter)
     {
-        ConsulMemberStatus[] servers =
-        [
-            .. Members
-                .Where(member =>
-                    datacenter == Datacenter ? member.Datacenter != Datacenter : member.Datacenter == datacenter
-                )
-                .Select(static member => member.Status),
-        ];
-        bool hasFailed = servers.Contains(ConsulMemberStatus.Failed);
-        if (servers.Contains(ConsulMemberStatus.Alive))
+        bool isRemote = datacenter != Datacenter;
+        IEnumerable<ObservedMember> servers = isRemote
+            ? Members.Where(member => member.Datacenter == datacenter)
+            : Members.Where(member => member.Datacenter != Datacenter);
+        ConsulMemberStatus[] statuses = [.. servers.Select(static member => member.Status)];
+        bool hasFailedServer = statuses.Contains(ConsulMemberStatus.Failed);
+        if (statuses.Contains(ConsulMemberStatus.Alive))
         {
-            return hasFailed && datacenter != Datacenter ? WanStatus.Degraded : WanStatus.Connected;
+            return hasFailedServer && isRemote ? WanStatus.Degraded : WanStatus.Connected;
         }
 
-        return hasFailed ? WanStatus.Disconnected
-            : servers.Length > 0 && datacenter != Datacenter ? WanStatus.Left
-            : WanStatus.NotJoined;
+        if (hasFailedServer)
+        {
+            return WanStatus.Disconnected;
+        }
+
+        return statuses.Length > 0 && isRemote ? WanStatus.Left : WanStatus.NotJoined;
     }
 
     /// <param name="consul">The state of the datacenter. Null if it does not respond.</param>

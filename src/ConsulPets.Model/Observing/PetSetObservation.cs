@@ -6,6 +6,7 @@ namespace ConsulPets.Observing;
 /// </summary>
 internal sealed record PetSetObservation
 {
+    /// <summary>When the state was read. Rules use it as the current time.</summary>
     public required DateTimeOffset Taken { get; init; }
 
     /// <summary>Null inside a Pod.</summary>
@@ -94,28 +95,37 @@ internal sealed record PetSetObservation
 
     /// <inheritdoc cref="ConsulVersions.DropsWritesAtStart"/>
     public bool CanDropWrites =>
-        Consul?.Members.Any(static member =>
+        Consul is not null
+        && Consul.Members.Any(static member =>
             member.IsServer && ConsulVersions.DropsWritesAtStart(ConsulBuild.Parse(member.Build)?.Number)
-        ) == true;
+        );
 
     public IEnumerable<ObservedPod> PodsWithNeighbors =>
         Pods.Concat(Neighbors.SelectMany(static neighbor => neighbor.Pods));
 
-    public int ExpectedVoters => VotersOf(Workload.Replicas, Pods);
+    public int ExpectedVoters => CountExpectedVoters(Workload.Replicas, Pods);
 
-    public int ExpectedVotersWithNeighbors => VotersOf(Workload.Replicas + NeighborServers, PodsWithNeighbors);
+    public int ExpectedVotersWithNeighbors =>
+        CountExpectedVoters(Workload.Replicas + NeighborServers, PodsWithNeighbors);
 
-    public bool NeedsNoVote(ObservedPod pod) => Consul?.NeedsNoVote(IdOf(pod)) == true;
+    public bool NeedsNoVote(ObservedPod pod) => Consul is not null && Consul.NeedsNoVote(FindNodeId(pod));
 
-    public bool IsReadReplica(ObservedPod pod) => Consul?.IsReadReplica(IdOf(pod)) == true;
+    public bool IsReadReplica(ObservedPod pod) => Consul is not null && Consul.IsReadReplica(FindNodeId(pod));
 
-    private string? IdOf(ObservedPod pod) => ServerMatcher.MemberFor(pod, Consul!.Members)?.NodeId;
+    private string? FindNodeId(ObservedPod pod) => ServerMatcher.MemberFor(pod, Consul!.Members)?.NodeId;
 
     // A set of read replicas depends on the voters of other sets.
-    private int VotersOf(int servers, IEnumerable<ObservedPod> pods) =>
-        pods.Count(NeedsNoVote) is > 0 and var others
-            ? Math.Max(servers - others, Math.Max(Consul!.Quorum?.Voters ?? 0, 1))
-            : servers;
+    private int CountExpectedVoters(int servers, IEnumerable<ObservedPod> pods)
+    {
+        int nonVoters = pods.Count(NeedsNoVote);
+        if (nonVoters == 0)
+        {
+            return servers;
+        }
+
+        int currentVoters = Consul!.Quorum?.Voters ?? 0;
+        return Math.Max(servers - nonVoters, Math.Max(currentVoters, 1));
+    }
 }
 
 /// <summary>Another set in the same Consul cluster, for example one for each zone.</summary>
@@ -379,28 +389,39 @@ internal sealed record ObservedConsul
             : Health.Any(server => server.Id == id && server.Healthy);
 
     /// <summary>Returns the version that a server reports in gossip. Null if it is unknown.</summary>
-    public Version? VersionOf(string? id) =>
-        ConsulBuild.Parse(Members.FirstOrDefault(member => id is not null && member.NodeId == id)?.Build)?.Number;
+    public Version? VersionOf(string? id)
+    {
+        ObservedMember? member = Members.FirstOrDefault(member => id is not null && member.NodeId == id);
+        return ConsulBuild.Parse(member?.Build)?.Number;
+    }
 
     /// <summary>
     /// Returns whether a server runs a newer version than another one. As the leader, it could write entries that the
     /// other cannot read.
     /// </summary>
-    public bool IsNewer(string? id, string? other) => VersionOf(other) is { } version && VersionOf(id) > version;
+    public bool IsNewer(string? id, string? otherId)
+    {
+        Version? version = VersionOf(id);
+        Version? otherVersion = VersionOf(otherId);
+        return version is not null && otherVersion is not null && version > otherVersion;
+    }
 
     /// <summary>Returns whether a server is in Raft, and votes if it is expected to.</summary>
-    public bool HasItsRole(string? id) =>
-        Peers?.Any(peer => peer.Id == id && (peer.IsVoter || NeedsNoVote(id))) == true;
+    public bool HasItsRole(string? id)
+    {
+        bool isPeer = Peers is not null && Peers.Any(peer => peer.Id == id);
+        return isPeer && (IsVoter(id) || NeedsNoVote(id));
+    }
 
     public bool NeedsNoVote(string? id) => IsReadReplica(id) || IsStandby(id);
 
     public bool IsReadReplica(string? id) =>
-        !Votes(id) && Members.Any(member => member.IsReadReplica && member.NodeId == id);
+        !IsVoter(id) && Members.Any(member => member.IsReadReplica && member.NodeId == id);
 
     private bool IsStandby(string? id) =>
-        Zones.Any(zone => zone.Contains(id) && zone.Any(Votes)) && !Votes(id) && !IsReadReplica(id);
+        Zones.Any(zone => zone.Contains(id) && zone.Any(IsVoter)) && !IsVoter(id) && !IsReadReplica(id);
 
-    private bool Votes(string? id) => Peers?.Any(peer => peer.Id == id && peer.IsVoter) == true;
+    private bool IsVoter(string? id) => Peers is not null && Peers.Any(peer => peer.Id == id && peer.IsVoter);
 }
 
 /// <param name="Name">The node name. In the WAN pool, the datacenter follows after a dot.</param>
@@ -432,10 +453,19 @@ internal sealed record ObservedMember(
     public string Build => Tags.GetValueOrDefault("build", string.Empty).Split(':')[0];
 
     /// <summary>The <c>bootstrap_expect</c> that a server runs with. Null if it has none.</summary>
-    public int? BootstrapExpect =>
-        Tags.GetValueOrDefault("bootstrap") == "1" ? 1
-        : int.TryParse(Tags.GetValueOrDefault("expect"), out int expected) && expected > 0 ? expected
-        : null;
+    public int? BootstrapExpect
+    {
+        get
+        {
+            if (Tags.GetValueOrDefault("bootstrap") == "1")
+            {
+                return 1;
+            }
+
+            bool isNumber = int.TryParse(Tags.GetValueOrDefault("expect"), out int serverCount);
+            return isNumber && serverCount > 0 ? serverCount : null;
+        }
+    }
 
     public string Datacenter => Tags.GetValueOrDefault("dc", string.Empty);
 

@@ -41,33 +41,43 @@ internal sealed record ProtectionGoal(IReadOnlyList<SecurityFeature> Features, b
     /// <summary>The parameters of the command, which are also the value of the annotation.</summary>
     public string Arguments => $"-{string.Join(" -", Features)}{(Enforce ? " -Enforce" : string.Empty)}";
 
-    public ShellCommand Command(string set) =>
-        $"Protect-ConsulPetSet "
-        + $"{set}{Features.Select(static feature => ShellCommand.Of($" -{feature}"))}{Enforce:-Enforce}";
+    public ShellCommand Command(string set)
+    {
+        IEnumerable<ShellCommand> switches = Features.Select(static feature => ShellCommand.Of($" -{feature}"));
+        return $"Protect-ConsulPetSet {set}{switches}{Enforce:-Enforce}";
+    }
 
-    public static ProtectionGoal? Parse(string? annotation) =>
-        annotation?.Split(' ') is { } words
-        && ProtectionStages.Features.Where(feature => words.Contains($"-{feature}")).ToArray()
-            is { Length: > 0 } features
-            ? new(features, words.Contains("-Enforce"))
-            : null;
+    public static ProtectionGoal? Parse(string? annotation)
+    {
+        string[] words = annotation?.Split(' ') ?? [];
+        SecurityFeature[] features = [.. ProtectionStages.Features.Where(feature => words.Contains($"-{feature}"))];
+        return features.Length > 0 ? new ProtectionGoal(features, words.Contains("-Enforce")) : null;
+    }
 
     /// <summary>
     /// Returns what continues an interrupted command. Version 0.3 did not record it, so only the features that have
     /// begun are completed.
     /// </summary>
-    public static ProtectionGoal Of(ObservedWorkload workload) =>
-        workload.Protecting
-        ?? new(
-            workload.Protection?.Pending
-                ??
-                [
-                    workload.CAConfigMap is not null ? SecurityFeature.Tls
-                    : workload.TokenSecret is not null ? SecurityFeature.Acl
-                    : SecurityFeature.Gossip,
-                ],
-            Enforce: false
-        );
+    public static ProtectionGoal Of(ObservedWorkload workload)
+    {
+        if (workload.Protecting is { } recordedGoal)
+        {
+            return recordedGoal;
+        }
+
+        if (workload.Protection is { } stages)
+        {
+            return new ProtectionGoal(stages.Pending, Enforce: false);
+        }
+
+        SecurityFeature feature = workload switch
+        {
+            { CAConfigMap: not null } => SecurityFeature.Tls,
+            { TokenSecret: not null } => SecurityFeature.Acl,
+            _ => SecurityFeature.Gossip,
+        };
+        return new ProtectionGoal([feature], Enforce: false);
+    }
 }
 
 /// <summary>
@@ -98,24 +108,36 @@ internal sealed record ProtectionStages(ProtectionStage Gossip, ProtectionStage 
     /// <summary>Returns the stages of a set that requires its features.</summary>
     public static ProtectionStages Of(PetSetSecurity security)
     {
-        return new(Stage(security.GossipEncryption), Stage(security.Tls), Stage(security.Acl));
+        return new(ToStage(security.GossipEncryption), ToStage(security.Tls), ToStage(security.Acl));
 
-        static ProtectionStage Stage(bool isOn) => isOn ? ProtectionStage.Required : ProtectionStage.Off;
+        static ProtectionStage ToStage(bool isOn) => isOn ? ProtectionStage.Required : ProtectionStage.Off;
     }
 
-    public static ProtectionStages? Parse(string? annotation) =>
-        annotation?.Split(',', '=') is [nameof(Gossip), var first, nameof(Tls), var second, nameof(Acl), var third]
-        && Enum.TryParse(first, out ProtectionStage gossip)
-        && Enum.TryParse(second, out ProtectionStage tls)
-        && Enum.TryParse(third, out ProtectionStage acl)
-            ? new(gossip, tls, acl)
-            : null;
+    public static ProtectionStages? Parse(string? annotation)
+    {
+        string[] parts = annotation?.Split(',', '=') ?? [];
+        if (parts is not [nameof(Gossip), var gossipText, nameof(Tls), var tlsText, nameof(Acl), var aclText])
+        {
+            return null;
+        }
+
+        if (
+            Enum.TryParse(gossipText, out ProtectionStage gossip)
+            && Enum.TryParse(tlsText, out ProtectionStage tls)
+            && Enum.TryParse(aclText, out ProtectionStage acl)
+        )
+        {
+            return new ProtectionStages(gossip, tls, acl);
+        }
+
+        return null;
+    }
 
     /// <summary>Returns features for a sentence, for example <c>TLS and ACLs</c>.</summary>
     public static string Describe(IEnumerable<SecurityFeature> features)
     {
-        string[] all = ["gossip encryption", "TLS", "ACLs"];
-        string[] names = [.. features.Select(feature => all[(int)feature])];
+        string[] displayNames = ["gossip encryption", "TLS", "ACLs"];
+        string[] names = [.. features.Select(feature => displayNames[(int)feature])];
         return names is [var first, var second, var third]
             ? $"{first}, {second}, and {third}"
             : string.Join(" and ", names);

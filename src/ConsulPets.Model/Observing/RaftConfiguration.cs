@@ -15,26 +15,34 @@ internal static class RaftConfiguration
         string? leaderAddress
     )
     {
-        string? leader =
-            leaderAddress is null || peers.Any(static peer => peer.IsLeader)
-                ? null
-                : members
-                    .FirstOrDefault(member =>
-                        member is { IsServer: true, Status: ConsulMemberStatus.Alive }
-                        && member.RaftAddress == leaderAddress
-                    )
-                    ?.NodeId;
+        string? leaderId = null;
+        if (leaderAddress is not null && !peers.Any(static peer => peer.IsLeader))
+        {
+            ObservedMember? leader = members.FirstOrDefault(member =>
+                member is { IsServer: true, Status: ConsulMemberStatus.Alive } && member.RaftAddress == leaderAddress
+            );
+            leaderId = leader?.NodeId;
+        }
+
         return
         [
             .. peers.Select(peer =>
                 peer with
                 {
-                    Name = peer.IsNamed
-                        ? peer.Name
-                        : members.FirstOrDefault(member => member.NodeId == peer.Id)?.Name ?? peer.Name,
-                    IsLeader = peer.IsLeader || peer.Id == leader,
+                    Name = ResolveName(peer, members),
+                    IsLeader = peer.IsLeader || peer.Id == leaderId,
                 }
             ),
         ];
+    }
+
+    private static string ResolveName(ObservedPeer peer, IReadOnlyList<ObservedMember> members)
+    {
+        if (peer.IsNamed)
+        {
+            return peer.Name;
+        }
+
+        return members.FirstOrDefault(member => member.NodeId == peer.Id)?.Name ?? peer.Name;
     }
 }

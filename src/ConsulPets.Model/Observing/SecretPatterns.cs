@@ -31,7 +31,8 @@ internal static partial class SecretPatterns
     // stored.
     private const string Name =
         "(_KEY|(TOKEN|PASSWORD|SECRET)(_(?!FILE|PATH|DIR|NAME|URL|TTL|TYPE)[A-Z0-9]+){1,4}|"
-        + "(?i:encrypt|token|password|passwd|passphrase|_pass|_pwd|secret([_-]?id)?|license|credentials?|authorization|(http|x)[_-]auth"
+        + "(?i:encrypt|token|password|passwd|passphrase|_pass|_pwd|secret([_-]?id)?|license|credentials?"
+        + "|authorization|(http|x)[_-]auth"
         + "|(access|account|api|encrypt|encryption|gossip|license|private|secret)[_-]?key))";
 
     // JSON inside a string has backslashes before its quotation marks.
@@ -40,75 +41,79 @@ internal static partial class SecretPatterns
     private const string Bare = """((Bearer|Basic) )?(?<value>[^\s"'\\{\[][^\s"'\\]*)""";
 
     /// <summary>Returns whether a variable, option, or field with this name holds a secret.</summary>
-    public static bool IsSecretName(string name) => SecretName().IsMatch(name);
+    public static bool IsSecretName(string name) => SecretNamePattern().IsMatch(name);
 
     /// <summary>
     /// Returns whether a name is also usual for something else, such as the name of a Secret or of a label.
     /// </summary>
-    public static bool IsAmbiguous(string? name) => name is not null && Ambiguous().IsMatch(name);
+    public static bool IsAmbiguous(string? name) => name is not null && AmbiguousNamePattern().IsMatch(name);
 
     /// <summary>Returns whether a value is only a switch, or refers to a variable or a file.</summary>
-    public static bool IsHarmless(string value) => Harmless().IsMatch(value);
+    public static bool IsHarmless(string value) => HarmlessValuePattern().IsMatch(value);
 
     /// <summary>
     /// Returns whether a setting can be secret. This errs on the side of caution, for places that can do without the
     /// value.
     /// </summary>
     public static bool CanBeSecret(string path, string value) =>
-        Suggestive().IsMatch(path) || IsSecretName(path) || Hide(value) != value;
+        SuspiciousNamePattern().IsMatch(path) || IsSecretName(path) || Hide(value) != value;
 
     /// <summary>Returns the secrets that a text surely contains.</summary>
     public static IReadOnlyList<FoundSecret> Find(string text)
     {
-        var found = new List<FoundSecret>();
+        var secrets = new List<FoundSecret>();
         Replace(text, secret =>
         {
-            found.AddRange(IsSure(secret) && !IsAmbiguous(secret.Name) ? [secret] : []);
+            if (IsCertainSecret(secret) && !IsAmbiguous(secret.Name))
+            {
+                secrets.Add(secret);
+            }
             return secret.Value;
         });
-        return found;
+        return secrets;
     }
 
     /// <summary>Replaces the secrets of a text with a value that Consul accepts in their place.</summary>
     public static string Substitute(string text) =>
-        Replace(text, static secret => IsSure(secret) ? "hidden00" : secret.Value);
+        Replace(text, static secret => IsCertainSecret(secret) ? "hidden00" : secret.Value);
 
     /// <param name="onFound">Receives each secret.</param>
     public static string Hide(string text, Action<string>? onFound = null) =>
-        Replace(Colors().Replace(text, string.Empty), secret =>
+        Replace(ColorCodePattern().Replace(text, string.Empty), secret =>
         {
             onFound?.Invoke(secret.Value);
             return Hidden;
         });
 
     // A script can read the value from a variable or a command.
-    private static bool IsSure(FoundSecret secret) => secret is { IsGuess: false, Value: [not ('$' or '`'), ..] };
+    private static bool IsCertainSecret(FoundSecret secret) =>
+        secret is { IsGuess: false, Value: [not ('$' or '`'), ..] };
 
     private static string Replace(string text, Func<FoundSecret, string> replacement)
     {
-        text = Form().Replace(text, match => Replace(match, null, isAssigned: false));
-        text = Tokens()
-            .Replace(text, block =>
-                Assignment().Replace(block.Value, match => Replace(match, "tokens", isAssigned: true))
-            );
-        return Setting()
-            .Replace(text, match =>
+        text = SecretFormatPattern().Replace(text, match => ReplaceValue(match, name: null, isAssigned: false));
+        text = TokensBlockPattern().Replace(text, ReplaceTokensBlock);
+        return SettingPattern().Replace(text, ReplaceSetting);
+
+        string ReplaceTokensBlock(Match block) =>
+            AssignmentPattern().Replace(block.Value, match => ReplaceValue(match, "tokens", isAssigned: true));
+
+        string ReplaceSetting(Match match)
+        {
+            // The pattern matches only the end of a name, such as TOKEN in CONSUL_HTTP_TOKEN.
+            Group suffix = match.Groups["name"];
+            int nameStart = suffix.Index;
+            while (nameStart > 0 && (char.IsAsciiLetterOrDigit(text[nameStart - 1]) || text[nameStart - 1] == '_'))
             {
-                Group end = match.Groups["name"];
-                int start = end.Index;
-                while (start > 0 && (char.IsAsciiLetterOrDigit(text[start - 1]) || text[start - 1] == '_'))
-                {
-                    start--;
-                }
+                nameStart--;
+            }
 
-                return Replace(
-                    match,
-                    text[start..(end.Index + end.Length)],
-                    text[end.Index..match.Groups["value"].Index].IndexOfAny(['=', ':']) >= 0
-                );
-            });
+            string name = text[nameStart..(suffix.Index + suffix.Length)];
+            string textBeforeValue = text[suffix.Index..match.Groups["value"].Index];
+            return ReplaceValue(match, name, isAssigned: textBeforeValue.IndexOfAny(['=', ':']) >= 0);
+        }
 
-        string Replace(Match match, string? name, bool isAssigned)
+        string ReplaceValue(Match match, string? name, bool isAssigned)
         {
             Group value = match.Groups["value"];
             if (IsHarmless(value.Value))
@@ -123,54 +128,60 @@ internal static partial class SecretPatterns
     }
 
     [GeneratedRegex("token|secret|password|key|header|encrypt|webhook", Options | RegexOptions.IgnoreCase)]
-    private static partial Regex Suggestive();
+    private static partial Regex SuspiciousNamePattern();
 
     [GeneratedRegex(
-        "((?<!(access|account|api|encrypt|encryption|gossip|license|private|secret)[_-]?)key|license|credentials?|(?<!client_)secret)$",
+        "((?<!(access|account|api|encrypt|encryption|gossip|license|private|secret)[_-]?)key"
+            + "|license|credentials?|(?<!client_)secret)$",
         Options | RegexOptions.IgnoreCase
     )]
-    private static partial Regex Ambiguous();
+    private static partial Regex AmbiguousNamePattern();
 
     // Loggers color the name of a field, which separates it from its value.
     [GeneratedRegex(@"\e\[[0-9;]*m", Options)]
-    private static partial Regex Colors();
+    private static partial Regex ColorCodePattern();
 
     [GeneratedRegex($"{Name}$", Options)]
-    private static partial Regex SecretName();
+    private static partial Regex SecretNamePattern();
 
     // A label can follow a label, as in "Encrypt: Gossip: true" and "GossipKey: Passed: ...".
     [GeneratedRegex(
         @"\A(|(true|false|null),?|[A-Z][a-z]+:|[<\[]?hidden[>\]]?|\$(\(.*|\{\w+\}|[A-Z_]+)|(/[a-z0-9._-]+){2,})\z",
         Options
     )]
-    private static partial Regex Harmless();
+    private static partial Regex HarmlessValuePattern();
 
     // Each look behind has a bound or a cheap check before it, so that the time is linear in the length of a line.
     // In a sentence such as "failed to resolve token: ACL not found", a word follows the colon. It counts only at the
     // start of a line, or with a digit.
     [GeneratedRegex(
-        $$"""(?<name>{{Name}})(\\*["']?[ \t]*[=:]\s*(\[\s*)?{{Quoted}}|(=|[ \t]+=[ \t]*|:-){{Bare}}|(?= )(?<=(^|\s)-[\w-]+) +(?!-)({{Quoted}}|{{Bare}})"""
+        $$"""(?<name>{{Name}})(\\*["']?[ \t]*[=:]\s*(\[\s*)?{{Quoted}}|(=|[ \t]+=[ \t]*|:-){{Bare}}"""
+            + $$"""|(?= )(?<=(^|\s)-[\w-]+) +(?!-)({{Quoted}}|{{Bare}})"""
             + $$"""|(?=[\\"'])(?<=["']-[\w-]+)\\*["'],\s*(?!\\*["']-){{Quoted}}"""
             + $$"""|(?=:)(?<=^(\S{1,40}Z)?[ \t-]{0,128}[\w.-]{0,128}pass(word|phrase)): +(?<value>\w[^\r\n]*)"""
-            + $$"""|(?=:)(?<=(^(\S{1,40}Z)?[ \t>-]{0,128}|X-)[\w.-]{1,128}): *([|>]-?\s+)?{{Bare}}|: *(?=Bearer |Basic |\S{0,256}\d){{Bare}})""",
+            + $$"""|(?=:)(?<=(^(\S{1,40}Z)?[ \t>-]{0,128}|X-)[\w.-]{1,128}): *([|>]-?\s+)?{{Bare}}"""
+            + $$"""|: *(?=Bearer |Basic |\S{0,256}\d){{Bare}})""",
         Options
     )]
-    private static partial Regex Setting();
+    private static partial Regex SettingPattern();
 
     // The short names of tokens, such as "agent", are secrets only inside acl.tokens.
     [GeneratedRegex("""tokens\\*"?(?>\s*)[=:]?[\s\[]*\{(\{[^{}]*\}|[^{}])*\}""", Options)]
-    private static partial Regex Tokens();
+    private static partial Regex TokensBlockPattern();
 
     [GeneratedRegex($@"[=:]\s*{Quoted}", Options)]
-    private static partial Regex Assignment();
+    private static partial Regex AssignmentPattern();
 
     // Private keys, passwords in URLs and for curl, JSON Web Tokens, Vault's tokens, gossip keys, and long Base64 such
     // as a license.
     [GeneratedRegex(
-        @"(?<value>-----BEGIN [A-Z ]*PRIVATE KEY-----((?!-----BEGIN)[\s\S])*?-----END [A-Z ]*-----)|://[^\s/:@""]*:(?<value>[^\s/""]+)@"
-            + """| (-u |--user[ =])["']?[\w.-]+:(?<value>[^\s"']+)|\b(?<value>eyJ((?!-eyJ)[\w-])+\.[\w-]+\.[\w-]+|hv[sb]\.[\w-]{20,})"""
-            + "|(?<![A-Za-z0-9+/])(?=[a-z0-9+/]*[A-Z])(?<guess>)(?<value>[A-Za-z0-9+/]{22}==|[A-Za-z0-9+/]{43}=|[A-Za-z0-9+/]{64,}=*)",
+        @"(?<value>-----BEGIN [A-Z ]*PRIVATE KEY-----((?!-----BEGIN)[\s\S])*?-----END [A-Z ]*-----)"
+            + @"|://[^\s/:@""]*:(?<value>[^\s/""]+)@"
+            + """| (-u |--user[ =])["']?[\w.-]+:(?<value>[^\s"']+)"""
+            + """|\b(?<value>eyJ((?!-eyJ)[\w-])+\.[\w-]+\.[\w-]+|hv[sb]\.[\w-]{20,})"""
+            + "|(?<![A-Za-z0-9+/])(?=[a-z0-9+/]*[A-Z])(?<guess>)"
+            + "(?<value>[A-Za-z0-9+/]{22}==|[A-Za-z0-9+/]{43}=|[A-Za-z0-9+/]{64,}=*)",
         Options
     )]
-    private static partial Regex Form();
+    private static partial Regex SecretFormatPattern();
 }

@@ -24,13 +24,20 @@ internal sealed record SetupKey(string Group, string Name = "")
     /// <summary>Whether the name is a plural, such as <c>tolerations</c>.</summary>
     public bool IsPlural => Name.Length == 0 && Group.EndsWith('s') && !Group.EndsWith("ss", StringComparison.Ordinal);
 
-    public bool Covers(SetupKey other) =>
-        Group == other.Group
-        && (
-            Name.Length == 0
-            || Name == other.Name
-            || (Group == Configuration && other.Name.StartsWith($"{Name}.", StringComparison.Ordinal))
-        );
+    public bool Covers(SetupKey other)
+    {
+        if (Group != other.Group)
+        {
+            return false;
+        }
+
+        if (Name.Length == 0 || Name == other.Name)
+        {
+            return true;
+        }
+
+        return Group == Configuration && other.Name.StartsWith($"{Name}.", StringComparison.Ordinal);
+    }
 
     public override string ToString() => $"{Group} {Name}".TrimEnd();
 }
@@ -63,8 +70,8 @@ internal sealed record ServerSetup(IReadOnlyDictionary<SetupKey, string> Values)
 /// <param name="After">Null if the value is removed.</param>
 internal sealed record SetupDifference(SetupKey Key, string? Before, string? After)
 {
-    private const int LongestValue = 40;
-    private static readonly string[] Private =
+    private const int MaxValueLength = 40;
+    private static readonly string[] SensitiveGroups =
     [
         "annotation",
         SetupKey.OtherField,
@@ -73,55 +80,87 @@ internal sealed record SetupDifference(SetupKey Key, string? Before, string? Aft
     ];
 
     // Settings that can hold any text, in which no pattern is sure to find a secret.
-    private static readonly string[] FreeText = ["url", "args", "config"];
+    private static readonly string[] FreeTextWords = ["url", "args", "config"];
 
     /// <summary>The servers that have the value before the change.</summary>
     public IReadOnlyList<string> Servers { get; init; } = [];
 
     /// <summary>Returns the differences, with the image first.</summary>
-    public static IEnumerable<SetupDifference> Between(ServerSetup before, ServerSetup after) =>
-        from key in before.Values.Keys.Union(after.Values.Keys)
-        where
-            before[key] != after[key]
-            && (key.Group != SetupKey.Configuration || (before.HasConfiguration && after.HasConfiguration))
-        orderby key != SetupKey.Image, key.Group != SetupKey.Configuration
-        select new SetupDifference(key, before[key], after[key]);
+    public static IEnumerable<SetupDifference> Between(ServerSetup before, ServerSetup after)
+    {
+        bool canCompareSettings = before.HasConfiguration && after.HasConfiguration;
+        return before
+            .Values.Keys.Union(after.Values.Keys)
+            .Where(key => before[key] != after[key])
+            .Where(key => canCompareSettings || key.Group != SetupKey.Configuration)
+            .OrderBy(GetDisplayRank)
+            .Select(key => new SetupDifference(key, before[key], after[key]));
+    }
 
     /// <summary>
     /// Returns the change for a plan. Plans end in the logs of pipelines, so text that can be secret is left out.
     /// </summary>
-    public override string ToString() =>
-        Key == SetupKey.Image || (IsPublic(Before) && IsPublic(After))
-            ? $"{Key} {Before ?? "(none)"} -> {After ?? "(none)"}"
-            : $"{Key} {Verb()}";
+    public override string ToString()
+    {
+        if (!CanShowValues)
+        {
+            return $"{Key} {DescribeWithoutValues()}";
+        }
 
-    /// <summary>
-    /// Returns the difference between two servers, of which the usual one has the value before the change.
-    /// </summary>
-    public string Contrast() =>
-        Key == SetupKey.Image || (IsPublic(Before) && IsPublic(After))
-            ? $"{Key} {Is} {Shown(After)} instead of {Shown(Before)}"
-            : $"{Key} {(Key.IsPlural ? "differ" : "differs")}";
+        return $"{Key} {Before ?? "(none)"} -> {After ?? "(none)"}";
+    }
 
-    private string Is => Key.IsPlural ? "are" : "is";
+    /// <summary>Returns how one server (<see cref="After"/>) differs from the others (<see cref="Before"/>).</summary>
+    public string Contrast()
+    {
+        if (CanShowValues)
+        {
+            return $"{Key} {IsOrAre} {FormatValue(After)} instead of {FormatValue(Before)}";
+        }
 
-    private string Verb() =>
+        return Key.IsPlural ? $"{Key} differ" : $"{Key} differs";
+    }
+
+    private bool CanShowValues => Key == SetupKey.Image || (IsSafeToShow(Before) && IsSafeToShow(After));
+
+    private string IsOrAre => Key.IsPlural ? "are" : "is";
+
+    private string DescribeWithoutValues() =>
         (Before, After) switch
         {
-            (null, _) => $"{Is} added",
-            (_, null) => $"{Is} removed",
+            (null, _) => $"{IsOrAre} added",
+            (_, null) => $"{IsOrAre} removed",
             _ => Key.IsPlural ? "change" : "changes",
         };
 
-    private static string Shown(string? value) => string.IsNullOrEmpty(value) ? "empty" : value;
+    private static string FormatValue(string? value) => string.IsNullOrEmpty(value) ? "empty" : value;
 
-    private bool IsPublic(string? value) =>
-        value is null or "true" or "false"
-        || (
-            value.Length <= LongestValue
-            && !value.Any(static character => char.IsControl(character) || character == '@')
-            && !Private.Contains(Key.Group)
-            && !FreeText.Any(word => Key.Name.Contains(word, StringComparison.OrdinalIgnoreCase))
-            && !SecretPatterns.CanBeSecret(Key.Name, value)
-        );
+    private static int GetDisplayRank(SetupKey key)
+    {
+        if (key == SetupKey.Image)
+        {
+            return 0;
+        }
+
+        return key.Group == SetupKey.Configuration ? 1 : 2;
+    }
+
+    private bool IsSafeToShow(string? value)
+    {
+        if (value is null or "true" or "false")
+        {
+            return true;
+        }
+
+        if (
+            value.Length > MaxValueLength
+            || value.Any(static character => char.IsControl(character) || character == '@')
+        )
+        {
+            return false;
+        }
+
+        bool isFreeText = FreeTextWords.Any(word => Key.Name.Contains(word, StringComparison.OrdinalIgnoreCase));
+        return !SensitiveGroups.Contains(Key.Group) && !isFreeText && !SecretPatterns.CanBeSecret(Key.Name, value);
+    }
 }

@@ -35,12 +35,12 @@ internal sealed partial record ServerStart(bool IsGuarded, long? SoftLimit)
     /// </param>
     public static ServerStart Of(string header, string bindAddress, Version? version)
     {
-        Match match = Report().Match(header);
-        string expected = bindAddress.Contains(':', StringComparison.Ordinal) ? "::1" : "127.0.0.1";
-        return new(
-            match.Groups["guard"].Value == expected,
-            version >= FirstWithSoftLimit ? MemoryLimit.SoftOf(match.Groups["memory"].Value) : null
-        );
+        Match match = HeaderPattern().Match(header);
+        string loopbackAddress = bindAddress.Contains(':', StringComparison.Ordinal) ? "::1" : "127.0.0.1";
+        bool isGuarded = match.Groups["guard"].Value == loopbackAddress;
+        bool supportsSoftLimit = version is not null && version >= FirstWithSoftLimit;
+        long? softLimit = supportsSoftLimit ? MemoryLimit.SoftOf(match.Groups["memory"].Value) : null;
+        return new ServerStart(isGuarded, softLimit);
     }
 
     /// <summary>
@@ -56,13 +56,15 @@ internal sealed partial record ServerStart(bool IsGuarded, long? SoftLimit)
     /// to give them another.
     /// </summary>
     /// <param name="settings">JSON, HCL, or a command line.</param>
-    public static bool RunsScripts(string? settings) => settings is not null && ScriptSetting().IsMatch(settings);
+    public static bool RunsScripts(string? settings) =>
+        settings is not null && ScriptSettingPattern().IsMatch(settings);
 
     [GeneratedRegex(
-        """(?is)script[_-]checks(?!\W+(false|null))|disable_remote_exec\W+false|\bwatches\b.*\b(args|handler)[\\"\s]*[:=]"""
+        """(?is)script[_-]checks(?!\W+(false|null))|disable_remote_exec\W+false"""
+            + """|\bwatches\b.*\b(args|handler)[\\"\s]*[:=]"""
     )]
-    private static partial Regex ScriptSetting();
+    private static partial Regex ScriptSettingPattern();
 
     [GeneratedRegex("^guard=(?<guard>[^ ]+) memory=(?<memory>[^ ]*)")]
-    private static partial Regex Report();
+    private static partial Regex HeaderPattern();
 }

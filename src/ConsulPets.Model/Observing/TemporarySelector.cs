@@ -17,17 +17,20 @@ internal sealed record TemporarySelector(string Service, IReadOnlyDictionary<str
     public Suggestion Fix => Suggestion.PatchService(Service, Removal().ToJsonString());
 
     /// <summary>Returns the merge patch that restores the selector.</summary>
-    public JsonObject Removal() =>
-        new()
+    public JsonObject Removal()
+    {
+        var selector = new JsonObject();
+        foreach (string key in Labels.Keys)
+        {
+            selector[key] = null;
+        }
+
+        return new JsonObject
         {
             ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [Annotation] = null } },
-            ["spec"] = new JsonObject
-            {
-                ["selector"] = new JsonObject(
-                    Labels.Keys.Select(static key => KeyValuePair.Create(key, (JsonNode?)null))
-                ),
-            },
+            ["spec"] = new JsonObject { ["selector"] = selector },
         };
+    }
 
     public override string ToString() => string.Join(',', Labels.Select(static label => $"{label.Key}={label.Value}"));
 }

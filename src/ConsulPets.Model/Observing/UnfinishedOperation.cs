@@ -36,10 +36,15 @@ internal static class UnfinishedOperation
     /// <summary>
     /// Returns whether an operation restarts only servers that the set no longer has, because somebody has scaled it.
     /// </summary>
-    public static bool IsVoid(ObservedWorkload workload, OperationState state) =>
-        workload.Kind == PetSetKind.StatefulSet
-        && state.Pets is { Count: > 0 } servers
-        && !servers.Any(server => PetName.Ordinal(server, workload.Name) is { } ordinal && workload.Wants(ordinal));
+    public static bool IsVoid(ObservedWorkload workload, OperationState state)
+    {
+        if (workload.Kind != PetSetKind.StatefulSet || state.Pets is not { Count: > 0 } servers)
+        {
+            return false;
+        }
+
+        return !servers.Any(server => PetName.CanBelongTo(server, workload));
+    }
 
     /// <summary>
     /// Returns the kind of an unfinished operation, and where it is paused, for example <c>Update, paused after
@@ -57,8 +62,11 @@ internal static class UnfinishedOperation
             return Invariant($"Resize from {state.FromReplicas} to {state.TargetReplicas}{volumes}");
         }
 
-        return state.Purpose == RunPurpose.Protection ? Protect
-            : state.Pets is { } servers ? $"{state.Kind} of {string.Join(", ", servers)}"
-            : state.Kind.ToString();
+        if (state.Purpose == RunPurpose.Protection)
+        {
+            return Protect;
+        }
+
+        return state.Pets is { } servers ? $"{state.Kind} of {string.Join(", ", servers)}" : state.Kind.ToString();
     }
 }

@@ -1,8 +1,8 @@
 namespace ConsulPets.Observing;
 
 /// <summary>
-/// Tells a token that Consul has forgotten from one that it does not know yet. In both cases, an agent answers only
-/// questions about itself, as if there were no leader.
+/// Distinguishes a token that Consul has forgotten from one that it does not know yet. In both cases, an agent answers
+/// only questions about itself, as if there were no leader.
 /// </summary>
 internal static class UnknownToken
 {
@@ -14,11 +14,12 @@ internal static class UnknownToken
     /// its policies.
     /// </summary>
     public static bool CanBeLearned(PetSetObservation set) =>
-        set.Pods.Any(pod => pod.Name == set.Consul?.AnsweredBy && set.Taken - pod.RunningSince <= LongestDelay);
+        set
+            .Pods.Where(pod => pod.Name == set.Consul?.AnsweredBy)
+            .Any(pod => pod.RunningSince is { } startTime && set.Taken - startTime <= LongestDelay);
 
     /// <summary>
-    /// Returns the view of an agent, which denies the rest of it if the servers have a leader and should know the
-    /// token.
+    /// Returns an agent's view, marked as denied if the servers have a leader and should know the token by now.
     /// </summary>
     /// <param name="problem">What is wrong with the token. Null if it is valid.</param>
     public static ObservedConsul? Explain(
@@ -27,17 +28,26 @@ internal static class UnknownToken
         IReadOnlyList<ObservedPod> pods,
         string? problem,
         DateTimeOffset now
-    ) =>
-        problem is not null
-        && view is { HasLeader: false, IsTokenUnknown: true }
-        && servers.Select(static server => server.Leader).OfType<string>().FirstOrDefault() is { } leader
-        && pods.All(pod => now - (pod.RunningSince ?? pod.Started) > LongestDelay)
-            ? view with
-            {
-                LeaderAddress = leader,
-                Peers = null,
-                PeersAreStale = false,
-                IsDenied = true,
-            }
-            : view;
+    )
+    {
+        if (problem is null || view is not { HasLeader: false, IsTokenUnknown: true })
+        {
+            return view;
+        }
+
+        string? leaderAddress = servers.Select(static server => server.Leader).OfType<string>().FirstOrDefault();
+        bool shouldKnowToken = pods.All(pod => now - (pod.RunningSince ?? pod.Started) > LongestDelay);
+        if (leaderAddress is null || !shouldKnowToken)
+        {
+            return view;
+        }
+
+        return view with
+        {
+            LeaderAddress = leaderAddress,
+            Peers = null,
+            PeersAreStale = false,
+            IsDenied = true,
+        };
+    }
 }

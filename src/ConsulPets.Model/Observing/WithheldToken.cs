@@ -32,18 +32,20 @@ internal static class WithheldToken
     }
 
     /// <summary>Returns an error with the reason, or unchanged if it is not about the token.</summary>
-    public static ConsulPetsException Explain(ConsulPetsException error, ObservedWorkload set) =>
-        Explains(error.ErrorId)
-        && (
-            error.ErrorId != ErrorId.KubernetesForbidden
-            || $"{error.Target}" == $"{set.Namespace}/{set.Credentials.Token?.Name}"
-        )
-            ? new ConsulPetsException(
-                error.ErrorId,
-                error.Message,
-                new Advice($"{Describe(set)} ") + error.Advice,
-                error.Target,
-                error
-            )
-            : error;
+    public static ConsulPetsException Explain(ConsulPetsException error, ObservedWorkload set)
+    {
+        if (!Explains(error.ErrorId))
+        {
+            return error;
+        }
+
+        string tokenSecret = $"{set.Namespace}/{set.Credentials.Token?.Name}";
+        if (error.ErrorId == ErrorId.KubernetesForbidden && $"{error.Target}" != tokenSecret)
+        {
+            return error;
+        }
+
+        Advice advice = new Advice($"{Describe(set)} ") + error.Advice;
+        return new ConsulPetsException(error.ErrorId, error.Message, advice, error.Target, error);
+    }
 }

@@ -6,10 +6,22 @@ internal sealed partial record DataComparison
     /// <summary>
     /// The servers that hold the same data, if they are more than half of those that were compared. Otherwise empty.
     /// </summary>
-    public IReadOnlyList<string> Majority =>
-        Compared
-            .Select(server => (IReadOnlyList<string>)[.. Compared.Where(other => AreSame(server, other))])
-            .FirstOrDefault(group => group.Count * 2 > Compared.Count, []);
+    public IReadOnlyList<string> Majority
+    {
+        get
+        {
+            foreach (string server in Compared)
+            {
+                IReadOnlyList<string> matchingServers = [.. Compared.Where(other => AreSame(server, other))];
+                if (IsMajority(matchingServers.Count))
+                {
+                    return matchingServers;
+                }
+            }
+
+            return [];
+        }
+    }
 
     /// <summary>
     /// Whether most servers hold the same data, and no other server has more. Then only the others can be wrong.
@@ -34,13 +46,13 @@ internal sealed partial record DataComparison
     /// Returns whether a server has an item that most servers lack. They can all have dropped it, or this server has
     /// missed its deletion.
     /// </summary>
-    public bool IsOutvoted(string server) => Extras(server).Any();
+    public bool IsOutvoted(string server) => FindExtraItems(server).Any();
 
     /// <summary>
     /// Returns whether a server lacks data that another server has. That is unknown for a server that was not compared.
     /// </summary>
     public bool IsBehind(string server, string other) =>
-        (Compared.Contains(other) || LacksMemory) && LostItems(server).Except(LostItems(other)).Any();
+        (Compared.Contains(other) || LacksMemory) && FindLostItems(server).Except(FindLostItems(other)).Any();
 
     /// <summary>
     /// Returns a number that is lowest for the best successors: those with all that the leader has, and among them
@@ -69,38 +81,58 @@ internal sealed partial record DataComparison
     {
         if (!Incomplete.Contains(server) && IsOutvoted(server))
         {
-            return $"{server} has what most servers lack: {Names(Extras(server))}";
+            return $"{server} has what most servers lack: {DescribeItems(FindExtraItems(server))}";
         }
 
         IEnumerable<DataGap> gaps = Incomplete.Contains(server) ? Losses : Gaps;
-        return $"{server} lacks the current version of "
-            + $"{Names(gaps.Where(gap => gap.Server == server).Select(static gap => gap.Item))}";
+        IEnumerable<DataItem> items = gaps.Where(gap => gap.Server == server).Select(static gap => gap.Item);
+        return $"{server} lacks the current version of {DescribeItems(items)}";
     }
 
-    private static string Names(IEnumerable<DataItem> items) =>
-        Phrases.List([
-            .. items.OrderByDescending(static item => item.IsConfigEntry).Select(static item => item.ToString()),
-        ]);
+    private static string DescribeItems(IEnumerable<DataItem> items)
+    {
+        var configEntries = new List<string>();
+        var otherItems = new List<string>();
+        foreach (DataItem item in items)
+        {
+            List<string> names = item.IsConfigEntry ? configEntries : otherItems;
+            names.Add(item.ToString());
+        }
 
-    private IEnumerable<DataItem> LostItems(string server) =>
+        return Phrases.List([.. configEntries, .. otherItems]);
+    }
+
+    private bool IsMajority(int serverCount) => serverCount * 2 > Compared.Count;
+
+    private IEnumerable<DataItem> FindLostItems(string server) =>
         Losses.Where(gap => gap.Server == server).Select(static gap => gap.Item);
 
     private bool AreSame(string server, string other)
     {
-        Dictionary<DataItem, DataVersion?> own = Gaps.Where(gap => gap.Server == server)
+        Dictionary<DataItem, DataVersion?> versionByItem = Gaps.Where(gap => gap.Server == server)
             .ToDictionary(static gap => gap.Item, static gap => gap.Own);
-        DataGap[] others = [.. Gaps.Where(gap => gap.Server == other)];
-        return own.Count == others.Length
-            && others.All(gap => own.TryGetValue(gap.Item, out DataVersion? version) && AreSame(version, gap.Own));
+        DataGap[] otherGaps = [.. Gaps.Where(gap => gap.Server == other)];
+        return versionByItem.Count == otherGaps.Length
+            && otherGaps.All(gap =>
+                versionByItem.TryGetValue(gap.Item, out DataVersion? version) && AreSame(version, gap.Own)
+            );
     }
 
     private static bool AreSame(DataVersion? version, DataVersion? other) =>
         version is { } first && other is { } second ? first.IsSameAs(second) : version == other;
 
-    private IEnumerable<DataItem> Extras(string server) =>
-        from gap in Losses
-        where gap.Own is null && Compared.Contains(server) && Compared.Contains(gap.Server)
-        group gap.Server by gap.Item into lacking
-        where lacking.Count() * 2 > Compared.Count && !lacking.Contains(server)
-        select lacking.Key;
+    // Returns the items that a server has, but most servers lack.
+    private IEnumerable<DataItem> FindExtraItems(string server)
+    {
+        if (!Compared.Contains(server))
+        {
+            return [];
+        }
+
+        return Losses
+            .Where(gap => gap.Own is null && Compared.Contains(gap.Server))
+            .GroupBy(static gap => gap.Item, static gap => gap.Server)
+            .Where(serversWithoutItem => IsMajority(serversWithoutItem.Count()) && !serversWithoutItem.Contains(server))
+            .Select(static serversWithoutItem => serversWithoutItem.Key);
+    }
 }

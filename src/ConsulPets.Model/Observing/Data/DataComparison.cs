@@ -27,8 +27,7 @@ internal sealed partial record DataComparison
     public string? Obstacle { get; init; }
 
     /// <summary>
-    /// Whether the obstacle is that a server has no room for the reads. The gaps are then those of the pieces that were
-    /// read.
+    /// Whether a server has too little free memory for the reads. The gaps then cover only the batches that were read.
     /// </summary>
     public bool LacksMemory { get; init; }
 

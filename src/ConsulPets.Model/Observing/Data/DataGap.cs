@@ -14,23 +14,29 @@ internal sealed record DataGap(string Server, DataItem Item, DataVersion? Own, D
     /// <param name="leader">The server that is taken to be right if neither the index nor a majority decides.</param>
     public static IReadOnlyList<DataGap> In(IReadOnlyList<ServerData> copies, string? leader)
     {
-        ServerData[] ordered = [.. copies.OrderByDescending(copy => copy.Server == leader)];
+        ServerData[] orderedCopies =
+        [
+            .. copies.Where(copy => copy.Server == leader),
+            .. copies.Where(copy => copy.Server != leader),
+        ];
         var gaps = new List<DataGap>();
-        foreach (DataItem item in ordered.SelectMany(static copy => copy.Items.Keys).Distinct())
+        foreach (DataItem item in orderedCopies.SelectMany(static copy => copy.Items.Keys).Distinct())
         {
             DataVersion?[] versions =
             [
-                .. ordered.Select(copy =>
+                .. orderedCopies.Select(copy =>
                     copy.Items.TryGetValue(item, out DataVersion version) ? version : (DataVersion?)null
                 ),
             ];
-            DataVersion[] present = [.. versions.OfType<DataVersion>()];
-            DataVersion expected = present.MaxBy(version => (version.Index, present.Count(version.IsSameAs)));
-            for (int index = 0; index < ordered.Length; index++)
+            DataVersion[] existingVersions = [.. versions.OfType<DataVersion>()];
+            DataVersion expectedVersion = existingVersions.MaxBy(version =>
+                (version.Index, existingVersions.Count(version.IsSameAs))
+            );
+            for (int index = 0; index < orderedCopies.Length; index++)
             {
-                if (versions[index]?.IsSameAs(expected) != true)
+                if (versions[index] is not { } actualVersion || !actualVersion.IsSameAs(expectedVersion))
                 {
-                    gaps.Add(new(ordered[index].Server, item, versions[index], expected));
+                    gaps.Add(new DataGap(orderedCopies[index].Server, item, versions[index], expectedVersion));
                 }
             }
         }
@@ -44,9 +50,19 @@ internal sealed record DataGap(string Server, DataItem Item, DataVersion? Own, D
     /// </summary>
     public static IReadOnlyList<DataGap> Since(ServerData earlier, ServerData later)
     {
-        IEnumerable<DataGap> gaps = In([earlier with { Server = string.Empty }, later], string.Empty)
-            .Where(gap => gap.Server == later.Server);
-        return later.ConfigIndex <= earlier.ConfigIndex ? [.. gaps.Where(static gap => gap.Item.IsConfigEntry)] : [];
+        if (earlier.ConfigIndex is not { } earlierIndex || later.ConfigIndex is not { } laterIndex)
+        {
+            return [];
+        }
+
+        if (laterIndex > earlierIndex)
+        {
+            return [];
+        }
+
+        ServerData baseline = earlier with { Server = string.Empty };
+        IReadOnlyList<DataGap> gaps = In([baseline, later], leader: baseline.Server);
+        return [.. gaps.Where(gap => gap.Server == later.Server && gap.Item.IsConfigEntry)];
     }
 
     /// <summary>
@@ -62,9 +78,13 @@ internal sealed record DataGap(string Server, DataItem Item, DataVersion? Own, D
         IReadOnlyList<DataGap> later
     )
     {
-        HashSet<DataGap> known = [.. earlier ?? []];
-        HashSet<DataItem> suspected = [.. (earlier ?? later).Select(static gap => gap.Item)];
-        DataGap[] remaining = [.. later.Where(gap => suspected.Contains(gap.Item))];
-        return (remaining, [.. remaining.Where(gap => gap.Own?.Index == gap.Expected.Index || known.Contains(gap))]);
+        HashSet<DataGap> earlierGaps = [.. earlier ?? []];
+        HashSet<DataItem> suspectedItems = [.. (earlier ?? later).Select(static gap => gap.Item)];
+        DataGap[] remainingGaps = [.. later.Where(gap => suspectedItems.Contains(gap.Item))];
+        IReadOnlyList<DataGap> certainGaps =
+        [
+            .. remainingGaps.Where(gap => gap.Own?.Index == gap.Expected.Index || earlierGaps.Contains(gap)),
+        ];
+        return (remainingGaps, certainGaps);
     }
 }

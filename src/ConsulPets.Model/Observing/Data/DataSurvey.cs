@@ -1,6 +1,6 @@
 namespace ConsulPets.Observing;
 
-/// <summary>The comparison of every kind of data, with what the choice of a cure needs.</summary>
+/// <summary>The comparison of every kind of data, with what the choice of a remedy needs.</summary>
 internal sealed record DataSurvey
 {
     public DataComparison Comparison { get; init; } = new();

@@ -1,9 +1,9 @@
 namespace ConsulPets.Observing;
 
 /// <summary>
-/// Divides keys into pieces. Consul reveals the size of a value only by sending it. So a piece must fit into the
+/// Divides keys into batches. Consul reveals the size of a value only by sending it. So a batch must fit into the
 /// server's memory even if each value is as large as Consul allows, and within that bound, it follows the sizes in the
-/// previous piece.
+/// previous batch.
 /// </summary>
 /// <param name="Names">All names, in ordinal order.</param>
 /// <param name="LargestValue">The most bytes that Consul accepts for a value.</param>
@@ -12,44 +12,45 @@ namespace ConsulPets.Observing;
 /// </remarks>
 internal sealed record KeyPieces(string[] Names, long LargestValue)
 {
-    private const int FirstKeys = 10;
-    private const int MostKeys = 500;
+    private const int InitialBatchSize = 10;
+    private const int MaxBatchSize = 500;
 
-    /// <summary>The number of keys in the pieces so far.</summary>
+    /// <summary>The number of keys in the batches so far.</summary>
     public int Done { get; private init; }
 
-    private int Wanted { get; init; } = FirstKeys;
+    private int DesiredBatchSize { get; init; } = InitialBatchSize;
 
     /// <summary>Returns the most that a number of keys can cost.</summary>
-    public ReadSize SizeOf(int keys) => ReadSize.OfKeys(keys, LargestValue);
+    public ReadSize SizeOf(int keyCount) => ReadSize.OfKeys(keyCount, LargestValue);
 
-    /// <summary>Returns the ranges of the next piece. Empty if no request can select the next key.</summary>
-    /// <param name="spare">The memory that each server has for a read.</param>
-    public IReadOnlyList<KeyRange> Next(long spare)
+    /// <summary>Returns the ranges of the next batch. Empty if no request can select the next key.</summary>
+    /// <param name="freeMemory">The memory that each server has for a read.</param>
+    public IReadOnlyList<KeyRange> Next(long freeMemory)
     {
         // If Go collects garbage during a response, it counts the response as data, and lets the heap grow by as much
         // again.
-        int most = (int)Math.Clamp(spare / 2 / SizeOf(1).Memory, 1, Wanted);
+        int maxKeys = (int)Math.Clamp(freeMemory / 2 / SizeOf(1).Memory, 1, DesiredBatchSize);
         var ranges = new List<KeyRange>();
-        int keys = 0;
-        while (
-            Done + keys < Names.Length
-            && KeyRange.At(Names, Done + keys, most) is { } range
-            && keys + range.Count <= most
-        )
+        int keyCount = 0;
+        while (Done + keyCount < Names.Length)
         {
+            KeyRange? range = KeyRange.At(Names, Done + keyCount, maxKeys);
+            if (range is null || keyCount + range.Count > maxKeys)
+            {
+                break;
+            }
             ranges.Add(range);
-            keys += range.Count;
+            keyCount += range.Count;
         }
 
         return ranges;
     }
 
     /// <param name="bytes">The size of the responses for these keys.</param>
-    public KeyPieces After(int keys, long bytes) =>
-        this with
-        {
-            Done = Done + keys,
-            Wanted = (int)Math.Clamp(ReadSize.Piece * keys / Math.Max(bytes, 1), 1, Math.Min(4 * Wanted, MostKeys)),
-        };
+    public KeyPieces After(int keyCount, long bytes)
+    {
+        long keysForTargetSize = ReadSize.Piece * keyCount / Math.Max(bytes, 1);
+        int maxKeys = Math.Min(4 * DesiredBatchSize, MaxBatchSize);
+        return this with { Done = Done + keyCount, DesiredBatchSize = (int)Math.Clamp(keysForTargetSize, 1, maxKeys) };
+    }
 }

@@ -8,10 +8,10 @@ namespace ConsulPets.Observing;
 internal sealed record KeyRange(string Start, bool IsPrefix, int Count)
 {
     // An ingress accepts about 8 kB.
-    private const int LongestPath = 6000;
+    private const int MaxPathLength = 6000;
 
     /// <summary>The start as a part of a URL.</summary>
-    public string Path => Escaped(Start);
+    public string Path => EscapePath(Start);
 
     public bool Contains(string name) => IsPrefix ? name.StartsWith(Start, StringComparison.Ordinal) : name == Start;
 
@@ -20,39 +20,36 @@ internal sealed record KeyRange(string Start, bool IsPrefix, int Count)
     /// contain that key.
     /// </summary>
     /// <param name="names">All names, in ordinal order.</param>
-    public static KeyRange? At(string[] names, int first, int mostKeys)
+    public static KeyRange? At(string[] names, int startIndex, int maxKeys)
     {
-        string name = names[first];
-        for (
-            int length = Math.Max(LengthWithout(first - 1), LengthWithout(first + mostKeys));
-            length <= name.Length;
-            length++
-        )
+        string name = names[startIndex];
+        int minLength = Math.Max(GetExcludingLength(startIndex - 1), GetExcludingLength(startIndex + maxKeys));
+        for (int length = minLength; length <= name.Length; length++)
         {
             string prefix = name[..length];
             if (FitsUrl(prefix))
             {
-                return new(
-                    prefix,
-                    IsPrefix: true,
-                    names.Skip(first).TakeWhile(other => other.StartsWith(prefix, StringComparison.Ordinal)).Count()
-                );
+                int keyCount = names
+                    .Skip(startIndex)
+                    .TakeWhile(key => key.StartsWith(prefix, StringComparison.Ordinal))
+                    .Count();
+                return new KeyRange(prefix, IsPrefix: true, keyCount);
             }
         }
 
-        return FitsUrl(name) ? new(name, IsPrefix: false, 1) : null;
+        return FitsUrl(name) ? new KeyRange(name, IsPrefix: false, 1) : null;
 
         // Returns the length of the shortest prefix that another key lacks.
-        int LengthWithout(int other) =>
-            other < 0 || other >= names.Length ? 0 : name.AsSpan().CommonPrefixLength(names[other]) + 1;
+        int GetExcludingLength(int otherIndex) =>
+            otherIndex < 0 || otherIndex >= names.Length ? 0 : name.AsSpan().CommonPrefixLength(names[otherIndex]) + 1;
     }
 
     // A proxy or Consul would turn 'app/.' into 'app/', and return all of its keys. Consul lists a byte that is not
     // UTF-8 as U+FFFD.
     private static bool FitsUrl(string start) =>
         new KeyEntry(start.Replace('%', '_'), []).FitsUrl
-        && !start.EnumerateRunes().Any(static letter => letter == Rune.ReplacementChar || Rune.IsControl(letter))
-        && Escaped(start).Length <= LongestPath;
+        && !start.EnumerateRunes().Any(static rune => rune == Rune.ReplacementChar || Rune.IsControl(rune))
+        && EscapePath(start).Length <= MaxPathLength;
 
-    private static string Escaped(string start) => string.Join('/', start.Split('/').Select(Uri.EscapeDataString));
+    private static string EscapePath(string start) => string.Join('/', start.Split('/').Select(Uri.EscapeDataString));
 }

@@ -3,10 +3,10 @@ using System.Text;
 namespace ConsulPets.Observing;
 
 /// <summary>
-/// Divides the catalog into pieces of whole nodes. The first piece is small, and the others follow the sizes so far.
+/// Divides the catalog into batches of whole nodes. The first batch is small, and the others follow the sizes so far.
 /// </summary>
 /// <param name="Names">
-/// All nodes, in random order, so that large nodes with similar names are in different pieces.
+/// All nodes, in random order, so that large nodes with similar names are in different batches.
 /// </param>
 /// <param name="Expected">The estimated bytes of the whole catalog.</param>
 /// <remarks>
@@ -17,30 +17,30 @@ internal sealed record NodePieces(string[] Names, long Expected)
     public const long FirstPiece = 512 << 10;
 
     // An ingress accepts a URL of about 8 kB.
-    private const int LongestFilter = 6000;
+    private const int MaxFilterLength = 6000;
 
-    /// <summary>The number of nodes in the pieces so far.</summary>
+    /// <summary>The number of nodes in the batches so far.</summary>
     public int Done { get; private init; }
 
-    private long Received { get; init; }
+    private long ReceivedBytes { get; init; }
 
-    private long BytesPerNode => Math.Max(Expected / Names.Length, Received / Math.Max(Done, 1)) + 1;
+    private long BytesPerNode => Math.Max(Expected / Names.Length, ReceivedBytes / Math.Max(Done, 1)) + 1;
 
     /// <summary>Returns the filter that selects nodes, in Consul's language.</summary>
     public static string Filter(IEnumerable<string> nodes) =>
-        $"Node matches `^({string.Join('|', nodes.Select(Pattern))})$`";
+        $"Node matches `^({string.Join('|', nodes.Select(EscapeForRegex))})$`";
 
-    /// <summary>Returns the nodes of the next piece.</summary>
+    /// <summary>Returns the nodes of the next batch.</summary>
     public IReadOnlyList<string> Next()
     {
-        long most = (Done == 0 ? FirstPiece : ReadSize.Piece) / BytesPerNode;
+        long maxNodes = (Done == 0 ? FirstPiece : ReadSize.Piece) / BytesPerNode;
         var nodes = new List<string>();
-        int length = 0;
+        int filterLength = 0;
         do
         {
             nodes.Add(Names[Done + nodes.Count]);
-            length += Uri.EscapeDataString($"{Pattern(nodes[^1])}|").Length;
-        } while (nodes.Count < most && length < LongestFilter && Done + nodes.Count < Names.Length);
+            filterLength += Uri.EscapeDataString($"{EscapeForRegex(nodes[^1])}|").Length;
+        } while (nodes.Count < maxNodes && filterLength < MaxFilterLength && Done + nodes.Count < Names.Length);
 
         return nodes;
     }
@@ -50,16 +50,21 @@ internal sealed record NodePieces(string[] Names, long Expected)
     /// sync does.
     /// </summary>
     public ReadSize SizeOf(int nodes) =>
-        new(Math.Max(Expected - Received, nodes * BytesPerNode), Scanned: Expected / 2);
+        new(Math.Max(Expected - ReceivedBytes, nodes * BytesPerNode), Scanned: Expected / 2);
 
     /// <param name="bytes">The size of the response for these nodes.</param>
-    public NodePieces After(int nodes, long bytes) => this with { Done = Done + nodes, Received = Received + bytes };
+    public NodePieces After(int nodes, long bytes) =>
+        this with
+        {
+            Done = Done + nodes,
+            ReceivedBytes = ReceivedBytes + bytes,
+        };
 
-    private static string Pattern(string node) =>
+    private static string EscapeForRegex(string node) =>
         string.Concat(
             node.EnumerateRunes()
-                .Select(static letter =>
-                    Rune.IsLetterOrDigit(letter) || letter.Value == '-' ? $"{letter}" : $@"\x{{{letter.Value:x}}}"
+                .Select(static rune =>
+                    Rune.IsLetterOrDigit(rune) || rune.Value == '-' ? $"{rune}" : $@"\x{{{rune.Value:x}}}"
                 )
         );
 }

@@ -32,12 +32,13 @@ internal readonly partial record struct DataItem(string Kind, string Name)
     /// </summary>
     public override string ToString()
     {
-        string name = new KeyEntry(Kind == Key ? Id().Replace(Name, "<ID>") : Name, []).ToString();
+        string redactedName = Kind == Key ? UuidPattern().Replace(Name, "<ID>") : Name;
+        string name = new KeyEntry(redactedName, []).ToString();
         return name.Length == 0 ? $"the {Kind}" : $"{Kind} '{name}'";
     }
 
     [GeneratedRegex("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}")]
-    private static partial Regex Id();
+    private static partial Regex UuidPattern();
 }
 
 /// <param name="Index">The Raft index of the last change.</param>

@@ -22,19 +22,20 @@ internal sealed record DataSizes(long Heap, DataCounts Counts)
     /// </summary>
     public long Uncounted => Math.Min(Heap / 20, 32 << 20);
 
-    public long Nodes => Counts.Nodes * 500 ?? Uncounted;
+    public long Nodes => Counts.Nodes is { } nodes ? nodes * 500 : Uncounted;
 
     /// <summary>All service instances with their checks.</summary>
-    public long Catalog => (Counts.Instances * 1500) + (Counts.Nodes * 800) ?? 2 * Uncounted;
+    public long Catalog =>
+        Counts is { Instances: { } instances, Nodes: { } nodes } ? (instances * 1500) + (nodes * 800) : 2 * Uncounted;
 
     /// <summary>The instances of a node that has twice as many as the average.</summary>
     public long Node => Math.Min(Catalog, 2 * Catalog / Math.Max(Counts.Nodes ?? 10, 1));
 
-    public long Entries => Indivisible(Counts.Entries, usual: 1000, large: 50_000);
+    public long Entries => EstimateUnbatchedList(Counts.Entries, usualItemBytes: 1000, largeItemBytes: 50_000);
 
-    public long KeyNames => Indivisible(Counts.Keys, usual: 100, large: 2000);
+    public long KeyNames => EstimateUnbatchedList(Counts.Keys, usualItemBytes: 100, largeItemBytes: 2000);
 
-    // No first piece shows the size of these items, so they count as large if the heap is large enough for that.
-    private long Indivisible(long? count, long usual, long large) =>
-        count is { } items ? Math.Clamp(Uncounted, items * usual, items * large) : Uncounted;
+    // No first batch shows the size of these items, so they count as large if the heap is large enough for that.
+    private long EstimateUnbatchedList(long? count, long usualItemBytes, long largeItemBytes) =>
+        count is { } items ? Math.Clamp(Uncounted, items * usualItemBytes, items * largeItemBytes) : Uncounted;
 }

@@ -17,30 +17,33 @@ internal sealed partial record MemoryLimit(long Bytes)
     /// <summary>The value of <c>GOGC</c>: the garbage that Go allows, as a percentage of the data.</summary>
     public int GarbagePercent { get; init; } = 100;
 
-    /// <param name="variable">Returns a variable of the container, or an empty text.</param>
-    public static MemoryLimit Of(long bytes, Func<string, string> variable)
+    /// <param name="getVariable">Returns a variable of the container, or an empty text.</param>
+    public static MemoryLimit Of(long bytes, Func<string, string> getVariable)
     {
-        var limit = new MemoryLimit(bytes) { Soft = SoftOf(variable("GOMEMLIMIT")) };
-        string percent = variable("GOGC") == "off" ? "-1" : variable("GOGC");
-        return int.TryParse(percent, CultureInfo.InvariantCulture, out int number)
-            ? limit with
-            {
-                GarbagePercent = number < 0 ? int.MaxValue : number,
-            }
-            : limit;
+        var limit = new MemoryLimit(bytes) { Soft = SoftOf(getVariable("GOMEMLIMIT")) };
+        string percent = getVariable("GOGC") == "off" ? "-1" : getVariable("GOGC");
+        if (!int.TryParse(percent, CultureInfo.InvariantCulture, out int number))
+        {
+            return limit;
+        }
+
+        return limit with
+        {
+            GarbagePercent = number < 0 ? int.MaxValue : number,
+        };
     }
 
     /// <summary>Returns the bytes for a value of <c>GOMEMLIMIT</c>. Null if it sets no limit.</summary>
     public static long? SoftOf(string text)
     {
-        if (GoSize().Match(text) is not { Success: true } size)
+        if (GoSizePattern().Match(text) is not { Success: true } size)
         {
             return null;
         }
 
-        double unit = Math.Pow(1024, Array.IndexOf(["", "Ki", "Mi", "Gi", "Ti"], size.Groups["unit"].Value));
-        return (long)
-            Math.Min(double.Parse(size.Groups["number"].Value, CultureInfo.InvariantCulture) * unit, long.MaxValue / 4);
+        int exponent = Array.IndexOf(["", "Ki", "Mi", "Gi", "Ti"], size.Groups["unit"].Value);
+        double number = double.Parse(size.Groups["number"].Value, CultureInfo.InvariantCulture);
+        return (long)Math.Min(number * Math.Pow(1024, exponent), long.MaxValue / 4);
     }
 
     /// <summary>Adds the soft limit with which a server has started.</summary>
@@ -53,10 +56,13 @@ internal sealed partial record MemoryLimit(long Bytes)
     public static long Process(double heap) => (long)Math.Min((heap * 1.1) + (16 << 20), long.MaxValue / 4);
 
     /// <summary>Returns the memory that a server reaches after enough reads, however small each of them is.</summary>
-    /// <param name="data">The heap without garbage.</param>
-    public long Peak(long data) =>
-        Math.Clamp(Soft ?? long.MaxValue, Process(data), Process(data * (1 + (GarbagePercent / 100.0))));
+    /// <param name="liveHeap">The heap without garbage.</param>
+    public long Peak(long liveHeap)
+    {
+        double heapWithGarbage = liveHeap * (1 + (GarbagePercent / 100.0));
+        return Math.Clamp(Soft ?? long.MaxValue, Process(liveHeap), Process(heapWithGarbage));
+    }
 
     [GeneratedRegex("^(?<number>[0-9]{1,19})((?<unit>[KMGT]i)?B)?$")]
-    private static partial Regex GoSize();
+    private static partial Regex GoSizePattern();
 }

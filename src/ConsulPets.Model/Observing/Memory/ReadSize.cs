@@ -5,7 +5,7 @@ namespace ConsulPets.Observing;
 /// <param name="Scanned">The memory for items that Consul collects, and then drops because of a filter.</param>
 internal readonly record struct ReadSize(long Bytes, long Scanned = 0)
 {
-    /// <summary>The size that a piece of a long list aims at.</summary>
+    /// <summary>The target size for one batch of a long list.</summary>
     public const long Piece = 4 << 20;
 
     /// <summary>The memory during the read. The JSON grows in a buffer that doubles, and is then copied.</summary>
@@ -15,5 +15,5 @@ internal readonly record struct ReadSize(long Bytes, long Scanned = 0)
     public long Garbage => (2 * Bytes) + Scanned;
 
     /// <summary>Returns the size of keys whose values have the same size. JSON has the values as Base64.</summary>
-    public static ReadSize OfKeys(int keys, long value) => new(keys * value * 4 / 3);
+    public static ReadSize OfKeys(int keyCount, long valueBytes) => new(keyCount * valueBytes * 4 / 3);
 }

@@ -8,14 +8,14 @@ namespace ConsulPets.Observing;
 internal sealed record ServerRoom(ObservedLoad First)
 {
     // The kernel and the probes need memory too.
-    private const double Usable = 0.95;
+    private const double UsableRatio = 0.95;
 
     // Reads within this share of the limit are always allowed, so that a full server still returns its short lists.
-    private const double Negligible = 0.01;
+    private const double NegligibleRatio = 0.01;
 
-    private const long Step = 64 << 20;
+    private const long LimitStepBytes = 64 << 20;
 
-    private ObservedLoad Last { get; init; } = First;
+    private ObservedLoad LatestLoad { get; init; } = First;
 
     private long LowestHeap { get; init; } = First.Heap;
 
@@ -26,24 +26,24 @@ internal sealed record ServerRoom(ObservedLoad First)
     private long OlderGarbage { get; init; }
 
     /// <summary>Whether Go has collected garbage since the first metrics.</summary>
-    public bool HasCollected => Last.Collections > First.Collections;
+    public bool HasCollected => LatestLoad.Collections > First.Collections;
 
-    public DataSizes Sizes => new(LowestHeap, Last.Counts);
+    public DataSizes Sizes => new(LowestHeap, LatestLoad.Counts);
 
     public ServerRoom With(ObservedLoad load)
     {
-        ServerRoom room = this with { Last = load, LowestHeap = Math.Min(LowestHeap, load.Heap) };
-        return load.Collections > Last.Collections
-            ? room with
-            {
-                Garbage = Garbage - OlderGarbage,
-                OlderGarbage = Garbage - OlderGarbage,
-            }
-            : room;
+        ServerRoom budget = this with { LatestLoad = load, LowestHeap = Math.Min(LowestHeap, load.Heap) };
+        if (load.Collections <= LatestLoad.Collections)
+        {
+            return budget;
+        }
+
+        long remainingGarbage = Garbage - OlderGarbage;
+        return budget with { Garbage = remainingGarbage, OlderGarbage = remainingGarbage };
     }
 
     /// <summary>Returns the estimate for another server, which has the same data but may have no soft limit.</summary>
-    public ServerRoom ForOther() => this with { Last = Last with { Start = ServerStart.Unguarded } };
+    public ServerRoom ForOther() => this with { LatestLoad = LatestLoad with { Start = ServerStart.Unguarded } };
 
     public ServerRoom After(ReadSize read) => this with { Garbage = Garbage + read.Garbage };
 
@@ -52,48 +52,56 @@ internal sealed record ServerRoom(ObservedLoad First)
     {
         // The reserved memory shows how much the server needs for its clients between two collections. This command's
         // garbage adds to that.
-        long withoutCollection =
-            (long)(MemoryLimit.Near * limit.Bytes) - Math.Max(First.Reserved + Garbage, Last.Reserved);
-        long negligible = (long)(Negligible * limit.Bytes) - Garbage;
-        return Math.Max(SpareAtPeak(limit, MostData(limit)), Math.Max(withoutCollection, negligible));
+        long freeWithoutCollection =
+            (long)(MemoryLimit.Near * limit.Bytes) - Math.Max(First.Reserved + Garbage, LatestLoad.Reserved);
+        long alwaysAllowedBytes = (long)(NegligibleRatio * limit.Bytes) - Garbage;
+        return Math.Max(
+            GetFreeMemoryAtPeak(limit, EstimateMaxLiveHeap(limit)),
+            Math.Max(freeWithoutCollection, alwaysAllowedBytes)
+        );
     }
 
     /// <summary>
     /// Returns whether a read would fit if the heap has as much garbage as Go allows. Then a collection can show that
-    /// there is room.
+    /// enough memory is free.
     /// </summary>
-    public bool CanFitLater(MemoryLimit limit, ReadSize read) => SpareAtPeak(limit, LeastData(limit)) >= read.Memory;
+    public bool CanFitLater(MemoryLimit limit, ReadSize read) =>
+        GetFreeMemoryAtPeak(limit, EstimateMinLiveHeap(limit)) >= read.Memory;
 
     /// <summary>
     /// Returns the refusal of a read, with a limit that is also enough for the largest list of such a server.
     /// </summary>
     public PlanRefusal Refusal(string server, MemoryLimit limit, ReadSize read)
     {
-        long data = MostData(limit);
-        long enough = (long)((limit.Peak(data) + Math.Max(read.Memory, data)) / Usable);
-        return new(
+        long liveHeap = EstimateMaxLiveHeap(limit);
+        long requiredBytes = (long)((limit.Peak(liveHeap) + Math.Max(read.Memory, liveHeap)) / UsableRatio);
+        long suggestedMebibytes = ((requiredBytes / LimitStepBytes) + 1) * (LimitStepBytes >> 20);
+        return new PlanRefusal(
             ErrorId.ServerLacksMemory,
-            $"{server} has too little free memory for a large read: its heap is {Phrases.Memory(data)}, "
+            $"{server} has too little free memory for a large read: its heap is {Phrases.Memory(liveHeap)}, "
                 + $"and its limit is {Phrases.Memory(limit.Bytes)}.",
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"Use Update-ConsulPetSet -Resources to raise the memory limit to at least "
-                    + $"{((enough / Step) + 1) * (Step >> 20)}Mi, then retry."
+                    + $"{suggestedMebibytes}Mi, then retry."
             )
         );
     }
 
     // With a soft limit, Go collects garbage to make room for a response.
-    private long SpareAtPeak(MemoryLimit limit, long data)
+    private long GetFreeMemoryAtPeak(MemoryLimit limit, long liveHeap)
     {
-        limit = limit.With(Last.Start);
-        long usable = (long)(Usable * limit.Bytes);
-        return usable - (limit.Soft <= usable ? MemoryLimit.Process(data) : limit.Peak(data));
+        limit = limit.With(LatestLoad.Start);
+        long usableBytes = (long)(UsableRatio * limit.Bytes);
+        bool collectsInTime = limit.Soft is { } softLimit && softLimit <= usableBytes;
+        long usedBytes = collectsInTime ? MemoryLimit.Process(liveHeap) : limit.Peak(liveHeap);
+        return usableBytes - usedBytes;
     }
 
     // Consul reports its heap only together with the garbage. The second figure is the larger one if clients add much
     // data.
-    private long MostData(MemoryLimit limit) => Math.Max(LowestHeap, LeastData(limit));
+    private long EstimateMaxLiveHeap(MemoryLimit limit) => Math.Max(LowestHeap, EstimateMinLiveHeap(limit));
 
-    private long LeastData(MemoryLimit limit) => (long)(Last.Heap / (1 + (limit.GarbagePercent / 100.0)));
+    private long EstimateMinLiveHeap(MemoryLimit limit) =>
+        (long)(LatestLoad.Heap / (1 + (limit.GarbagePercent / 100.0)));
 }

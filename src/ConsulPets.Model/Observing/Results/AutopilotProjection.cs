@@ -15,10 +15,9 @@ internal static class AutopilotProjection
         JsonElement root = document.RootElement;
 
         // Autopilot finds the leader by its address in Raft, which can be outdated (RaftConfiguration).
-        string? leader =
-            verdict?.Servers.Any(static server => server.IsLeader) == true
-                ? null
-                : observation?.Consul?.Peers?.FirstOrDefault(static peer => peer.IsLeader)?.Id;
+        IReadOnlyList<ConsulAutopilotServer> servers = verdict?.Servers ?? [];
+        bool reportsLeader = servers.Any(static server => server.IsLeader);
+        string? unreportedLeaderId = reportsLeader ? null : observation?.Consul?.Leader?.Id;
         return new ConsulAutopilot
         {
             Namespace = observation?.Workload.Namespace,
@@ -30,9 +29,9 @@ internal static class AutopilotProjection
             MaxTrailingLogs = settings.MaxTrailingLogs,
             MinQuorum = settings.MinQuorum,
             ServerStabilizationTime = settings.ServerStabilizationTime,
-            RedundancyZoneTag = Text("RedundancyZoneTag"),
+            RedundancyZoneTag = FindString("RedundancyZoneTag"),
             DisableUpgradeMigration = settings.DisableUpgradeMigration,
-            UpgradeVersionTag = Text("UpgradeVersionTag"),
+            UpgradeVersionTag = FindString("UpgradeVersionTag"),
             ModifyIndex = settings.ModifyIndex,
             Healthy = verdict?.Healthy,
             FailureTolerance = verdict?.FailureTolerance,
@@ -40,17 +39,21 @@ internal static class AutopilotProjection
             HealthyVoters = verdict?.Servers.Count(static server => server is { IsVoter: true, Healthy: true }),
             Servers =
             [
-                .. (verdict?.Servers ?? [])
-                    .Select(server => server.NodeId == leader ? server with { IsLeader = true } : server)
+                .. servers
+                    .Select(server => server.NodeId == unreportedLeaderId ? server with { IsLeader = true } : server)
                     .OrderBy(static server => server.Name, PetNameOrder.Instance),
             ],
         };
 
-        string? Text(string name) =>
-            root.TryGetProperty(name, out JsonElement value)
-            && value.ValueKind == JsonValueKind.String
-            && value.GetString() is { Length: > 0 } text
-                ? text
-                : null;
+        string? FindString(string name)
+        {
+            if (!root.TryGetProperty(name, out JsonElement value) || value.ValueKind != JsonValueKind.String)
+            {
+                return null;
+            }
+
+            string? text = value.GetString();
+            return string.IsNullOrEmpty(text) ? null : text;
+        }
     }
 }

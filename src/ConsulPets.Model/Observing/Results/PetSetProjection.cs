@@ -3,7 +3,7 @@ namespace ConsulPets.Observing;
 /// <summary>Converts an observation to the objects that the cmdlets return.</summary>
 internal static class PetSetProjection
 {
-    private const string NotReady = "Consul has started, but a readiness probe fails or the node is not ready.";
+    private const string NotReadyMessage = "Consul has started, but a readiness probe fails or the node is not ready.";
 
     public static ConsulPetSet ToPetSet(this PetSetObservation observation)
     {
@@ -12,7 +12,7 @@ internal static class PetSetProjection
         var matcher = new ServerMatcher(observation);
         RaftQuorum? quorum = consul?.Quorum;
         (string status, string message) = PetSetHealth.Of(observation, matcher);
-        ObservedPeer? leader = consul?.Leader;
+
         return new ConsulPetSet
         {
             Name = workload.Name,
@@ -24,16 +24,7 @@ internal static class PetSetProjection
             // The count in the status of the workload is updated later than the Pods.
             Ready = observation.Pods.Count(static pod => pod.Ready),
             Image = workload.Image,
-            Version = consul
-                ?.Members.FirstOrDefault(member => member.NodeId is not null && member.NodeId == leader?.Id)
-                ?.Build
-                ?? consul
-                    ?.Members.Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive })
-                    .Select(static member => member.Build)
-                    .OrderBy(static build =>
-                        Version.TryParse(build.Split('-', '+')[0], out Version? version) ? version : null
-                    )
-                    .FirstOrDefault(),
+            Version = consul is null ? null : FindVersion(consul),
             Datacenter = consul?.Datacenter,
             Leader = observation.LeaderName(),
             Voters = quorum?.Voters,
@@ -54,13 +45,18 @@ internal static class PetSetProjection
     /// Returns the name of the leader's Pod, or else its name in Consul. On the host's network, Consul uses the name of
     /// the node.
     /// </summary>
-    public static string? LeaderName(this PetSetObservation observation) =>
-        observation.Consul is { Leader: { } leader } consul
-            ? observation
-                .Pods.FirstOrDefault(pod => ServerMatcher.MemberFor(pod, consul.Members)?.NodeId == leader.Id)
-                ?.Name
-                ?? leader.Name
-            : null;
+    public static string? LeaderName(this PetSetObservation observation)
+    {
+        if (observation.Consul is not { Leader: { } leader } consul)
+        {
+            return null;
+        }
+
+        ObservedPod? leaderPod = observation.Pods.FirstOrDefault(pod =>
+            ServerMatcher.MemberFor(pod, consul.Members)?.NodeId == leader.Id
+        );
+        return leaderPod?.Name ?? leader.Name;
+    }
 
     public static IReadOnlyList<ConsulPet> ToPets(this PetSetObservation observation)
     {
@@ -87,15 +83,18 @@ internal static class PetSetProjection
                         Context = observation.Context,
                         KubeConfig = observation.KubeConfig,
                         PetSet = observation.Workload.Name,
-                        Pod = consul.Members.FirstOrDefault(lan =>
-                            lan.Name == member.Name || (wan && lan.NodeId == member.NodeId)
-                        )
-                            is { } known
-                            ? matcher.Pod(known)?.Name
-                            : null,
+                        Pod = FindPodName(member),
                     }
                 ),
         ];
+
+        string? FindPodName(ConsulMember member)
+        {
+            ObservedMember? lanMember = consul.Members.FirstOrDefault(candidate =>
+                candidate.Name == member.Name || (wan && candidate.NodeId == member.NodeId)
+            );
+            return lanMember is null ? null : matcher.Pod(lanMember)?.Name;
+        }
     }
 
     public static IReadOnlyList<ConsulMember> ToMembers(ObservedConsul consul, bool wan = false)
@@ -105,33 +104,31 @@ internal static class PetSetProjection
             StringComparer.Ordinal
         );
         string? datacenter = consul.Members.Count > 0 ? consul.Members[0].Datacenter : null;
-        return
-        [
-            .. ((wan ? consul.WanMembers : consul.Members) ?? [])
-                .OrderBy(static member => member.Name, PetNameOrder.Instance)
-                .Select(member =>
-                {
-                    ObservedPeer? peer = member.NodeId is null ? null : peers?.GetValueOrDefault(member.NodeId);
+        IReadOnlyList<ObservedMember> members = (wan ? consul.WanMembers : consul.Members) ?? [];
+        return [.. members.OrderBy(static member => member.Name, PetNameOrder.Instance).Select(ToMember)];
 
-                    // Each datacenter has its own Raft configuration.
-                    bool isKnown = peers is not null && (!wan || member.Datacenter == datacenter);
-                    return new ConsulMember
-                    {
-                        Name = member.Name,
-                        Address = member.Address,
-                        Port = member.Port,
-                        Status = member.Status.ToString(),
-                        Type = member.IsServer ? "Server" : "Client",
-                        Build = member.Build,
-                        Protocol = member.Protocol,
-                        Datacenter = member.Datacenter,
-                        NodeId = member.NodeId,
-                        IsLeader = isKnown ? peer?.IsLeader ?? false : null,
-                        IsVoter = isKnown ? peer?.IsVoter ?? false : null,
-                        Tags = member.Tags,
-                    };
-                }),
-        ];
+        ConsulMember ToMember(ObservedMember member)
+        {
+            ObservedPeer? peer = member.NodeId is null ? null : peers?.GetValueOrDefault(member.NodeId);
+
+            // Each datacenter has its own Raft configuration.
+            bool isRoleKnown = peers is not null && (!wan || member.Datacenter == datacenter);
+            return new ConsulMember
+            {
+                Name = member.Name,
+                Address = member.Address,
+                Port = member.Port,
+                Status = member.Status.ToString(),
+                Type = member.IsServer ? "Server" : "Client",
+                Build = member.Build,
+                Protocol = member.Protocol,
+                Datacenter = member.Datacenter,
+                NodeId = member.NodeId,
+                IsLeader = isRoleKnown ? peer is { IsLeader: true } : null,
+                IsVoter = isRoleKnown ? peer is { IsVoter: true } : null,
+                Tags = member.Tags,
+            };
+        }
     }
 
     public static IReadOnlyList<ConsulRaftPeer> ToRaftPeers(this PetSetObservation observation)
@@ -152,12 +149,16 @@ internal static class PetSetProjection
                         Context = observation.Context,
                         KubeConfig = observation.KubeConfig,
                         PetSet = observation.Workload.Name,
-                        Pod = consul.Members.FirstOrDefault(member => member.NodeId == peer.NodeId) is { } member
-                            ? matcher.Pod(member)?.Name
-                            : null,
+                        Pod = FindPodName(peer),
                     }
                 ),
         ];
+
+        string? FindPodName(ConsulRaftPeer peer)
+        {
+            ObservedMember? member = consul.Members.FirstOrDefault(member => member.NodeId == peer.NodeId);
+            return member is null ? null : matcher.Pod(member)?.Name;
+        }
     }
 
     public static IReadOnlyList<ConsulRaftPeer> ToRaftPeers(ObservedConsul consul)
@@ -196,10 +197,7 @@ internal static class PetSetProjection
             Ordinal = pod.OrdinalIn(workload),
             Phase = pod.Phase,
             Status = pod.Problem?.Status ?? pod.Phase,
-            Message =
-                pod.Ready || pod.Deleting
-                    ? null
-                    : pod.Problem?.Message ?? pod.PhaseDetail ?? (pod.Running ? NotReady : null),
+            Message = FindUnreadyReason(pod),
             Ready = pod.Ready,
             Restarts = pod.Restarts,
             Node = pod.Node,
@@ -215,14 +213,49 @@ internal static class PetSetProjection
             Image = pod.Image,
             Revision = pod.Revision,
             UpToDate = PetSetHealth.IsUpToDate(workload, pod),
-            Volume = DataClaim(workload, pod),
+            Volume = FindDataClaim(workload, pod),
             Created = pod.Created.LocalDateTime,
             IsCanary = workload.Operation?.PausedAfter == pod.Name,
         };
     }
 
+    private static string? FindUnreadyReason(ObservedPod pod)
+    {
+        if (pod.Ready || pod.Deleting)
+        {
+            return null;
+        }
+
+        string? reportedReason = pod.Problem?.Message ?? pod.PhaseDetail;
+        return reportedReason is null && pod.Running ? NotReadyMessage : reportedReason;
+    }
+
+    // Returns the leader's version, or else the oldest running one. A version that cannot be parsed counts as oldest.
+    private static string? FindVersion(ObservedConsul consul)
+    {
+        string? leaderId = consul.Leader?.Id;
+        ObservedMember? leader = consul.Members.FirstOrDefault(member =>
+            leaderId is not null && member.NodeId == leaderId
+        );
+        if (leader is not null)
+        {
+            return leader.Build;
+        }
+
+        string[] builds =
+        [
+            .. consul
+                .Members.Where(static member => member is { IsServer: true, Status: ConsulMemberStatus.Alive })
+                .Select(static member => member.Build),
+        ];
+        return builds.FirstOrDefault(static build => ParseVersion(build) is null) ?? builds.MinBy(ParseVersion);
+    }
+
+    private static Version? ParseVersion(string build) =>
+        Version.TryParse(build.Split('-', '+')[0], out Version? version) ? version : null;
+
     // A Pod can mount other claims too.
-    private static string? DataClaim(ObservedWorkload workload, ObservedPod pod) =>
+    private static string? FindDataClaim(ObservedWorkload workload, ObservedPod pod) =>
         pod.Claims.FirstOrDefault(claim =>
             workload.ClaimTemplates.Any(template => PetName.ClaimOrdinal(claim, template, workload.Name) is not null)
         ) ?? pod.Claims.FirstOrDefault();

@@ -3,7 +3,7 @@ namespace ConsulPets.Observing;
 internal static class BootstrapRules
 {
     // The controller creates the first Pods at once. A later Pod can have replaced one that had data.
-    private static readonly TimeSpan FirstPods = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan InitialCreationPeriod = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// Returns whether a set has never held data: its Raft configuration is empty, or none of its Pods has ever run. An
@@ -27,28 +27,36 @@ internal static class BootstrapRules
             return consul.Peers is { Count: 0 } && !consul.HasLeader;
         }
 
-        return observation.Pods.All(pod =>
-                NeverRan(pod) && (workload.ClaimTemplates.Count == 0 || pod.Created - workload.Created < FirstPods)
-            )
-            && (
-                observation.Pods.Count > 0
-                || observation.Taken - workload.Created < FirstPods
-                || HasOnlyNewClaims(observation)
-            );
+        if (!observation.Pods.All(pod => IsUnusedPod(pod, workload)))
+        {
+            return false;
+        }
+
+        bool isWorkloadNew = observation.Taken - workload.Created < InitialCreationPeriod;
+        return observation.Pods.Count > 0 || isWorkloadNew || HasOnlyNewClaims(observation);
     }
 
     /// <summary>
     /// Returns whether all servers of a new set run, but have not found each other. Servers that are meant to join
     /// another cluster do not count, because they would start a second one.
     /// </summary>
-    public static bool CanBeConnected(PetSetObservation set) =>
-        HasNothingToLose(set)
-        && set.Workload.Replicas > 1
-        && set.Servers.Count == set.Workload.Replicas
-        && set.Claims.All(claim => claim.Ordinal is not { } ordinal || set.Workload.Wants(ordinal))
-        && set.Servers.All(server => server.Member?.BootstrapExpect == set.Workload.Replicas)
-        && JoinsOnlyItself(set)
-        && set.Servers.Any(server => set.Servers.Any(other => server.Alive?.Contains(other.NodeId) == false));
+    public static bool CanBeConnected(PetSetObservation set)
+    {
+        int replicas = set.Workload.Replicas;
+        if (!HasNothingToLose(set) || replicas <= 1 || set.Servers.Count != replicas)
+        {
+            return false;
+        }
+
+        bool hasExtraClaims = set.Claims.Any(claim => claim.Ordinal is { } ordinal && !set.Workload.Wants(ordinal));
+        bool allExpectThisSize = set.Servers.All(server => server.Member?.BootstrapExpect == replicas);
+        if (hasExtraClaims || !allExpectThisSize || !JoinsOnlyItself(set))
+        {
+            return false;
+        }
+
+        return set.Servers.Any(server => LacksAnyInGossip(server, set.Servers));
+    }
 
     /// <summary>Returns whether no address in <c>retry_join</c> can lead to another cluster.</summary>
     public static bool JoinsOnlyItself(PetSetObservation set) =>
@@ -61,5 +69,14 @@ internal static class BootstrapRules
         observation is { ClaimsRefusal: null, Claims.Count: > 0 }
         && observation.Claims.All(static claim => claim.Phase == "Pending");
 
-    private static bool NeverRan(ObservedPod pod) => pod is { Running: false, Ready: false, Restarts: 0 };
+    private static bool IsUnusedPod(ObservedPod pod, ObservedWorkload workload)
+    {
+        bool hasNeverRun = pod is { Running: false, Ready: false, Restarts: 0 };
+        bool canHaveOlderVolume =
+            workload.ClaimTemplates.Count > 0 && pod.Created - workload.Created >= InitialCreationPeriod;
+        return hasNeverRun && !canHaveOlderVolume;
+    }
+
+    private static bool LacksAnyInGossip(ObservedServer server, IReadOnlyList<ObservedServer> servers) =>
+        server.Alive is { } aliveIds && servers.Any(other => !aliveIds.Contains(other.NodeId));
 }

@@ -20,14 +20,19 @@ internal sealed record JoinName(string Host, string? Service, bool NamesPod, boo
         string host = address.Split(':')[0];
         string[] labels = host.Split('.');
         bool namesPod = PetName.Ordinal(labels[0], workload.Name) is not null;
-        labels = namesPod ? labels[1..] : labels;
-        string? service =
-            labels is [var name, .. var rest] && (rest.Length == 0 || rest[0] == workload.Namespace) ? name : null;
-        return new(
-            host,
-            service,
-            namesPod,
-            labels.Length == 0 || (service is not null && service == workload.ServiceName)
-        );
+        string[] serviceLabels = namesPod ? labels[1..] : labels;
+        if (serviceLabels.Length == 0)
+        {
+            return new JoinName(host, Service: null, namesPod, IsOwn: true);
+        }
+
+        bool namesOtherNamespace = serviceLabels.Length > 1 && serviceLabels[1] != workload.Namespace;
+        if (namesOtherNamespace)
+        {
+            return new JoinName(host, Service: null, namesPod, IsOwn: false);
+        }
+
+        string service = serviceLabels[0];
+        return new JoinName(host, service, namesPod, IsOwn: service == workload.ServiceName);
     }
 }

@@ -30,28 +30,34 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
     /// <summary>An election takes seconds. After this time, waiting does not help.</summary>
     public static readonly TimeSpan LongestElection = TimeSpan.FromMinutes(1);
 
-    /// <summary>
-    /// Returns whether the set has had no leader for that long, although no server has started meanwhile.
-    /// </summary>
-    public static bool HasLasted(PetSetObservation set) =>
-        set.Consul is { HasLeader: false }
-        && set.Pods.Where(static pod => pod.Running).ToArray() is [_, ..] running
-        && running.All(pod => LacksLeaderForLong(set, pod));
+    /// <summary>Returns whether each running server has had no leader for longer than an election takes.</summary>
+    public static bool HasLasted(PetSetObservation set)
+    {
+        if (set.Consul is not { HasLeader: false })
+        {
+            return false;
+        }
 
-    /// <summary>
-    /// Returns whether a server has run for that long without a leader. Without a readiness probe, only the server
-    /// itself knows that.
-    /// </summary>
-    public static bool LacksLeaderForLong(PetSetObservation set, ObservedPod pod) =>
-        set.Taken - pod.RunningSince >= LongestElection
-        && (
-            (!pod.Ready && set.Taken - pod.ReadyChanged >= LongestElection)
-            || set.Servers.Any(server =>
-                server.Pod == pod.Name
-                && server.Leader is null
-                && (!server.HasData || server.SinceLeader >= LongestElection)
-            )
-        );
+        ObservedPod[] runningPods = [.. set.Pods.Where(static pod => pod.Running)];
+        return runningPods.Length > 0 && runningPods.All(pod => LacksLeaderForLong(set, pod));
+    }
+
+    /// <summary>Returns whether a server has run without a leader for longer than an election takes.</summary>
+    public static bool LacksLeaderForLong(PetSetObservation set, ObservedPod pod)
+    {
+        if (pod.RunningSince is not { } startTime || set.Taken - startTime < LongestElection)
+        {
+            return false;
+        }
+
+        if (pod is { Ready: false, ReadyChanged: { } unreadySince } && set.Taken - unreadySince >= LongestElection)
+        {
+            return true;
+        }
+
+        // Without a readiness probe, only the server itself knows that it has no leader.
+        return set.Servers.Any(server => server.Pod == pod.Name && ReportsNoRecentLeader(server));
+    }
 
     public PlanRefusal Refusal(ObservedWorkload workload) =>
         PlanRefusal.Suggest(
@@ -65,85 +71,129 @@ internal sealed record LeaderDiagnosis(LeaderLoss Loss, string Detail, string Pu
     public static LeaderDiagnosis? Of(PetSetObservation set)
     {
         var survivors = new Survivors(set);
-        if (survivors.Newest is not { } newest)
+        if (survivors.Newest is not { } newestServer)
         {
             return null;
         }
 
-        ObservedWorkload workload = set.Workload;
         if (survivors.Strangers.Count > 0)
         {
-            string detail =
-                $"The set consists of two clusters: {Phrases.List(survivors.Strangers)} and {newest.Pod} "
-                + "have different data.";
-            bool startsAlone = set.Servers.Count(static server => server.Member?.BootstrapExpect == 1) > 1;
-            detail += startsAlone
-                ? " Because 'bootstrap_expect' is 1, each server without data starts a cluster of its own."
-                : null;
-            return new(
-                LeaderLoss.TwoClusters,
-                detail,
-                "show the next steps",
-                new Suggestion.Show($"Repair-ConsulQuorum {workload.Name} -WhatIf")
-            );
+            return DiagnoseTwoClusters(set, survivors, newestServer);
         }
 
-        if (set.Consul?.HasLeader ?? set.Servers.Any(static server => server.Leader is not null))
+        bool hasLeader = set.Consul?.HasLeader ?? set.Servers.Any(static server => server.Leader is not null);
+        if (hasLeader)
         {
             return null;
         }
 
         // One server of a new set stores the list of voters before the others. The servers without data vote for it.
-        bool isNew = newest.Log is { Term: 1, Index: 1 } && survivors.CanReturn.Count == 0;
-        if (isNew || survivors.Present >= survivors.Required)
+        bool isNewSet = newestServer.Log is { Term: 1, Index: 1 } && survivors.CanReturn.Count == 0;
+        if (isNewSet || survivors.Present >= survivors.Required)
         {
-            if (survivors.AreJoined && HasLasted(set))
-            {
-                var logs = Suggestion.ShowWarnings(workload.Name);
-                return new(LeaderLoss.Election, "The elections have failed for more than a minute.", "see why", logs);
-            }
-
-            return isNew || survivors.AreJoined
-                ? new(
-                    LeaderLoss.Election,
-                    "The servers are electing a leader.",
-                    "wait for it",
-                    new Suggestion.Wait(WaitCondition.Leader)
-                )
-                : new(
-                    LeaderLoss.NotJoined,
-                    $"Enough servers are running, but they are not connected: {Names(survivors.WithData)}.",
-                    "connect them",
-                    new Suggestion.Repair()
-                );
+            return DiagnoseElection(set, survivors, isNewSet);
         }
 
-        string running =
-            survivors.Present == 1 || survivors.Voters == 1 ? "is running with its" : "are running with their";
-        string present = string.Create(
-            CultureInfo.InvariantCulture,
-            $"{survivors.Present} of {Phrases.Count(survivors.Voters, "voter")} {running} data. "
-                + $"{Phrases.Required(survivors.Required)}."
-        );
-        if (survivors.CanReturn.Count > 0)
+        return survivors.CanReturn.Count > 0
+            ? DiagnoseStoppedServers(set.Workload, survivors)
+            : DiagnoseLostMajority(survivors);
+    }
+
+    private static bool ReportsNoRecentLeader(ObservedServer server)
+    {
+        if (server.Leader is not null)
         {
-            return new(
-                LeaderLoss.ServersCanReturn,
-                $"{present} These servers can return with their data: {Phrases.List(survivors.CanReturn)}.",
-                survivors.SizeWithAll is null ? "find out why they do not run" : "start them",
-                survivors.SizeWithAll is { } size
-                    ? new Suggestion.Resize(size)
-                    : new Suggestion.Show($"Get-ConsulPet -PetSet {workload.Name}")
+            return false;
+        }
+
+        bool isLastContactOld = server.SinceLeader is { } elapsed && elapsed >= LongestElection;
+        return !server.HasData || isLastContactOld;
+    }
+
+    private static LeaderDiagnosis DiagnoseTwoClusters(
+        PetSetObservation set,
+        Survivors survivors,
+        ObservedServer newestServer
+    )
+    {
+        string detail =
+            $"The set consists of two clusters: {Phrases.List(survivors.Strangers)} and {newestServer.Pod} "
+            + "have different data.";
+        if (set.Servers.Count(static server => server.Member?.BootstrapExpect == 1) > 1)
+        {
+            detail += " Because 'bootstrap_expect' is 1, each server without data starts a cluster of its own.";
+        }
+
+        var showRepair = new Suggestion.Show($"Repair-ConsulQuorum {set.Workload.Name} -WhatIf");
+        return new LeaderDiagnosis(LeaderLoss.TwoClusters, detail, "show the next steps", showRepair);
+    }
+
+    private static LeaderDiagnosis DiagnoseElection(PetSetObservation set, Survivors survivors, bool isNewSet)
+    {
+        if (survivors.AreJoined && HasLasted(set))
+        {
+            return new LeaderDiagnosis(
+                LeaderLoss.Election,
+                "The elections have failed for more than a minute.",
+                "see why",
+                Suggestion.ShowWarnings(set.Workload.Name)
             );
         }
 
-        string empty =
+        if (isNewSet || survivors.AreJoined)
+        {
+            return new LeaderDiagnosis(
+                LeaderLoss.Election,
+                "The servers are electing a leader.",
+                "wait for it",
+                new Suggestion.Wait(WaitCondition.Leader)
+            );
+        }
+
+        string[] podNames = [.. survivors.WithData.Select(static server => server.Pod)];
+        return new LeaderDiagnosis(
+            LeaderLoss.NotJoined,
+            $"Enough servers are running, but they are not connected: {Phrases.List(podNames)}.",
+            "connect them",
+            new Suggestion.Repair()
+        );
+    }
+
+    private static LeaderDiagnosis DiagnoseStoppedServers(ObservedWorkload workload, Survivors survivors)
+    {
+        string voters = DescribeRunningVoters(survivors);
+        string detail = $"{voters} These servers can return with their data: {Phrases.List(survivors.CanReturn)}.";
+        if (survivors.SizeWithAll is { } size)
+        {
+            return new LeaderDiagnosis(LeaderLoss.ServersCanReturn, detail, "start them", new Suggestion.Resize(size));
+        }
+
+        var showServers = new Suggestion.Show($"Get-ConsulPet -PetSet {workload.Name}");
+        return new LeaderDiagnosis(LeaderLoss.ServersCanReturn, detail, "find out why they do not run", showServers);
+    }
+
+    private static LeaderDiagnosis DiagnoseLostMajority(Survivors survivors)
+    {
+        string lostServers =
             survivors.Empty.Count > 0
                 ? $" These servers have lost their data: {Phrases.List(survivors.Empty)}."
                 : " The other servers no longer exist.";
-        return new(LeaderLoss.MajorityLost, present + empty, "recover the data that is left", new Suggestion.Repair());
+        return new LeaderDiagnosis(
+            LeaderLoss.MajorityLost,
+            DescribeRunningVoters(survivors) + lostServers,
+            "recover the data that is left",
+            new Suggestion.Repair()
+        );
     }
 
-    private static string Names(IEnumerable<ObservedServer> servers) =>
-        Phrases.List([.. servers.Select(static server => server.Pod)]);
+    private static string DescribeRunningVoters(Survivors survivors)
+    {
+        bool isSingular = survivors.Present == 1 || survivors.Voters == 1;
+        string verbPhrase = isSingular ? "is running with its" : "are running with their";
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{survivors.Present} of {Phrases.Count(survivors.Voters, "voter")} {verbPhrase} data. "
+                + $"{Phrases.Required(survivors.Required)}."
+        );
+    }
 }

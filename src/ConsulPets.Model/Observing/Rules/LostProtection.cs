@@ -55,15 +55,26 @@ internal sealed record LostProtection(
 
     /// <summary>Returns what a set had with one setup, and lacks with another.</summary>
     /// <param name="hasGossipKey">Whether the servers encrypt gossip. The key is not part of a setup.</param>
-    public static IEnumerable<LostProtection> Between(ServerSetup before, ServerSetup after, bool hasGossipKey) =>
-        All.Where(row =>
-                (row.Feature != Gossip || hasGossipKey)
-                && row.IsDue(before)
-                && row.Holds(before)
-                && after.HasConfiguration
-                && !row.Holds(after)
-            )
-            .Select(row => row with { Setting = (row.KeyIn(after) ?? row.KeyIn(before))!.Name });
+    public static IEnumerable<LostProtection> Between(ServerSetup before, ServerSetup after, bool hasGossipKey)
+    {
+        foreach (LostProtection protection in All)
+        {
+            if (protection.Feature == Gossip && !hasGossipKey)
+            {
+                continue;
+            }
+
+            bool wasSafe = protection.IsRequiredIn(before) && protection.IsSafeIn(before);
+            if (wasSafe && after.HasConfiguration && !protection.IsSafeIn(after))
+            {
+                SetupKey key = protection.FindKey(after) ?? protection.FindKey(before)!;
+                yield return protection with
+                {
+                    Setting = key.Name,
+                };
+            }
+        }
+    }
 
     /// <summary>
     /// Returns what a set had in an earlier revision, and lacks now. A set with a token has had ACLs, even if that
@@ -71,25 +82,40 @@ internal sealed record LostProtection(
     /// </summary>
     public static IEnumerable<LostProtection> Of(
         ObservedWorkload workload,
-        IEnumerable<ServerSetup> earlier,
-        ServerSetup now,
+        IEnumerable<ServerSetup> previousSetups,
+        ServerSetup currentSetup,
         bool hasGossipKey
-    ) =>
-        earlier
-            .Append(now.With(new SetupKey(SetupKey.Configuration, All[0].Setting), All[0].Safe))
-            .SelectMany(before => Between(before, now, hasGossipKey))
-            .Where(row =>
-                row.IsDue(now)
-                && (row.Feature != Acl || workload.TokenSecret is not null)
-                && (row.Feature != Tls || workload.CAConfigMap is not null)
-            )
+    )
+    {
+        LostProtection aclEnabled = All[0];
+        ServerSetup setupWithAcls = currentSetup.With(
+            new SetupKey(SetupKey.Configuration, aclEnabled.Setting),
+            aclEnabled.Safe
+        );
+        return previousSetups
+            .Append(setupWithAcls)
+            .SelectMany(previousSetup => Between(previousSetup, currentSetup, hasGossipKey))
+            .Where(protection => protection.IsRequiredIn(currentSetup) && protection.AppliesTo(workload))
             .Distinct();
+    }
 
-    private bool IsDue(ServerSetup setup) => setup.HasConfiguration && (setup.Stages?[Feature] ?? Required) >= From;
+    private bool AppliesTo(ObservedWorkload workload) =>
+        Feature switch
+        {
+            Acl => workload.TokenSecret is not null,
+            Tls => workload.CAConfigMap is not null,
+            _ => true,
+        };
 
-    private bool Holds(ServerSetup setup) => KeyIn(setup) is { } key ? setup[key] == Safe : IsDefault;
+    private bool IsRequiredIn(ServerSetup setup)
+    {
+        ProtectionStage stage = setup.Stages?[Feature] ?? Required;
+        return setup.HasConfiguration && stage >= From;
+    }
 
-    private SetupKey? KeyIn(ServerSetup setup) =>
+    private bool IsSafeIn(ServerSetup setup) => FindKey(setup) is { } key ? setup[key] == Safe : IsDefault;
+
+    private SetupKey? FindKey(ServerSetup setup) =>
         Setting
             .Split(' ')
             .Select(static path => new SetupKey(SetupKey.Configuration, path))

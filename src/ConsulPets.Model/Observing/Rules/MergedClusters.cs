@@ -25,30 +25,33 @@ internal static class MergedClusters
     /// <param name="copies">The catalogs of healthy servers. One that is far behind differs too.</param>
     public static Cause? Of(ObservedWorkload workload, IReadOnlyList<CatalogCopy> copies)
     {
-        CatalogCopy[] own = [.. copies.Where(copy => copy.Set == workload.FullName)];
-        CatalogCopy[] others = [.. copies.Where(other => own.Any(copy => Differ(copy, other)))];
-        if (others.Length == 0)
+        CatalogCopy[] copiesOfSet = [.. copies.Where(copy => copy.Set == workload.FullName)];
+        CatalogCopy[] differingCopies =
+        [
+            .. copies.Where(other => copiesOfSet.Any(copy => HaveDifferentHistories(copy, other))),
+        ];
+        if (differingCopies.Length == 0)
         {
             return null;
         }
 
-        string[] sets =
+        string[] otherSets =
         [
-            .. others
+            .. differingCopies
                 .Select(static copy => copy.Set)
                 .OfType<string>()
                 .Where(set => set != workload.FullName)
                 .Distinct()
                 .Select(static set => $"'{set}'"),
         ];
-        string other =
-            sets.Length > 0
-                ? Phrases.List(sets)
-                : $"the cluster of {others[^1].Servers.MinBy(static server => server.Index)!.Node}";
-        return new(
+        string otherCluster =
+            otherSets.Length > 0
+                ? Phrases.List(otherSets)
+                : $"the cluster of {differingCopies[^1].Servers.MinBy(static server => server.Index)!.Node}";
+        return new Cause(
             CauseKind.MergedClusters,
             "Members",
-            $"Two clusters with different data have merged: '{workload.FullName}' and {other}. "
+            $"Two clusters with different data have merged: '{workload.FullName}' and {otherCluster}. "
                 + "Requests get the data of the side that has the leader.",
             []
         )
@@ -61,8 +64,9 @@ internal static class MergedClusters
     }
 
     // With one history, a server that is a little behind still has the oldest entry of the other one.
-    private static bool Differ(CatalogCopy copy, CatalogCopy other) => Lacks(copy, other) && Lacks(other, copy);
+    private static bool HaveDifferentHistories(CatalogCopy copy, CatalogCopy other) =>
+        LacksOldestEntry(copy, other) && LacksOldestEntry(other, copy);
 
-    private static bool Lacks(CatalogCopy copy, CatalogCopy other) =>
+    private static bool LacksOldestEntry(CatalogCopy copy, CatalogCopy other) =>
         other.Servers.MinBy(static server => server.Index) is { } oldest && !copy.Servers.Contains(oldest);
 }

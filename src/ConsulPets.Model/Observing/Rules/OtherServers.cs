@@ -13,7 +13,10 @@ internal static class OtherServers
         return
         [
             .. (set.Consul?.Members ?? []).Where(member =>
-                member.IsServer && Counts(member) && matcher.Pod(member) is null && !WasOwn(member, set.Workload)
+                member.IsServer
+                && IsAliveOrFailed(member)
+                && matcher.Pod(member) is null
+                && !IsFailedServerOfSet(member, set.Workload)
             ),
         ];
     }
@@ -22,14 +25,14 @@ internal static class OtherServers
     public static IReadOnlyList<ObservedMember> InOtherDatacenters(PetSetObservation set) =>
         [
             .. (set.Consul?.WanMembers ?? []).Where(member =>
-                member.Datacenter != set.Consul!.Datacenter && Counts(member)
+                member.Datacenter != set.Consul!.Datacenter && IsAliveOrFailed(member)
             ),
         ];
 
-    private static bool Counts(ObservedMember member) =>
+    private static bool IsAliveOrFailed(ObservedMember member) =>
         member.Status is ConsulMemberStatus.Alive or ConsulMemberStatus.Failed;
 
-    private static bool WasOwn(ObservedMember member, ObservedWorkload workload) =>
+    private static bool IsFailedServerOfSet(ObservedMember member, ObservedWorkload workload) =>
         member.Status == ConsulMemberStatus.Failed
         && (PetName.Ordinal(member.Name, workload.Name) is not null || PetName.CanBelongTo(member.Name, workload));
 }

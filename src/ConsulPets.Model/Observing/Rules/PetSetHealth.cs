@@ -10,83 +10,118 @@ internal static class PetSetHealth
 
     public static (string Status, string Message) Of(PetSetObservation observation, ServerMatcher matcher)
     {
-        (string status, string symptoms) = OfSymptoms(observation, matcher);
-        return observation.Cause is { } cause
-            ? (cause.HasTwoClusters && status == PetSetStatus.Healthy ? PetSetStatus.Degraded : status, cause.Detail)
-            : (status, symptoms);
+        (string status, string symptoms) = EvaluateSymptoms(observation, matcher);
+        if (observation.Cause is not { } cause)
+        {
+            return (status, symptoms);
+        }
+
+        bool onlySeemsHealthy = cause.HasTwoClusters && status == PetSetStatus.Healthy;
+        return (onlySeemsHealthy ? PetSetStatus.Degraded : status, cause.Detail);
     }
 
-    private static (string Status, string Message) OfSymptoms(PetSetObservation observation, ServerMatcher matcher)
+    private static (string Status, string Message) EvaluateSymptoms(
+        PetSetObservation observation,
+        ServerMatcher matcher
+    )
     {
-        ObservedWorkload workload = observation.Workload;
-        if (workload.Replicas == 0)
+        if (observation.Workload.Replicas == 0)
         {
-            return workload.Kind == PetSetKind.StatefulSet ? (PetSetStatus.Suspended, "The pet set is suspended.")
-                : workload.ControllerIsCurrent ? (PetSetStatus.Degraded, "No node accepts the Pods.")
-                : (PetSetStatus.Bootstrapping, "Kubernetes has not created the Pods yet.");
+            return EvaluateWithoutReplicas(observation.Workload);
         }
 
-        string pods = PodProblem(observation);
-        bool isNew = BootstrapRules.HasNothingToLose(observation);
-        if (observation.Consul is not { } consul)
+        string podProblem = PodProblem(observation);
+        if (observation.Consul is not { HasLeader: true } consul)
         {
-            string reason = pods.Length > 0 ? pods : observation.ConsulProblem ?? "No server responds";
-            return (isNew ? PetSetStatus.Bootstrapping : PetSetStatus.Unreachable, Sentences(reason));
+            return EvaluateWithoutLeader(observation, podProblem);
         }
 
-        if (!consul.HasLeader)
-        {
-            int alive = consul.Members.Count(static member =>
-                member is { IsServer: true, Status: ConsulMemberStatus.Alive }
-            );
-            return isNew
-                ? (PetSetStatus.Bootstrapping, Sentences($"{alive} of {workload.Replicas} servers have joined", pods))
-                : (
-                    PetSetStatus.NoLeader,
-                    Sentences(LeaderDiagnosis.Of(observation)?.Detail ?? LeaderProblem(consul.Quorum), pods)
-                );
-        }
-
-        string voters = consul.Quorum is null
+        string voterProblem = consul.Quorum is null
             ? $"Cannot read the Raft configuration: {consul.Problem}"
-            : VoterProblem(observation, matcher, consul.Quorum);
+            : DescribeVoterProblem(observation, matcher, consul.Quorum);
         if (IsUpdating(observation))
         {
-            int updated = workload.UpdatedPods ?? observation.Pods.Count(pod => IsUpToDate(workload, pod) == true);
+            ObservedWorkload workload = observation.Workload;
             string pause = workload.Operation?.PausedAfter is { } canary
                 ? $"The rollout is paused after {canary}"
                 : string.Empty;
-            return (
-                PetSetStatus.Updating,
-                Sentences(pause, $"{updated} of {workload.Replicas} servers run the newest revision", voters, pods)
-            );
+            string progress = $"{CountUpdatedPods(observation)} of {workload.Replicas} servers run the newest revision";
+            return (PetSetStatus.Updating, JoinSentences(pause, progress, voterProblem, podProblem));
         }
 
-        string problems = Sentences(voters, pods);
+        string problems = JoinSentences(voterProblem, podProblem);
         if (problems.Length == 0)
         {
             return (PetSetStatus.Healthy, string.Empty);
         }
 
-        return (consul.Quorum is null && pods.Length == 0 ? PetSetStatus.Unknown : PetSetStatus.Degraded, problems);
+        bool isOnlyRaftUnknown = consul.Quorum is null && podProblem.Length == 0;
+        return (isOnlyRaftUnknown ? PetSetStatus.Unknown : PetSetStatus.Degraded, problems);
     }
+
+    private static (string Status, string Message) EvaluateWithoutReplicas(ObservedWorkload workload)
+    {
+        if (workload.Kind == PetSetKind.StatefulSet)
+        {
+            return (PetSetStatus.Suspended, "The pet set is suspended.");
+        }
+
+        return workload.ControllerIsCurrent
+            ? (PetSetStatus.Degraded, "No node accepts the Pods.")
+            : (PetSetStatus.Bootstrapping, "Kubernetes has not created the Pods yet.");
+    }
+
+    private static (string Status, string Message) EvaluateWithoutLeader(
+        PetSetObservation observation,
+        string podProblem
+    )
+    {
+        bool isNewSet = BootstrapRules.HasNothingToLose(observation);
+        if (observation.Consul is not { } consul)
+        {
+            string consulProblem = observation.ConsulProblem ?? "No server responds";
+            string reason = podProblem.Length > 0 ? podProblem : consulProblem;
+            return (isNewSet ? PetSetStatus.Bootstrapping : PetSetStatus.Unreachable, JoinSentences(reason));
+        }
+
+        if (isNewSet)
+        {
+            int aliveServers = consul.Members.Count(static member =>
+                member is { IsServer: true, Status: ConsulMemberStatus.Alive }
+            );
+            string progress = $"{aliveServers} of {observation.Workload.Replicas} servers have joined";
+            return (PetSetStatus.Bootstrapping, JoinSentences(progress, podProblem));
+        }
+
+        string leaderProblem = LeaderDiagnosis.Of(observation)?.Detail ?? DescribeLeaderProblem(consul.Quorum);
+        return (PetSetStatus.NoLeader, JoinSentences(leaderProblem, podProblem));
+    }
+
+    public static int CountUpdatedPods(PetSetObservation set) =>
+        set.Workload.UpdatedPods ?? set.Pods.Count(pod => IsUpToDate(set.Workload, pod) == true);
 
     /// <summary>
     /// Returns null if the status of the workload does not name the newest revision, as in a DaemonSet.
     /// </summary>
     public static bool? IsUpToDate(ObservedWorkload workload, ObservedPod pod)
     {
-        if (workload.Kind == PetSetKind.DaemonSet)
+        if (!workload.ControllerIsCurrent)
         {
-            return workload.ControllerIsCurrent && workload.UpdatedPods >= workload.Replicas ? true : null;
+            return null;
         }
 
-        return
-            workload.ControllerIsCurrent
-            && workload.UpdateRevision is { Length: > 0 } newest
-            && pod.Revision is { } revision
-            ? revision == newest
-            : null;
+        if (workload.Kind == PetSetKind.DaemonSet)
+        {
+            bool areAllUpdated = workload.UpdatedPods is { } updatedPods && updatedPods >= workload.Replicas;
+            return areAllUpdated ? true : null;
+        }
+
+        if (string.IsNullOrEmpty(workload.UpdateRevision) || pod.Revision is null)
+        {
+            return null;
+        }
+
+        return pod.Revision == workload.UpdateRevision;
     }
 
     public static bool IsUpdating(PetSetObservation observation)
@@ -108,43 +143,63 @@ internal static class PetSetHealth
     /// </summary>
     public static string PodProblem(PetSetObservation observation)
     {
-        if (observation.Pods.FirstOrDefault(static pod => pod is { Ready: false, PhaseDetail: not null }) is { } failed)
+        ObservedPod? failedPod = observation.Pods.FirstOrDefault(static pod =>
+            pod is { Ready: false, PhaseDetail: not null }
+        );
+        if (failedPod is not null)
         {
-            return $"{failed.Name}: {failed.Phase}: {failed.PhaseDetail}";
+            return $"{failedPod.Name}: {failedPod.Phase}: {failedPod.PhaseDetail}";
         }
 
-        int ready = observation.Pods.Count(static pod => pod is { Ready: true, Deleting: false });
-        return ready >= observation.Workload.Replicas
+        int readyPods = observation.Pods.Count(static pod => pod is { Ready: true, Deleting: false });
+        return readyPods >= observation.Workload.Replicas
             ? string.Empty
-            : $"{ready} of {observation.Workload.Replicas} Pods are ready";
+            : $"{readyPods} of {observation.Workload.Replicas} Pods are ready";
     }
 
     /// <summary>
     /// Returns whether a server has just started or follows the leader, so that it is expected to get its vote without
     /// help.
     /// </summary>
-    public static bool IsJoining(PetSetObservation observation, ObservedPod pod) =>
-        pod is { Deleting: false, PhaseDetail: null }
-        && !pod.Containers.Any(container => pod.IsFailing(container, observation.Taken))
-        && (
-            pod.Ready
-            || LacksOnlyVote(observation, pod)
-            || observation.Taken - (pod.RunningSince ?? pod.Started) < LongestStart
-        );
+    public static bool IsJoining(PetSetObservation observation, ObservedPod pod)
+    {
+        bool hasFailingContainer = pod.Containers.Any(container => pod.IsFailing(container, observation.Taken));
+        if (pod.Deleting || pod.PhaseDetail is not null || hasFailingContainer)
+        {
+            return false;
+        }
+
+        TimeSpan timeSinceStart = observation.Taken - (pod.RunningSince ?? pod.Started);
+        return pod.Ready || LacksOnlyVote(observation, pod) || timeSinceStart < LongestStart;
+    }
 
     /// <summary>Returns whether a server runs, but the contacted agent or the leader reports it as leaving.</summary>
-    public static bool IsReportedAsLeaving(ObservedPod pod, PetSetObservation observation, ServerMatcher matcher) =>
-        pod is { Running: true, Deleting: false }
-        && matcher.Member(pod) is { } member
-        && (member.Status == ConsulMemberStatus.Leaving || observation.Consul!.LeavingToLeader.Contains(member.Name));
+    public static bool IsReportedAsLeaving(ObservedPod pod, PetSetObservation observation, ServerMatcher matcher)
+    {
+        if (pod is not { Running: true, Deleting: false } || matcher.Member(pod) is not { } member)
+        {
+            return false;
+        }
+
+        return member.Status == ConsulMemberStatus.Leaving || observation.Consul!.LeavingToLeader.Contains(member.Name);
+    }
 
     /// <summary>Returns whether a Pod is not ready only because its healthy server has no vote.</summary>
-    public static bool LacksOnlyVote(PetSetObservation set, ObservedPod pod) =>
-        set is { Workload.IsReadyWhenVoting: true, Consul: { HasLeader: true, Health: not null } consul }
-        && pod is { Running: true, Ready: false, PhaseDetail: null }
-        && ServerMatcher.MemberFor(pod, consul.Members)?.NodeId is { } id
-        && consul.IsHealthy(id)
-        && !consul.HasItsRole(id);
+    public static bool LacksOnlyVote(PetSetObservation set, ObservedPod pod)
+    {
+        if (!set.Workload.IsReadyWhenVoting || pod is not { Running: true, Ready: false, PhaseDetail: null })
+        {
+            return false;
+        }
+
+        if (set.Consul is not { HasLeader: true, Health: not null } consul)
+        {
+            return false;
+        }
+
+        string? nodeId = ServerMatcher.MemberFor(pod, consul.Members)?.NodeId;
+        return nodeId is not null && consul.IsHealthy(nodeId) && !consul.HasItsRole(nodeId);
+    }
 
     /// <summary>Returns a clause about a Pod that is not ready.</summary>
     public static string NotReady(ObservedPod pod) =>
@@ -156,7 +211,7 @@ internal static class PetSetHealth
             _ => $"{pod.Name} is not ready ({pod.Problem?.Status ?? pod.Phase})",
         };
 
-    private static string VoterProblem(PetSetObservation observation, ServerMatcher matcher, RaftQuorum quorum)
+    private static string DescribeVoterProblem(PetSetObservation observation, ServerMatcher matcher, RaftQuorum quorum)
     {
         if (quorum.HealthyVoters < quorum.Voters)
         {
@@ -164,24 +219,27 @@ internal static class PetSetHealth
         }
 
         ObservedConsul consul = observation.Consul!;
-        ObservedPod[] others = [.. observation.Pods.Where(pod => !consul.HasItsRole(matcher.IdOf(pod)))];
-        string yet = others.All(pod => IsJoining(observation, pod)) ? " yet" : string.Empty;
-        return others.Length switch
+        ObservedPod[] nonVoters = [.. observation.Pods.Where(pod => !consul.HasItsRole(matcher.IdOf(pod)))];
+        if (nonVoters.Length == 0)
         {
-            0 => observation.Pods.FirstOrDefault(pod => !consul.IsHealthy(matcher.Member(pod)!.NodeId!)) is { } pod
-                ? $"{pod.Name} is not healthy"
-                : string.Empty,
-            1 => $"{others[0].Name} is not a voter{yet}",
-            _ => $"{others.Length} servers are not voters{yet}",
-        };
+            ObservedPod? unhealthyPod = observation.Pods.FirstOrDefault(pod =>
+                !consul.IsHealthy(matcher.Member(pod)!.NodeId!)
+            );
+            return unhealthyPod is null ? string.Empty : $"{unhealthyPod.Name} is not healthy";
+        }
+
+        string suffix = nonVoters.All(pod => IsJoining(observation, pod)) ? " yet" : string.Empty;
+        return nonVoters.Length == 1
+            ? $"{nonVoters[0].Name} is not a voter{suffix}"
+            : $"{nonVoters.Length} servers are not voters{suffix}";
     }
 
-    private static string LeaderProblem(RaftQuorum? quorum) =>
+    private static string DescribeLeaderProblem(RaftQuorum? quorum) =>
         quorum is { HasQuorum: false }
             ? $"Quorum is lost: {quorum.HealthyVoters} of {quorum.Voters} voters are healthy"
             : "The servers have not elected a leader";
 
-    private static string Sentences(params string[] clauses) =>
+    private static string JoinSentences(params string[] clauses) =>
         string.Join(
             ' ',
             clauses.Where(static clause => clause.Length > 0).Select(static clause => clause.TrimEnd('.') + ".")

@@ -7,17 +7,18 @@ internal static class PlacementRules
     public const string Zone = "topology.kubernetes.io/zone";
 
     /// <summary>Returns the zone of a node. Null if it has none, or if the node is unknown.</summary>
-    public static string? ZoneOf(string? node, IEnumerable<ObservedNode> nodes) =>
-        nodes.FirstOrDefault(one => one.Name == node)?.Labels.GetValueOrDefault(Zone);
+    public static string? ZoneOf(string? nodeName, IEnumerable<ObservedNode> nodes) =>
+        nodes.FirstOrDefault(candidate => candidate.Name == nodeName)?.Labels.GetValueOrDefault(Zone);
 
-    public static bool Suits(ObservedNode node, ObservedPlacement placement) =>
-        placement.NodeSelector.All(label => node.Labels.GetValueOrDefault(label.Key) == label.Value)
-        && (placement.NodeAffinity.Count == 0 || placement.NodeAffinity.Any(term => term.Fits(node.Labels)))
-        && node.Taints.All(taint =>
-            IsTemporary(taint)
-            || taint.Effect == "PreferNoSchedule"
-            || placement.Tolerations.Any(toleration => Tolerates(toleration, taint))
+    public static bool Suits(ObservedNode node, ObservedPlacement placement)
+    {
+        bool matchesSelector = placement.NodeSelector.All(label =>
+            node.Labels.GetValueOrDefault(label.Key) == label.Value
         );
+        bool matchesAffinity =
+            placement.NodeAffinity.Count == 0 || placement.NodeAffinity.Any(term => term.Fits(node.Labels));
+        return matchesSelector && matchesAffinity && node.Taints.All(taint => AllowsPods(taint, placement));
+    }
 
     public static bool IsOpen(ObservedNode node, ObservedPlacement placement) =>
         node is { Ready: true, Cordoned: false } && Suits(node, placement);
@@ -33,8 +34,17 @@ internal static class PlacementRules
                 or "node.kubernetes.io/not-ready"
                 or "node.kubernetes.io/unreachable";
 
-    private static bool Tolerates(ObservedToleration toleration, ObservedTaint taint) =>
-        (toleration.Effect.Length == 0 || toleration.Effect == taint.Effect)
-        && (toleration.Key.Length == 0 ? toleration.Operator == "Exists" : toleration.Key == taint.Key)
-        && (toleration.Operator == "Exists" || toleration.Value == taint.Value);
+    private static bool AllowsPods(ObservedTaint taint, ObservedPlacement placement) =>
+        IsTemporary(taint)
+        || taint.Effect == "PreferNoSchedule"
+        || placement.Tolerations.Any(toleration => Tolerates(toleration, taint));
+
+    private static bool Tolerates(ObservedToleration toleration, ObservedTaint taint)
+    {
+        bool isExistsOperator = toleration.Operator == "Exists";
+        bool matchesEffect = toleration.Effect.Length == 0 || toleration.Effect == taint.Effect;
+        bool matchesKey = toleration.Key.Length == 0 ? isExistsOperator : toleration.Key == taint.Key;
+        bool matchesValue = isExistsOperator || toleration.Value == taint.Value;
+        return matchesEffect && matchesKey && matchesValue;
+    }
 }

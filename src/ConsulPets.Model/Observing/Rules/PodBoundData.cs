@@ -11,38 +11,44 @@ namespace ConsulPets.Observing;
 internal sealed class PodBoundData
 {
     // With fewer servers, the others have no quorum while one gets a new volume.
-    private const int SizeForReset = 3;
+    private const int MinReplicasForReset = 3;
 
-    private const string NoOwners = """{"metadata":{"ownerReferences":null}}""";
+    private const string RemoveOwnersPatch = """{"metadata":{"ownerReferences":null}}""";
 
-    private readonly ObservedPod[] marked;
-    private readonly ObservedPod[] owners;
-    private readonly ObservedPod[] unmounted;
+    private readonly ObservedPod[] podsWithDeletingClaim;
+    private readonly ObservedPod[] podsOwningClaim;
+    private readonly ObservedPod[] podsWithDataOffClaim;
 
     public PodBoundData(IReadOnlyList<ObservedPod> pods, IReadOnlyList<ObservedClaim> claims)
     {
-        ObservedPod[] sorted = [.. pods.OrderBy(static pod => pod.Name, PetNameOrder.Instance)];
-        ObservedPod[] mounted = [.. sorted.Where(static pod => pod is { KeepsData: true, HasTemporaryFolder: false })];
-        marked = [.. mounted.Where(pod => claims.Any(claim => claim.Name == pod.DataClaim && claim.Deleting))];
-        owners =
+        ObservedPod[] sortedPods = [.. pods.OrderBy(static pod => pod.Name, PetNameOrder.Instance)];
+        ObservedPod[] podsWithPersistentData =
         [
-            .. mounted
-                .Except(marked)
+            .. sortedPods.Where(static pod => pod is { KeepsData: true, HasTemporaryFolder: false }),
+        ];
+        podsWithDeletingClaim =
+        [
+            .. podsWithPersistentData.Where(pod => claims.Any(claim => claim.Name == pod.DataClaim && claim.Deleting)),
+        ];
+        podsOwningClaim =
+        [
+            .. podsWithPersistentData
+                .Except(podsWithDeletingClaim)
                 .Where(pod => claims.Any(claim => claim.Name == pod.DataClaim && claim.IsOwnedByPod)),
         ];
-        unmounted =
+        podsWithDataOffClaim =
         [
-            .. sorted
-                .Except(mounted)
+            .. sortedPods
+                .Except(podsWithPersistentData)
                 .Where(pod => claims.Any(claim => claim.Ordinal is not null && pod.Claims.Contains(claim.Name))),
         ];
-        Pods = [.. marked, .. owners, .. unmounted];
+        Pods = [.. podsWithDeletingClaim, .. podsOwningClaim, .. podsWithDataOffClaim];
     }
 
     public IReadOnlyList<ObservedPod> Pods { get; }
 
     /// <summary>The claims that Kubernetes deletes together with their Pods.</summary>
-    public IReadOnlyList<string> Claims => ClaimsOf([.. marked, .. owners]);
+    public IReadOnlyList<string> Claims => GetClaimNames([.. podsWithDeletingClaim, .. podsOwningClaim]);
 
     /// <summary>Why the data does not outlive the Pods, in full sentences.</summary>
     public string Detail
@@ -50,26 +56,26 @@ internal sealed class PodBoundData
         get
         {
             var sentences = new List<string>();
-            if (marked.Length > 0)
+            if (podsWithDeletingClaim.Length > 0)
             {
                 sentences.Add(
-                    $"Marked for deletion: {Phrases.List(ClaimsOf(marked))}. "
+                    $"Marked for deletion: {Phrases.List(GetClaimNames(podsWithDeletingClaim))}. "
                         + "Kubernetes deletes such a claim together with its Pod."
                 );
             }
 
-            if (owners.Length > 0)
+            if (podsOwningClaim.Length > 0)
             {
                 sentences.Add(
-                    $"Owned by a Pod: {Phrases.List(ClaimsOf(owners))}. "
+                    $"Owned by a Pod: {Phrases.List(GetClaimNames(podsOwningClaim))}. "
                         + "Kubernetes deletes such a claim together with its owner."
                 );
             }
 
-            if (unmounted.Length > 0)
+            if (podsWithDataOffClaim.Length > 0)
             {
                 sentences.Add(
-                    $"The data folder of {Phrases.List(NamesOf(unmounted))} is not on a claim, "
+                    $"The data folder of {Phrases.List(GetPodNames(podsWithDataOffClaim))} is not on a claim, "
                         + "so the data is lost with the Pod."
                 );
             }
@@ -79,11 +85,14 @@ internal sealed class PodBoundData
     }
 
     /// <summary>Returns the result for the servers that belong to the present size of a set.</summary>
-    public static PodBoundData Of(PetSetObservation set) =>
-        new(
-            [.. set.Pods.Where(pod => pod.OrdinalIn(set.Workload) is not { } ordinal || set.Workload.Wants(ordinal))],
-            set.Claims
-        );
+    public static PodBoundData Of(PetSetObservation set)
+    {
+        ObservedPod[] desiredPods =
+        [
+            .. set.Pods.Where(pod => pod.OrdinalIn(set.Workload) is not { } ordinal || set.Workload.Wants(ordinal)),
+        ];
+        return new PodBoundData(desiredPods, set.Claims);
+    }
 
     /// <summary>
     /// Returns what makes the data last, in full sentences, and the next command for that. The command is null if none
@@ -92,16 +101,17 @@ internal sealed class PodBoundData
     public (string Remedy, Suggestion? Fix) Cure(ObservedWorkload workload)
     {
         const string Save = "Save a snapshot with Save-ConsulSnapshot.";
-        if (owners.Length > 0)
+        if (podsOwningClaim.Length > 0)
         {
-            IEnumerable<ShellCommand> claims = ClaimsOf(owners).Select(static claim => ShellCommand.Of($" {claim}"));
+            IEnumerable<ShellCommand> claims = GetClaimNames(podsOwningClaim)
+                .Select(static claim => ShellCommand.Of($" {claim}"));
             return (
                 $"{Save} Then remove the owner from the claims.",
-                new Suggestion.Configure($"kubectl patch pvc{claims} --type=merge --patch {NoOwners}")
+                new Suggestion.Configure($"kubectl patch pvc{claims} --type=merge --patch {RemoveOwnersPatch}")
             );
         }
 
-        if (marked.Length == 0)
+        if (podsWithDeletingClaim.Length == 0)
         {
             return ($"{Save} Then mount the claim at the data folder in the Pod template.", null);
         }
@@ -119,16 +129,19 @@ internal sealed class PodBoundData
             );
         }
 
-        return workload.Replicas < SizeForReset
-            ? (
+        if (workload.Replicas < MinReplicasForReset)
+        {
+            return (
                 $"{Save} Then add servers, which copy the data, and replace each marked volume with Reset-ConsulPet.",
-                new Suggestion.Resize(SizeForReset)
-            )
-            : (
-                $"{Save} Then give one server at a time an empty volume with Reset-ConsulPet. "
-                    + "It copies the data from the others.",
-                new Suggestion.Reset(NamesOf(marked))
+                new Suggestion.Resize(MinReplicasForReset)
             );
+        }
+
+        return (
+            $"{Save} Then give one server at a time an empty volume with Reset-ConsulPet. "
+                + "It copies the data from the others.",
+            new Suggestion.Reset(GetPodNames(podsWithDeletingClaim))
+        );
     }
 
     /// <param name="action">What would delete the Pods, for example <c>Suspending 'consul'</c>.</param>
@@ -138,10 +151,10 @@ internal sealed class PodBoundData
         Advice advice = fix is null
             ? new Advice(remedy)
             : Advice.Run($"{remedy} When the snapshot is saved", fix.For(workload));
-        return new(ErrorId.DataWouldBeLost, $"{action} would delete data. {Detail}", advice);
+        return new PlanRefusal(ErrorId.DataWouldBeLost, $"{action} would delete data. {Detail}", advice);
     }
 
-    private static string[] ClaimsOf(ObservedPod[] pods) => [.. pods.Select(static pod => pod.DataClaim!)];
+    private static string[] GetClaimNames(ObservedPod[] pods) => [.. pods.Select(static pod => pod.DataClaim!)];
 
-    private static string[] NamesOf(ObservedPod[] pods) => [.. pods.Select(static pod => pod.Name)];
+    private static string[] GetPodNames(ObservedPod[] pods) => [.. pods.Select(static pod => pod.Name)];
 }

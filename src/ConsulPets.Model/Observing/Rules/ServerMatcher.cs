@@ -36,7 +36,7 @@ internal sealed class ServerMatcher
         }
     }
 
-    public ObservedMember? Member(ObservedPod pod) => memberByPod.GetValueOrDefault(NotNull(pod).Name);
+    public ObservedMember? Member(ObservedPod pod) => memberByPod.GetValueOrDefault(RequireNotNull(pod).Name);
 
     /// <summary>
     /// Returns the ID under which Raft knows the server of a Pod. Null for a copy, because the ID is that of another
@@ -44,7 +44,7 @@ internal sealed class ServerMatcher
     /// </summary>
     public string? IdOf(ObservedPod pod) => Member(pod) is { } member && !IsCopy(member) ? member.NodeId : null;
 
-    public ObservedPod? Pod(ObservedMember member) => podByMember.GetValueOrDefault(NotNull(member).Name);
+    public ObservedPod? Pod(ObservedMember member) => podByMember.GetValueOrDefault(RequireNotNull(member).Name);
 
     public ObservedPeer? Peer(string? nodeId) => nodeId is null ? null : peerById.GetValueOrDefault(nodeId);
 
@@ -54,22 +54,41 @@ internal sealed class ServerMatcher
     /// Returns whether a server has the data and the node ID of another one, which is the server that Raft knows under
     /// this ID. So it has no vote.
     /// </summary>
-    public bool IsCopy(ObservedMember member) =>
-        Peer(NotNull(member).NodeId) is { } peer
-        && !HasAddress(member, peer)
-        && members.Any(other => other.NodeId == member.NodeId && other.Name != member.Name && HasAddress(other, peer));
+    public bool IsCopy(ObservedMember member)
+    {
+        ObservedPeer? peer = Peer(RequireNotNull(member).NodeId);
+        if (peer is null || HasAddress(member, peer))
+        {
+            return false;
+        }
+
+        return members.Any(other =>
+            other.NodeId == member.NodeId && other.Name != member.Name && HasAddress(other, peer)
+        );
+    }
 
     /// <summary>
     /// Returns whether a server has the node ID of another one, and only that one follows the leader. So it has no
     /// vote.
     /// </summary>
-    public static bool HasCopiedId(PetSetObservation set, string pod) =>
-        set.Servers.FirstOrDefault(server => server.Pod == pod) is { Member: { NodeId: { } id } own }
-        && set.Consul?.Peers?.FirstOrDefault(peer => peer.Id == id) is { } peer
-        && !HasAddress(own, peer)
-        && set.Servers.Any(other =>
-            other is { Leader: not null, Member: { } original } && original.NodeId == id && HasAddress(original, peer)
-        );
+    public static bool HasCopiedId(PetSetObservation set, string pod)
+    {
+        ObservedMember? member = set.Servers.FirstOrDefault(server => server.Pod == pod)?.Member;
+        if (member?.NodeId is not { } nodeId)
+        {
+            return false;
+        }
+
+        ObservedPeer? peer = set.Consul?.Peers?.FirstOrDefault(peer => peer.Id == nodeId);
+        if (peer is null || HasAddress(member, peer))
+        {
+            return false;
+        }
+
+        return set
+            .Servers.Where(server => server.Leader is not null && server.NodeId == nodeId)
+            .Any(server => HasAddress(server.Member!, peer));
+    }
 
     /// <summary>Returns a value of <see cref="RaftRole"/>.</summary>
     public string Role(string? nodeId) =>
@@ -88,19 +107,15 @@ internal sealed class ServerMatcher
     /// </summary>
     public static ObservedMember? MemberFor(ObservedPod pod, IReadOnlyList<ObservedMember> members)
     {
-        ObservedMember? member = (
-            pod.AgentNodeId is null ? null : members.FirstOrDefault(member => member.NodeId == pod.AgentNodeId)
-        )
-            ?? members.FirstOrDefault(member => member.Name == pod.Name)
-            ?? members.FirstOrDefault(member =>
-                member.Status == ConsulMemberStatus.Alive && pod.HasAddress(member.Address) && !IsPodName(member.Name)
-            );
-        return member is not null && IsPrevious(pod, member) ? null : member;
+        ObservedMember? match = null;
+        if (pod.AgentNodeId is not null)
+        {
+            match = members.FirstOrDefault(member => member.NodeId == pod.AgentNodeId);
+        }
 
-        // A member with the name of another Pod had this address before.
-        bool IsPodName(string name) =>
-            pod.Name.LastIndexOf('-') is var hyphen and > 0
-            && name.StartsWith(pod.Name[..(hyphen + 1)], StringComparison.Ordinal);
+        match ??= members.FirstOrDefault(member => member.Name == pod.Name);
+        match ??= members.FirstOrDefault(member => MatchesByAddress(pod, member));
+        return match is null || IsFromPreviousPod(pod, match) ? null : match;
     }
 
     /// <summary>
@@ -108,19 +123,37 @@ internal sealed class ServerMatcher
     /// advertises another address, or the Pod was replaced and gossip has not noticed yet.
     /// </summary>
     public static bool NeedsConfirmation(ObservedPod pod, ObservedMember member) =>
-        NotNull(member).Status == ConsulMemberStatus.Alive
-        && NotNull(pod).PodIP is not null
+        RequireNotNull(member).Status == ConsulMemberStatus.Alive
+        && RequireNotNull(pod).PodIP is not null
         && !pod.HasAddress(member.Address);
 
     private static bool HasAddress(ObservedMember member, ObservedPeer peer) =>
         peer.Address.StartsWith($"{member.Address}:", StringComparison.Ordinal)
         || peer.Address.StartsWith($"[{member.Address}]:", StringComparison.Ordinal);
 
-    private static bool IsPrevious(ObservedPod pod, ObservedMember member) =>
-        pod.AgentNodeId is not null
-        && NeedsConfirmation(pod, member)
-        && member.NodeId is not null
-        && (member.NodeId != pod.AgentNodeId || (pod.AgentAddress is not null && pod.AgentAddress != member.Address));
+    private static bool MatchesByAddress(ObservedPod pod, ObservedMember member)
+    {
+        if (member.Status != ConsulMemberStatus.Alive || !pod.HasAddress(member.Address))
+        {
+            return false;
+        }
 
-    private static T NotNull<T>(T value) => value ?? throw new ArgumentNullException(nameof(value));
+        // A member with the name of another Pod had this address before.
+        int hyphen = pod.Name.LastIndexOf('-');
+        bool isNamedLikePod = hyphen > 0 && member.Name.StartsWith(pod.Name[..(hyphen + 1)], StringComparison.Ordinal);
+        return !isNamedLikePod;
+    }
+
+    private static bool IsFromPreviousPod(ObservedPod pod, ObservedMember member)
+    {
+        if (pod.AgentNodeId is null || !NeedsConfirmation(pod, member) || member.NodeId is null)
+        {
+            return false;
+        }
+
+        bool hasOtherAddress = pod.AgentAddress is not null && pod.AgentAddress != member.Address;
+        return member.NodeId != pod.AgentNodeId || hasOtherAddress;
+    }
+
+    private static T RequireNotNull<T>(T value) => value ?? throw new ArgumentNullException(nameof(value));
 }

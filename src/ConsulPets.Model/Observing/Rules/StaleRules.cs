@@ -14,33 +14,32 @@ internal static class StaleRules
     /// <param name="own">The node IDs that are known to belong to the set.</param>
     public static IReadOnlyList<StalePet> Find(PetSetObservation observation, IReadOnlyList<string>? own = null)
     {
-        var found = new List<StalePet>();
-        if (observation.Consul is { FilteredByAcls: false } consul)
+        var staleEntries = new List<StalePet>();
+        if (observation.Consul is not { FilteredByAcls: false } consul)
         {
-            var matcher = new ServerMatcher(observation);
-            IEnumerable<StalePet> members = consul
-                .Members.Where(member =>
-                    IsStale(member, observation, matcher)
-                    && (
-                        own?.Contains(member.NodeId ?? string.Empty) == true
-                        || !(SharesNames(observation, matcher) || IsOutside(member, observation, matcher))
-                    )
-                )
-                .Select(member => ToStale(observation, StalePetKind.Member, member, Reason(member)));
-            found.AddRange(members);
-            found.AddRange(StalePeers(observation, consul, matcher));
-            found.AddRange(StaleWanMembers(observation, consul));
-            found.AddRange(StaleVolumes(observation, consul, matcher));
+            return staleEntries;
         }
 
-        return found;
+        var matcher = new ServerMatcher(observation);
+        foreach (ObservedMember member in consul.Members)
+        {
+            if (IsStale(member, observation, matcher) && BelongedToSet(member, observation, matcher, own))
+            {
+                staleEntries.Add(CreateEntry(observation, StalePetKind.Member, member, DescribeReason(member)));
+            }
+        }
+
+        staleEntries.AddRange(FindStalePeers(observation, consul, matcher));
+        staleEntries.AddRange(FindStaleWanMembers(observation, consul));
+        staleEntries.AddRange(FindStaleVolumes(observation, consul, matcher));
+        return staleEntries;
     }
 
     /// <summary>Returns what is stale in both observations.</summary>
     public static IReadOnlyList<StalePet> Confirm(
         PetSetObservation first,
         PetSetObservation second,
-        IReadOnlyList<string>? own = null
+        IReadOnlyList<string>? knownNodeIds = null
     )
     {
         if (first.Workload.Uid != second.Workload.Uid)
@@ -48,158 +47,199 @@ internal static class StaleRules
             return [];
         }
 
-        IReadOnlyList<StalePet> before = Find(first, own);
+        IReadOnlyList<StalePet> earlierEntries = Find(first, knownNodeIds);
         double seconds = Math.Round((second.Taken - first.Taken).TotalSeconds);
         string evidence = FormattableString.Invariant($"2 observations, {seconds:0} s apart");
         return
         [
-            .. Find(second, own)
-                .Where(now => before.Any(then => IsSame(then, now)))
-                .Select(now => now with { Evidence = evidence }),
+            .. Find(second, knownNodeIds)
+                .Where(entry => earlierEntries.Any(earlierEntry => IsSame(earlierEntry, entry)))
+                .Select(entry => entry with { Evidence = evidence }),
         ];
     }
 
-    public static bool IsSame(StalePet pet, StalePet other) =>
-        (pet.Kind, pet.Name, pet.NodeId) == (other.Kind, other.Name, other.NodeId);
+    public static bool IsSame(StalePet entry, StalePet other) =>
+        (entry.Kind, entry.Name, entry.NodeId) == (other.Kind, other.Name, other.NodeId);
 
-    private static bool IsStale(ObservedMember member, PetSetObservation observation, ServerMatcher matcher) =>
-        member.IsServer
-        && member.Status is ConsulMemberStatus.Failed or ConsulMemberStatus.Left
-        && matcher.Pod(member) is null
-        && !observation.Pods.Any(pod =>
-            pod.Name == member.Name || (pod.AgentNodeId is not null && pod.AgentNodeId == member.NodeId)
-        )
-        && IsUnusedName(member.Name, observation.Workload);
+    private static bool IsStale(ObservedMember member, PetSetObservation observation, ServerMatcher matcher)
+    {
+        if (!member.IsServer || !HasFailedOrLeft(member) || matcher.Pod(member) is not null)
+        {
+            return false;
+        }
+
+        bool podHasName = observation.Pods.Any(pod => pod.Name == member.Name);
+        bool podHasNodeId = member.NodeId is not null && observation.Pods.Any(pod => pod.AgentNodeId == member.NodeId);
+        return !podHasName && !podHasNodeId && IsUnusedName(member.Name, observation.Workload);
+    }
+
+    private static bool HasFailedOrLeft(ObservedMember member) =>
+        member.Status is ConsulMemberStatus.Failed or ConsulMemberStatus.Left;
+
+    private static bool BelongedToSet(
+        ObservedMember member,
+        PetSetObservation observation,
+        ServerMatcher matcher,
+        IReadOnlyList<string>? knownNodeIds
+    )
+    {
+        if (knownNodeIds is not null && knownNodeIds.Contains(member.NodeId ?? string.Empty))
+        {
+            return true;
+        }
+
+        return !SharesNamesWithOtherSet(observation, matcher) && !CanBeExternal(member, observation, matcher);
+    }
 
     // A virtual machine can be named like a Pod. A server of the set has left a volume behind, or had an address like
     // those of the others.
-    private static bool IsOutside(ObservedMember member, PetSetObservation observation, ServerMatcher matcher) =>
-        member.Status == ConsulMemberStatus.Failed
-        && !(
-            PetName.Ordinal(member.Name, observation.Workload.Name) is { } ordinal
-            && observation.Claims.Any(claim => claim.Ordinal == ordinal)
-        )
-        && !observation
-            .Pods.Select(matcher.Member)
-            .Any(other =>
-                other?.Port == member.Port
-                && NetworkAddress.Parse(other.Address)?.IsNear(NetworkAddress.Parse(member.Address)) == true
-            );
+    private static bool CanBeExternal(ObservedMember member, PetSetObservation observation, ServerMatcher matcher)
+    {
+        if (member.Status != ConsulMemberStatus.Failed)
+        {
+            return false;
+        }
+
+        int? ordinal = PetName.Ordinal(member.Name, observation.Workload.Name);
+        if (ordinal is not null && observation.Claims.Any(claim => claim.Ordinal == ordinal))
+        {
+            return false;
+        }
+
+        IEnumerable<ObservedMember> membersOfSet = observation.Pods.Select(matcher.Member).OfType<ObservedMember>();
+        return !membersOfSet.Any(other => HaveSimilarAddresses(other, member));
+    }
+
+    private static bool HaveSimilarAddresses(ObservedMember first, ObservedMember second)
+    {
+        var address = NetworkAddress.Parse(first.Address);
+        return first.Port == second.Port && address is not null && address.IsNear(NetworkAddress.Parse(second.Address));
+    }
 
     // Two StatefulSets of one name, for example in two Kubernetes clusters, can share the ordinals of a Consul cluster.
-    private static bool SharesNames(PetSetObservation observation, ServerMatcher matcher) =>
+    private static bool SharesNamesWithOtherSet(PetSetObservation observation, ServerMatcher matcher) =>
         observation.Consul!.Members.Any(member =>
             member is { IsServer: true, Status: ConsulMemberStatus.Alive }
             && matcher.Pod(member) is null
-            && PetName.Ordinal(member.Name, observation.Workload.Name) is { } ordinal
-            && !observation.Workload.Wants(ordinal)
+            && HasUnusedOrdinal(member.Name, observation.Workload)
         );
+
+    private static bool HasUnusedOrdinal(string name, ObservedWorkload workload) =>
+        PetName.Ordinal(name, workload.Name) is { } ordinal && !workload.Wants(ordinal);
 
     private static bool IsUnusedName(string name, ObservedWorkload workload) =>
         workload.Kind switch
         {
             // With the host's network, a member has the name of its node, and the DaemonSet can return to that node.
             PetSetKind.DaemonSet => !workload.HostNetwork && PetName.IsFromDaemonSet(name, workload.Name),
-            _ => PetName.Ordinal(name, workload.Name) is { } ordinal && !workload.Wants(ordinal),
+            _ => HasUnusedOrdinal(name, workload),
         };
 
     // The leader removes such peers itself as soon as Autopilot sees them, unless MinQuorum forbids it (raft-autopilot,
-    // reconcile.go). What two observations show stays. Consul names these peers "(unknown)".
-    private static IEnumerable<StalePet> StalePeers(
+    // reconcile.go). So a peer that is in two observations stays. Consul names these peers "(unknown)".
+    private static IEnumerable<StalePet> FindStalePeers(
         PetSetObservation observation,
         ObservedConsul consul,
         ServerMatcher matcher
     )
     {
-        if (consul.Leader is null || consul.PeersAreStale)
+        bool hasUnidentifiedPod = observation.Pods.Any(pod => pod.Running && matcher.Member(pod) is null);
+        if (consul.Leader is null || consul.PeersAreStale || hasUnidentifiedPod)
         {
-            return [];
+            yield break;
         }
 
-        return consul
-            .Peers!.Where(peer =>
-                !peer.IsLeader
-                && !consul.Members.Any(member => member.NodeId == peer.Id)
-                && matcher.Health(peer.Id) is not { Healthy: true }
-                && !observation.Pods.Any(pod => pod.AgentNodeId == peer.Id)
-                && !observation.Pods.Any(pod => pod.Running && matcher.Member(pod) is null)
-            )
-            .Select(peer =>
+        foreach (ObservedPeer peer in consul.Peers!)
+        {
+            bool isInUse =
+                peer.IsLeader
+                || consul.Members.Any(member => member.NodeId == peer.Id)
+                || matcher.Health(peer.Id) is { Healthy: true }
+                || observation.Pods.Any(pod => pod.AgentNodeId == peer.Id);
+            if (isInUse)
             {
-                // A server that returned without its data has a new ID, but Raft reports the old ID under the same
-                // name.
-                bool isUnclear =
-                    !peer.IsNamed
-                    || observation.Pods.Any(pod => pod.Name == peer.Name)
-                    || !IsUnusedName(peer.Name, observation.Workload);
-                return ToStale(
-                    observation,
-                    StalePetKind.RaftPeer,
-                    isUnclear ? peer.Id : peer.Name,
-                    "in Raft, but not in gossip"
-                ) with
-                {
-                    NodeId = peer.Id,
-                    Address = peer.Address,
-                };
-            });
+                continue;
+            }
+
+            // A server that returned without its data has a new ID, but Raft reports the old ID under the same name.
+            bool isNameAmbiguous =
+                !peer.IsNamed
+                || observation.Pods.Any(pod => pod.Name == peer.Name)
+                || !IsUnusedName(peer.Name, observation.Workload);
+            string name = isNameAmbiguous ? peer.Id : peer.Name;
+            StalePet entry = ToStale(observation, StalePetKind.RaftPeer, name, "in Raft, but not in gossip");
+            yield return entry with
+            {
+                NodeId = peer.Id,
+                Address = peer.Address,
+            };
+        }
     }
 
     // Removing a LAN member also removes its WAN entry, so only an entry without a LAN member is listed.
-    private static IEnumerable<StalePet> StaleWanMembers(PetSetObservation observation, ObservedConsul consul)
+    private static IEnumerable<StalePet> FindStaleWanMembers(PetSetObservation observation, ObservedConsul consul)
     {
-        string datacenter = consul.Members.FirstOrDefault(static member => member.IsServer)?.Datacenter ?? string.Empty;
+        string? datacenter = consul.Members.FirstOrDefault(static member => member.IsServer)?.Datacenter;
+        if (string.IsNullOrEmpty(datacenter))
+        {
+            yield break;
+        }
+
         string suffix = "." + datacenter;
-        return (consul.WanMembers ?? [])
-            .Where(member =>
-                member.Status is ConsulMemberStatus.Failed or ConsulMemberStatus.Left
-                && datacenter.Length > 0
-                && member.Name.EndsWith(suffix, StringComparison.Ordinal)
-            )
-            .Where(member =>
-                LanName(member, suffix) is var name
-                && IsUnusedName(name, observation.Workload)
-                && !consul.Members.Any(lan =>
-                    lan.Name == name || (member.NodeId is not null && lan.NodeId == member.NodeId)
-                )
-                && !observation.Pods.Any(pod => pod.Name == name)
-            )
-            .Select(member =>
-                ToStale(observation, StalePetKind.WanMember, member, Reason(member, ", is not in the LAN pool"))
+        foreach (ObservedMember wanMember in consul.WanMembers ?? [])
+        {
+            if (!HasFailedOrLeft(wanMember) || !wanMember.Name.EndsWith(suffix, StringComparison.Ordinal))
+            {
+                continue;
+            }
+
+            string lanName = wanMember.Name[..^suffix.Length];
+            bool isInLan = consul.Members.Any(member =>
+                member.Name == lanName || (wanMember.NodeId is not null && member.NodeId == wanMember.NodeId)
             );
+            bool hasPod = observation.Pods.Any(pod => pod.Name == lanName);
+            if (IsUnusedName(lanName, observation.Workload) && !isInLan && !hasPod)
+            {
+                string reason = DescribeReason(wanMember, ", is not in the LAN pool");
+                yield return CreateEntry(observation, StalePetKind.WanMember, wanMember, reason);
+            }
+        }
     }
 
-    private static string LanName(ObservedMember member, string suffix) => member.Name[..^suffix.Length];
-
-    // Somebody can have scaled the set down with its voters. The others can need their data, so only a leader proves
-    // that a volume is unused.
-    private static IEnumerable<StalePet> StaleVolumes(
+    // A user may have scaled the set down without removing its voters from Raft. The remaining servers can need the
+    // data of those voters, so only a leader proves that a volume is unused.
+    private static IEnumerable<StalePet> FindStaleVolumes(
         PetSetObservation observation,
         ObservedConsul consul,
         ServerMatcher matcher
-    ) =>
-        observation
-            .Claims.Where(claim =>
-                consul is { Leader: not null, PeersAreStale: false }
-                && !NeedsOldVolumes(observation.Workload)
-                && claim is { Ordinal: { } ordinal, Deleting: false }
-                && !observation.Workload.Wants(ordinal)
-                && !observation.Pods.Any(pod => pod.Claims.Contains(claim.Name))
-                && !CanBePeer(
-                    FormattableString.Invariant($"{observation.Workload.Name}-{ordinal}"),
-                    observation,
-                    consul,
-                    matcher
-                )
-            )
-            .Select(claim =>
-                ToStale(
-                    observation,
-                    StalePetKind.Volume,
-                    claim.Name,
-                    FormattableString.Invariant($"the set has no ordinal {claim.Ordinal}, and no Pod mounts the volume")
-                )
+    )
+    {
+        ObservedWorkload workload = observation.Workload;
+        if (consul.Leader is null || consul.PeersAreStale || NeedsOldVolumes(workload))
+        {
+            yield break;
+        }
+
+        foreach (ObservedClaim claim in observation.Claims)
+        {
+            if (claim.Ordinal is not { } ordinal || claim.Deleting || workload.Wants(ordinal))
+            {
+                continue;
+            }
+
+            string serverName = FormattableString.Invariant($"{workload.Name}-{ordinal}");
+            bool isMounted = observation.Pods.Any(pod => pod.Claims.Contains(claim.Name));
+            if (isMounted || CanBePeer(serverName, observation, consul, matcher))
+            {
+                continue;
+            }
+
+            string reason = FormattableString.Invariant(
+                $"the set has no ordinal {ordinal}, and no Pod mounts the volume"
             );
+            yield return ToStale(observation, StalePetKind.Volume, claim.Name, reason);
+        }
+    }
 
     private static bool NeedsOldVolumes(ObservedWorkload workload) =>
         workload is { Replicas: 0 } or { Repaired: not null } or { HasOperation: true, Operation: null }
@@ -207,19 +247,38 @@ internal static class StaleRules
 
     // Raft finds the name of a peer by its address, which another server can have now. Gossip knows it by ID.
     private static bool CanBePeer(
-        string server,
+        string serverName,
         PetSetObservation observation,
         ObservedConsul consul,
         ServerMatcher matcher
-    ) =>
-        consul
-            .Peers!.Where(peer =>
-                !observation.Pods.Any(pod => pod.AgentNodeId == peer.Id || matcher.Member(pod)?.NodeId == peer.Id)
-            )
-            .Select(peer => consul.Members.FirstOrDefault(member => member.NodeId == peer.Id)?.Name)
-            .Any(name => name is null || name == server || observation.Workload.HostNetwork);
+    )
+    {
+        foreach (ObservedPeer peer in consul.Peers!)
+        {
+            bool hasPod = observation.Pods.Any(pod =>
+                pod.AgentNodeId == peer.Id || matcher.Member(pod)?.NodeId == peer.Id
+            );
+            if (hasPod)
+            {
+                continue;
+            }
 
-    private static StalePet ToStale(PetSetObservation observation, string kind, ObservedMember member, string reason) =>
+            string? memberName = consul.Members.FirstOrDefault(member => member.NodeId == peer.Id)?.Name;
+            if (memberName is null || memberName == serverName || observation.Workload.HostNetwork)
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    private static StalePet CreateEntry(
+        PetSetObservation observation,
+        string kind,
+        ObservedMember member,
+        string reason
+    ) =>
         ToStale(observation, kind, member.Name, reason) with
         {
             NodeId = member.NodeId,
@@ -241,6 +300,9 @@ internal static class StaleRules
             MemberStatus = nameof(ConsulMemberStatus.None),
         };
 
-    private static string Reason(ObservedMember member, string detail = "") =>
-        $"{(member.Status == ConsulMemberStatus.Left ? "left" : "failed")}{detail}, and no Pod has its name";
+    private static string DescribeReason(ObservedMember member, string detail = "")
+    {
+        string status = member.Status == ConsulMemberStatus.Left ? "left" : "failed";
+        return $"{status}{detail}, and no Pod has its name";
+    }
 }

@@ -3,6 +3,9 @@ namespace ConsulPets.Observing;
 /// <summary>Which servers of a set still have data, and whether they can elect a leader.</summary>
 internal sealed class Survivors
 {
+    private const int VoterRank = 0;
+    private const int ReadReplicaRank = 1;
+
     private readonly ObservedServer[] voters;
 
     public Survivors(PetSetObservation set)
@@ -14,7 +17,7 @@ internal sealed class Survivors
                 .Servers.Where(static server => server.HasData)
                 .OrderByDescending(static server => server.Log)
                 .ThenBy(static server => server.Peers)
-                .ThenBy(static server => server.Member?.IsReadReplica == true),
+                .ThenBy(static server => server.Member is { IsReadReplica: true } ? ReadReplicaRank : VoterRank),
         ];
         Empty = [.. set.Servers.Where(static server => !server.HasData).Select(static server => server.Pod)];
         voters =
@@ -23,10 +26,12 @@ internal sealed class Survivors
                 server.NodeId is null || Newest!.Voters.Count == 0 || Newest.Voters.Contains(server.NodeId)
             ),
         ];
-        SizeWithAll = SizeToReturn(set);
+        SizeWithAll = FindSizeForAllVoters(set);
         CanReturn =
         [
-            .. Returning(set).Except(set.LostServers, StringComparer.OrdinalIgnoreCase).Order(PetNameOrder.Instance),
+            .. FindRecoverableServers(set)
+                .Except(set.LostServers, StringComparer.OrdinalIgnoreCase)
+                .Order(PetNameOrder.Instance),
         ];
     }
 
@@ -50,10 +55,18 @@ internal sealed class Survivors
     public ObservedServer? Newest => WithData.Count > 0 ? WithData[0] : null;
 
     /// <summary>The number of voters before the loss.</summary>
-    public int Voters =>
-        Newest is not { } newest ? 0
-        : newest.Voters.Count > 0 ? newest.Voters.Count
-        : newest.Peers;
+    public int Voters
+    {
+        get
+        {
+            if (Newest is not { } server)
+            {
+                return 0;
+            }
+
+            return server.Voters.Count > 0 ? server.Voters.Count : server.Peers;
+        }
+    }
 
     public int Required => RaftQuorum.Majority(Voters);
 
@@ -64,11 +77,7 @@ internal sealed class Survivors
     /// Whether a majority of the voters is in one gossip pool. Without the permission to read gossip, they are assumed
     /// to be.
     /// </summary>
-    public bool AreJoined =>
-        voters.Any(server =>
-            server.Alive is not { } alive
-            || voters.Count(other => other.NodeId is null || alive.Contains(other.NodeId)) >= Required
-        );
+    public bool AreJoined => voters.Any(SeesMajorityInGossip);
 
     /// <summary>
     /// The servers with data of another cluster: a Raft configuration changes one server at a time, so two of one
@@ -83,7 +92,18 @@ internal sealed class Survivors
                 .Select(static server => server.Pod),
         ];
 
-    private int? SizeToReturn(PetSetObservation set)
+    private bool SeesMajorityInGossip(ObservedServer server)
+    {
+        if (server.Alive is not { } aliveIds)
+        {
+            return true;
+        }
+
+        int aliveVoters = voters.Count(voter => voter.NodeId is null || aliveIds.Contains(voter.NodeId));
+        return aliveVoters >= Required;
+    }
+
+    private int? FindSizeForAllVoters(PetSetObservation set)
     {
         ObservedWorkload workload = set.Workload;
         if (Newest is null || workload is not { Kind: PetSetKind.StatefulSet, Replicas: > 0 })
@@ -93,90 +113,109 @@ internal sealed class Survivors
 
         // A voter without a known name can be the server of any volume that the set has used. Servers that return are
         // not voters at first.
-        string[] missing = [.. Newest.Voters.Except(WithData.Select(static server => server.NodeId ?? string.Empty))];
-        string?[] names =
+        string?[] missingNames =
         [
-            .. missing.Select(id =>
-                workload.HostNetwork ? null : Newest.Members.FirstOrDefault(member => member.NodeId == id)?.Name
-            ),
+            .. FindMissingVoterIds().Select(id => workload.HostNetwork ? null : FindMemberName(id)),
         ];
-        int unnamed = Newest.Voters.Count > 0 ? names.Count(static name => name is null) : Voters - WithData.Count;
-        int size = new[]
-        {
-            Voters,
-            workload.Operation?.FromReplicas ?? 0,
-            workload.Operation?.TargetReplicas ?? 0,
-        }.Max();
-        int silent = set.Pods.Count(pod => WithData.All(server => server.Pod != pod.Name));
-        int[] places =
+        int unnamedVoters =
+            Newest.Voters.Count > 0 ? missingNames.Count(static name => name is null) : Voters - WithData.Count;
+        int podsWithoutKnownData = set.Pods.Count(pod => WithData.All(server => server.Pod != pod.Name));
+        bool hasUnnamedVoterWithoutPod = unnamedVoters > podsWithoutKnownData;
+        int sizeInOperation = Math.Max(workload.Operation?.FromReplicas ?? 0, workload.Operation?.TargetReplicas ?? 0);
+        int largestKnownSize = Math.Max(Voters, sizeInOperation);
+
+        int[] unusedVolumeIndexes =
         [
             .. set
-                .Claims.Where(claim =>
-                    claim is { Ordinal: not null, Deleting: false, Phase: not ("Pending" or "Lost") }
-                    && set.Pods.All(pod => !pod.Claims.Contains(claim.Name))
-                )
+                .Claims.Where(static claim => claim.Ordinal is not null && HasVolume(claim))
+                .Where(claim => set.Pods.All(pod => !pod.Claims.Contains(claim.Name)))
                 .Select(claim => claim.Ordinal!.Value - workload.FirstOrdinal)
                 .Where(index => index >= workload.Replicas),
         ];
-        int[] voters = [.. places.Where(index => names.Contains(NameAt(index)) || (unnamed > silent && index < size))];
+        int[] voterIndexes = [.. unusedVolumeIndexes.Where(CanBeVoter)];
+        if (voterIndexes.Length == 0)
+        {
+            return null;
+        }
 
-        // Servers that have left Raft on the way belong to the set too. Gossip still knows them.
-        return voters.Length == 0
-            ? null
-            : places.Where(index => Newest.Members.Any(member => member.Name == NameAt(index))).Concat(voters).Max()
-                + 1;
+        // Servers that left Raft while the set was scaled down belong to the set too. Gossip still knows them.
+        IEnumerable<int> memberIndexes = unusedVolumeIndexes.Where(index =>
+            Newest.Members.Any(member => member.Name == GetPodName(index))
+        );
+        return memberIndexes.Concat(voterIndexes).Max() + 1;
 
-        string NameAt(int index) => FormattableString.Invariant($"{workload.Name}-{workload.FirstOrdinal + index}");
+        bool CanBeVoter(int index) =>
+            missingNames.Contains(GetPodName(index)) || (hasUnnamedVoterWithoutPod && index < largestKnownSize);
+
+        string GetPodName(int index) => FormattableString.Invariant($"{workload.Name}-{workload.FirstOrdinal + index}");
     }
 
     // Every missing voter needs an explanation: it has lost its data, or an empty server has replaced it. Otherwise, it
     // can return.
-    private IEnumerable<string> Returning(PetSetObservation set)
+    private IEnumerable<string> FindRecoverableServers(PetSetObservation set)
     {
-        ObservedWorkload workload = set.Workload;
-        ObservedPod[] silent = [.. set.Pods.Where(pod => set.Servers.All(server => server.Pod != pod.Name))];
-        IEnumerable<string> withoutPod = set
-            .Claims.Select(static claim => claim.Ordinal)
-            .OfType<int>()
-            .Where(ordinal => HasVolume(ordinal) && !set.Pods.Any(pod => pod.OrdinalIn(workload) == ordinal))
-            // A smaller set keeps the volumes of the servers that it removed from Raft.
-            .Where(ordinal => workload.Wants(ordinal) || Voters > workload.Replicas)
-            .Select(ordinal => FormattableString.Invariant($"{workload.Name}-{ordinal}"));
+        ObservedPod[] unresponsivePods = [.. set.Pods.Where(pod => set.Servers.All(server => server.Pod != pod.Name))];
+        IEnumerable<string> podsWithVolume = unresponsivePods
+            .Where(pod => !HasLostVolume(set, pod))
+            .Select(static pod => pod.Name);
 
         // With the host's network, a member has the name of its node.
-        IEnumerable<string?> own = set
-            .Pods.SelectMany(pod => new[] { pod.Name, workload.HostNetwork ? pod.Node : null })
+        IEnumerable<string?> namesInSet = set
+            .Pods.SelectMany(pod => new[] { pod.Name, set.Workload.HostNetwork ? pod.Node : null })
             .Concat(set.Servers.Select(static server => server.Member?.Name));
-        string[] missing =
-        [
-            .. Newest?.Voters.Except(WithData.Select(static server => server.NodeId ?? string.Empty)) ?? [],
-        ];
-        string[] found =
-        [
-            .. silent
-                .Where(pod => !HasLostVolume(pod))
-                .Select(static pod => pod.Name)
-                .Union(withoutPod)
-                .Union(missing.Select(Name).Except(own).OfType<string>()),
-        ];
+        string[] missingIds = FindMissingVoterIds();
+        IEnumerable<string> votersOutsideSet = missingIds.Select(FindMemberName).Except(namesInSet).OfType<string>();
+        string[] serverNames = [.. podsWithVolume.Union(FindServersWithOnlyVolume(set)).Union(votersOutsideSet)];
+
+        int lostVolumes = unresponsivePods.Count(pod => HasLostVolume(set, pod));
+        int explainedVoters = serverNames.Length + Empty.Count + lostVolumes;
+        if (missingIds.Length <= explainedVoters)
+        {
+            return serverNames;
+        }
 
         // Gossip forgets a voter when another server gets its name.
-        return missing.Length > found.Length + Empty.Count + silent.Count(HasLostVolume)
-            ? found.Concat(missing.Where(id => Name(id) is null))
-            : found;
+        return serverNames.Concat(missingIds.Where(id => FindMemberName(id) is null));
+    }
 
-        string? Name(string id) => Newest!.Members.FirstOrDefault(member => member.NodeId == id)?.Name;
+    private IEnumerable<string> FindServersWithOnlyVolume(PetSetObservation set)
+    {
+        ObservedWorkload workload = set.Workload;
+        foreach (int ordinal in set.Claims.Select(static claim => claim.Ordinal).OfType<int>())
+        {
+            bool hasVolume = set.Claims.Any(claim => claim.Ordinal == ordinal && HasVolume(claim));
+            bool hasPod = set.Pods.Any(pod => pod.OrdinalIn(workload) == ordinal);
 
-        // A claim without a volume was just created. On a lost node, Kubernetes does not complete the deletion of a
-        // claim.
-        bool HasVolume(int? ordinal) =>
-            set.Claims.Any(claim =>
-                claim.Ordinal == ordinal && claim is { Deleting: false, Phase: not ("Pending" or "Lost") }
-            );
+            // A smaller set keeps the volumes of the servers that it removed from Raft.
+            bool canBeVoter = workload.Wants(ordinal) || Voters > workload.Replicas;
+            if (hasVolume && !hasPod && canBeVoter)
+            {
+                yield return FormattableString.Invariant($"{workload.Name}-{ordinal}");
+            }
+        }
+    }
 
-        bool HasLostVolume(ObservedPod pod) =>
-            pod.OrdinalIn(workload) is { } ordinal
-            && set.Claims.Any(claim => claim.Ordinal == ordinal)
-            && !HasVolume(ordinal);
+    private string[] FindMissingVoterIds()
+    {
+        IEnumerable<string> idsWithData = WithData.Select(static server => server.NodeId ?? string.Empty);
+        return Newest is null ? [] : [.. Newest.Voters.Except(idsWithData)];
+    }
+
+    private string? FindMemberName(string nodeId) =>
+        Newest!.Members.FirstOrDefault(member => member.NodeId == nodeId)?.Name;
+
+    // A claim without a volume was just created. On a lost node, Kubernetes does not complete the deletion of a claim.
+    private static bool HasVolume(ObservedClaim claim) =>
+        claim is { Deleting: false, Phase: not ("Pending" or "Lost") };
+
+    private static bool HasLostVolume(PetSetObservation set, ObservedPod pod)
+    {
+        if (pod.OrdinalIn(set.Workload) is not { } ordinal)
+        {
+            return false;
+        }
+
+        ObservedClaim[] claims = [.. set.Claims.Where(claim => claim.Ordinal == ordinal)];
+        return claims.Length > 0 && !claims.Any(HasVolume);
     }
 }

@@ -37,9 +37,9 @@ internal static class WaitRules
 
     public static WaitVerdict Judge(WaitCondition condition, PetSetObservation observation)
     {
-        string missing = Missing(condition, observation);
-        bool podsRun = observation.Pods.Any(static pod => pod.Running);
-        return new WaitVerdict(missing.Length == 0, missing, podsRun);
+        string problem = DescribeUnmetCondition(condition, observation);
+        bool isAnyPodRunning = observation.Pods.Any(static pod => pod.Running);
+        return new WaitVerdict(problem.Length == 0, problem, isAnyPodRunning);
     }
 
     /// <summary>
@@ -47,17 +47,7 @@ internal static class WaitRules
     /// half a minute.
     /// </summary>
     public static bool LooksStuck(PetSetObservation set) =>
-        set.Pods.Any(pod =>
-            !pod.Deleting
-            && (
-                pod.Containers.Any(container => pod.IsFailing(container, set.Taken))
-                || (
-                    !pod.Ready
-                    && set.Taken - pod.ReadyChanged > LongestSilence
-                    && set.Taken - pod.RunningSince > LongestSilence
-                )
-            )
-        );
+        set.Pods.Any(pod => !pod.Deleting && IsPodStuck(pod, set.Taken));
 
     /// <summary>
     /// Returns whether the controller has processed the set without creating all its Pods, for example because
@@ -72,13 +62,17 @@ internal static class WaitRules
     /// </summary>
     public static bool Prevents(Cause cause, WaitCondition condition, PetSetObservation set)
     {
-        int broken = set.Pods.Count(pod =>
-            cause.Servers.Contains(pod.Name) && PetSetHealth.IsUpToDate(set.Workload, pod) != false
+        if (cause.Servers.Count == 0)
+        {
+            return !PetSetHealth.IsUpdating(set);
+        }
+
+        int affectedPods = set.Pods.Count(pod =>
+            cause.Servers.Contains(pod.Name) && PetSetHealth.IsUpToDate(set.Workload, pod) is true or null
         );
-        return cause.Servers.Count == 0
-            ? !PetSetHealth.IsUpdating(set)
-            : broken
-                > (condition is WaitCondition.Stable or WaitCondition.Updated ? 0 : (set.Workload.Replicas - 1) / 2);
+        bool needsAllServers = condition is WaitCondition.Stable or WaitCondition.Updated;
+        int toleratedFailures = needsAllServers ? 0 : (set.Workload.Replicas - 1) / 2;
+        return affectedPods > toleratedFailures;
     }
 
     /// <summary>
@@ -87,25 +81,26 @@ internal static class WaitRules
     /// </summary>
     public static PlanRefusal? FinalAnswer(PetSetObservation set)
     {
-        if (
-            PetSetHealth.IsUpdating(set)
-            || set.Pods.Any(pod => !(set.Taken - pod.RunningSince >= PetSetHealth.LongestStart))
-        )
+        bool haveAllStarted = set.Pods.All(pod =>
+            pod.RunningSince is { } startTime && set.Taken - startTime >= PetSetHealth.LongestStart
+        );
+        if (PetSetHealth.IsUpdating(set) || !haveAllStarted)
         {
             return null;
         }
 
-        return set switch
+        if (set.ConsulFailure is { ErrorId: ErrorId.ConsulCertificateNotTrusted } failure)
         {
-            { ConsulFailure: { ErrorId: ErrorId.ConsulCertificateNotTrusted } failure } => new(
-                failure.ErrorId,
-                failure.Message,
-                failure.Advice
-            ),
-            { Consul: { IsDenied: true, Peers: null } consul } when set.TokenProblem is null || consul.IsTokenUnknown =>
-                ConsulPreconditions.Refusal(set),
-            _ => null,
-        };
+            return new PlanRefusal(failure.ErrorId, failure.Message, failure.Advice);
+        }
+
+        if (set.Consul is not { IsDenied: true, Peers: null } consul)
+        {
+            return null;
+        }
+
+        bool isTokenRejected = set.TokenProblem is null || consul.IsTokenUnknown;
+        return isTokenRejected ? ConsulPreconditions.Refusal(set) : null;
     }
 
     /// <summary>
@@ -117,20 +112,28 @@ internal static class WaitRules
         && set.Pods.All(pod => !pod.Deleting && (pod.Ready || PetSetHealth.LacksOnlyVote(set, pod)));
 
     /// <summary>
-    /// Returns the problem and the cure if gossip reports a working server as leaving, which can last forever. Null
+    /// Returns the problem and its remedy if gossip reports a working server as leaving, which can last forever. Null
     /// otherwise.
     /// </summary>
-    public static (string Problem, Advice Cure)? Leaving(PetSetObservation set)
+    public static (string Problem, Advice Remedy)? Leaving(PetSetObservation set)
     {
+        if (!OnlyGossipCanLag(set))
+        {
+            return null;
+        }
+
         var matcher = new ServerMatcher(set);
-        return
-            OnlyGossipCanLag(set)
-            && set.Pods.FirstOrDefault(pod => PetSetHealth.IsReportedAsLeaving(pod, set, matcher)) is { } server
-            ? (
-                $"{server.Name} runs, but gossip reports it as leaving",
-                Advice.Run("To correct this status without a restart", new Suggestion.Repair().For(set.Workload.Name))
-            )
-            : null;
+        ObservedPod? leavingPod = set.Pods.FirstOrDefault(pod => PetSetHealth.IsReportedAsLeaving(pod, set, matcher));
+        if (leavingPod is null)
+        {
+            return null;
+        }
+
+        Advice remedy = Advice.Run(
+            "To correct this status without a restart",
+            new Suggestion.Repair().For(set.Workload.Name)
+        );
+        return ($"{leavingPod.Name} runs, but gossip reports it as leaving", remedy);
     }
 
     /// <summary>
@@ -140,8 +143,8 @@ internal static class WaitRules
     public static WaitVerdict JudgeRestart(string server, string previousUid, PetSetObservation observation)
     {
         ObservedPod? pod = observation.Pods.FirstOrDefault(candidate => candidate.Name == server);
-        string missing = RestartMissing(server, pod, previousUid, observation);
-        return new WaitVerdict(missing.Length == 0, missing, pod is { Running: true });
+        string problem = DescribePendingRestart(server, pod, previousUid, observation);
+        return new WaitVerdict(problem.Length == 0, problem, pod is { Running: true });
     }
 
     /// <summary>
@@ -164,7 +167,7 @@ internal static class WaitRules
         }
 
         var matcher = new ServerMatcher(observation);
-        string?[] running =
+        string?[] runningIds =
         [
             .. observation
                 .Pods.Where(static pod => pod is { Running: true, Deleting: false })
@@ -173,11 +176,15 @@ internal static class WaitRules
                 .Select(static member => member!.NodeId),
         ];
         ObservedPeer[] voters = [.. peers.Where(static peer => peer.IsVoter)];
-        return consul is { Leader: not null, PeersAreStale: false, Health: not null }
-            ? voters.Any(voter =>
-                running.Contains(voter.Id) && (!consul.IsHealthy(voter.Id) || matcher.Health(voter.Id)?.Voter == false)
-            )
-            : new RaftQuorum(voters.Length, voters.Count(voter => running.Contains(voter.Id))).HasQuorum;
+        ObservedPeer[] runningVoters = [.. voters.Where(voter => runningIds.Contains(voter.Id))];
+        if (consul is { Leader: not null, PeersAreStale: false, Health: not null })
+        {
+            return runningVoters.Any(voter =>
+                !consul.IsHealthy(voter.Id) || matcher.Health(voter.Id) is { Voter: false }
+            );
+        }
+
+        return new RaftQuorum(voters.Length, runningVoters.Length).HasQuorum;
     }
 
     /// <summary>Returns whether the reason for a refusal can pass within seconds, without help.</summary>
@@ -198,15 +205,41 @@ internal static class WaitRules
     public static bool BudgetCanLag(PetSetObservation observation)
     {
         var matcher = new ServerMatcher(observation);
-        return observation.Pods.Any(pod =>
-            pod is { Running: true, Deleting: false }
-            && (!pod.Ready || observation.Taken - pod.ReadyChanged < LongestBudgetLag)
-            && matcher.Member(pod)?.NodeId is { } id
-            && observation.Consul!.IsHealthy(id)
-        );
+        foreach (ObservedPod pod in observation.Pods.Where(static pod => pod is { Running: true, Deleting: false }))
+        {
+            bool hasJustChanged =
+                pod.ReadyChanged is { } changeTime && observation.Taken - changeTime < LongestBudgetLag;
+            if (pod.Ready && !hasJustChanged)
+            {
+                continue;
+            }
+
+            string? nodeId = matcher.Member(pod)?.NodeId;
+            if (nodeId is not null && observation.Consul!.IsHealthy(nodeId))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
-    private static string RestartMissing(
+    private static bool IsPodStuck(ObservedPod pod, DateTimeOffset now)
+    {
+        if (pod.Containers.Any(container => pod.IsFailing(container, now)))
+        {
+            return true;
+        }
+
+        if (pod is not { Ready: false, ReadyChanged: { } unreadySince, RunningSince: { } startTime })
+        {
+            return false;
+        }
+
+        return now - unreadySince > LongestSilence && now - startTime > LongestSilence;
+    }
+
+    private static string DescribePendingRestart(
         string server,
         ObservedPod? pod,
         string previousUid,
@@ -220,45 +253,44 @@ internal static class WaitRules
 
         if (observation.Workload.Kind == PetSetKind.DaemonSet)
         {
-            return Missing(WaitCondition.Stable, observation);
+            return DescribeUnmetCondition(WaitCondition.Stable, observation);
         }
 
         return pod is null
             ? $"the Pod of {server} does not exist yet"
-            : ServerMissing(pod, observation, new ServerMatcher(observation));
+            : DescribeServerProblem(pod, observation, new ServerMatcher(observation));
     }
 
-    private static string Missing(WaitCondition condition, PetSetObservation observation)
+    private static string DescribeUnmetCondition(WaitCondition condition, PetSetObservation observation)
     {
         RaftQuorum? quorum = observation.Consul?.Quorum;
-        string leader = LeaderMissing(observation);
-        if (condition == WaitCondition.Leader || leader.Length > 0)
+        string leaderProblem = DescribeLeaderProblem(observation);
+        if (condition == WaitCondition.Leader || leaderProblem.Length > 0)
         {
-            return leader;
+            return leaderProblem;
         }
 
-        int wanted = observation.Workload.Replicas;
+        int replicas = observation.Workload.Replicas;
         if (condition == WaitCondition.Quorum)
         {
-            int needed = RaftQuorum.Majority(observation.ExpectedVoters);
-            return quorum is { HasQuorum: true } && quorum.HealthyVoters >= needed
+            int requiredVoters = RaftQuorum.Majority(observation.ExpectedVoters);
+            return quorum is { HasQuorum: true } && quorum.HealthyVoters >= requiredVoters
                 ? string.Empty
-                : Invariant($"{quorum?.HealthyVoters ?? 0} of {needed} required voters are healthy");
+                : Invariant($"{quorum?.HealthyVoters ?? 0} of {requiredVoters} required voters are healthy");
         }
 
-        string unstable = StableMissing(observation, quorum);
-        if (condition == WaitCondition.Stable || unstable.Length > 0)
+        string stabilityProblem = DescribeInstability(observation, quorum);
+        if (condition == WaitCondition.Stable || stabilityProblem.Length > 0)
         {
-            return unstable;
+            return stabilityProblem;
         }
 
         return PetSetHealth.IsUpdating(observation)
-            ? $"{observation.Workload.UpdatedPods ?? observation.Pods.Count(pod => PetSetHealth.IsUpToDate(observation.Workload, pod) == true)} "
-                + $"of {wanted} servers are updated"
+            ? $"{PetSetHealth.CountUpdatedPods(observation)} of {replicas} servers are updated"
             : string.Empty;
     }
 
-    private static string LeaderMissing(PetSetObservation observation)
+    private static string DescribeLeaderProblem(PetSetObservation observation)
     {
         if (observation.Consul is { HasLeader: true })
         {
@@ -270,48 +302,58 @@ internal static class WaitRules
             return $"the set is suspended (to start it, run {new Suggestion.Resume().Text(observation.Workload)})";
         }
 
-        // To wait does not help then.
-        if (
-            LeaderDiagnosis.Of(observation) is { Loss: not LeaderLoss.Election } diagnosis
-            && (diagnosis.Loss != LeaderLoss.ServersCanReturn || diagnosis.Fix is Suggestion.Resize)
-        )
+        LeaderDiagnosis? diagnosis = LeaderDiagnosis.Of(observation);
+        if (diagnosis is not null && !CanWaitingHelp(diagnosis))
         {
             return "there is no leader. "
                 + $"{diagnosis.Detail} {diagnosis.Refusal(observation.Workload).RecommendedAction}";
         }
 
-        string pods = PetSetHealth.PodProblem(observation);
-        string consul = observation.Consul is null
+        string podProblem = PetSetHealth.PodProblem(observation);
+        string consulProblem = observation.Consul is null
             ? observation.ConsulProblem ?? "Consul is starting"
             : "Raft has no leader yet";
-        return pods.Length > 0 ? $"{pods}; {consul}" : consul;
+        return podProblem.Length > 0 ? $"{podProblem}; {consulProblem}" : consulProblem;
     }
 
-    private static string StableMissing(PetSetObservation observation, RaftQuorum? quorum)
+    private static bool CanWaitingHelp(LeaderDiagnosis diagnosis) =>
+        diagnosis.Loss switch
+        {
+            LeaderLoss.Election => true,
+            LeaderLoss.ServersCanReturn => diagnosis.Fix is not Suggestion.Resize,
+            _ => false,
+        };
+
+    private static string DescribeInstability(PetSetObservation observation, RaftQuorum? quorum)
     {
         if (!observation.Workload.ControllerIsCurrent)
         {
             return "the controller has not processed the latest change";
         }
 
-        int wanted = observation.Workload.Replicas;
+        int replicas = observation.Workload.Replicas;
         ObservedPod[] pods = [.. observation.Pods.Where(static pod => !pod.Deleting)];
-        if (pods.Length != wanted || observation.Pods.Count != wanted)
+        if (pods.Length != replicas || observation.Pods.Count != replicas)
         {
-            return Invariant($"{pods.Length} of {wanted} Pods exist");
+            return Invariant($"{pods.Length} of {replicas} Pods exist");
         }
 
         var matcher = new ServerMatcher(observation);
-        string? server = pods.Select(pod => ServerMissing(pod, observation, matcher))
-            .FirstOrDefault(static missing => missing.Length > 0);
-        string voters =
-            quorum?.Voters == quorum?.HealthyVoters
-                ? string.Empty
-                : Invariant($"{quorum?.HealthyVoters} of {quorum?.Voters} voters are healthy");
-        return server ?? voters;
+        foreach (ObservedPod pod in pods)
+        {
+            string problem = DescribeServerProblem(pod, observation, matcher);
+            if (problem.Length > 0)
+            {
+                return problem;
+            }
+        }
+
+        return quorum is null || quorum.Voters == quorum.HealthyVoters
+            ? string.Empty
+            : Invariant($"{quorum.HealthyVoters} of {quorum.Voters} voters are healthy");
     }
 
-    private static string ServerMissing(ObservedPod pod, PetSetObservation observation, ServerMatcher matcher)
+    private static string DescribeServerProblem(ObservedPod pod, PetSetObservation observation, ServerMatcher matcher)
     {
         if (!pod.Ready && !PetSetHealth.LacksOnlyVote(observation, pod))
         {
@@ -329,12 +371,11 @@ internal static class WaitRules
         }
 
         // Autopilot updates its report every 2 s, so it can lag behind Raft.
-        if (
-            !observation.Consul!.HasItsRole(member.NodeId)
-            || (matcher.Health(member.NodeId)?.Voter == false && !observation.NeedsNoVote(pod))
-        )
+        bool lacksVoteInAutopilot = matcher.Health(member.NodeId) is { Voter: false } && !observation.NeedsNoVote(pod);
+        if (!observation.Consul!.HasItsRole(member.NodeId) || lacksVoteInAutopilot)
         {
-            return $"{pod.Name} is not a voter{(PetSetHealth.IsJoining(observation, pod) ? " yet" : null)}";
+            string suffix = PetSetHealth.IsJoining(observation, pod) ? " yet" : string.Empty;
+            return $"{pod.Name} is not a voter{suffix}";
         }
 
         return observation.Consul.IsHealthy(member.NodeId!) ? string.Empty : $"{pod.Name} is not healthy yet";
