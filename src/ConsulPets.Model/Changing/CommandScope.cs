@@ -31,10 +31,9 @@ internal sealed record CommandScope(string? Namespace = null, string? Context = 
             ],
             _ => [("-Namespace", namespaceName), ("-Context", scope.Context), ("-KubeConfig", scope.KubeConfig)],
         };
-        return command.With(
-            options
-                .Where(one => !string.IsNullOrEmpty(one.Value) && !command.Has(one.Name))
-                .Select(static one => (one.Name, one.Value!))
-        );
+        IEnumerable<(string Name, string Value)> missingOptions = options
+            .Where(option => !string.IsNullOrEmpty(option.Value) && !command.Has(option.Name))
+            .Select(static option => (option.Name, option.Value!));
+        return command.With(missingOptions);
     }
 }

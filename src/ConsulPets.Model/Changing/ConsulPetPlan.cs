@@ -17,7 +17,9 @@ internal sealed record ConsulPetPlan(string Target, IReadOnlyList<ConsulPetStep>
 
     public IReadOnlyList<string> RestartsInPlace { get; init; } = [];
 
-    /// <summary>How the servers get a new template, and why. Servers with the same way share a line.</summary>
+    /// <summary>
+    /// How the servers get a new template, and why. Servers with the same update method share a line.
+    /// </summary>
     public IReadOnlyList<string> Ways { get; init; } = [];
 }
 
@@ -52,20 +54,20 @@ internal sealed record PlanRefusal(ErrorId ErrorId, string Message, Advice Advic
         params (string Purpose, Suggestion Command)[] suggestions
     )
     {
-        // A set from Git is rolled back there.
-        suggestions =
-        [
-            .. suggestions.Where(
-                (one, index) => index == 0 || workload.Controller is null || one.Command is not Suggestion.Undo
-            ),
-        ];
-        IEnumerable<Advice> advice = suggestions.Select(one =>
-            Advice.Run($"To {one.Purpose}", one.Command.For(workload))
-        );
-        return new(
-            errorId,
-            message,
-            advice.DefaultIfEmpty(string.Empty).Aggregate(static (first, next) => first + ". " + next)
-        );
+        Advice? advice = null;
+        foreach ((string purpose, Suggestion command) in suggestions)
+        {
+            // A set from Git is rolled back in Git, so a rollback is not offered as an alternative.
+            bool isAlternative = advice is not null;
+            if (isAlternative && workload.Controller is not null && command is Suggestion.Undo)
+            {
+                continue;
+            }
+
+            Advice sentence = Advice.Run($"To {purpose}", command.For(workload));
+            advice = advice is null ? sentence : advice + ". " + sentence;
+        }
+
+        return new PlanRefusal(errorId, message, advice ?? new Advice(string.Empty));
     }
 }

@@ -11,60 +11,53 @@ internal static class ConsulPreconditions
     /// </summary>
     public static PlanRefusal? Refusal(PetSetObservation observation)
     {
-        string set = observation.Workload.Name;
-        string problem = observation.Consul?.Problem is { } text ? $" ({text.TrimEnd('.')})" : string.Empty;
-        LeaderDiagnosis? diagnosis = LeaderDiagnosis.Of(observation);
-        return observation.Consul switch
+        if (observation.Consul is not { } consul)
         {
-            null when observation.Workload is { Replicas: 0, Kind: PetSetKind.StatefulSet } => PetSetIsSuspended(
-                observation.Workload
-            ),
-            null or { Leader: null, FilteredByAcls: false, IsDenied: false } when diagnosis is not null =>
-                diagnosis.Refusal(observation.Workload),
-            null => new PlanRefusal(
-                ErrorId.ConsulUnreachable,
-                $"Cannot connect to any server of '{set}': "
-                    + $"{observation.ConsulProblem?.TrimEnd('.') ?? "no Pod is running"}.",
-                Advice.Run("To check the servers", $"Get-ConsulPet -PetSet {set}")
-            ),
-            { FilteredByAcls: true } or { Peers: null, IsDenied: true } when observation.TokenProblem is { } token =>
-                new PlanRefusal(
-                    ErrorId.ConsulResultsFiltered,
-                    $"Consul does not show all of '{set}' without a valid ACL token. {token}",
-                    $"Specify a token with -Token. {NewToken}"
-                ),
-            { FilteredByAcls: true } => new PlanRefusal(
-                ErrorId.ConsulResultsFiltered,
-                $"The ACL token cannot read all of '{set}'{problem}, so the state of the servers is unknown.",
-                "Specify a token with the permissions node:read and operator:read, with -Token."
-            ),
-            { Peers: null, IsDenied: true } => new PlanRefusal(
-                ErrorId.ConsulPermissionDenied,
-                $"The ACL token cannot read the Raft configuration of '{set}'{problem}.",
-                "Specify a token with the permission operator:read, with -Token."
-            ),
-            { Leader: null } or { PeersAreStale: true } => new PlanRefusal(
+            return CreateUnreachableRefusal(observation);
+        }
+
+        bool isKnownToLackLeader = consul is { Leader: null, FilteredByAcls: false, IsDenied: false };
+        if (isKnownToLackLeader && LeaderDiagnosis.Of(observation) is { } diagnosis)
+        {
+            return diagnosis.Refusal(observation.Workload);
+        }
+
+        string setName = observation.Workload.Name;
+        string problem = consul.Problem is { } text ? $" ({text.TrimEnd('.')})" : string.Empty;
+        if (consul.FilteredByAcls || consul is { Peers: null, IsDenied: true })
+        {
+            return CreateAclRefusal(observation, problem);
+        }
+
+        if (consul.Leader is null || consul.PeersAreStale)
+        {
+            return new PlanRefusal(
                 ErrorId.NoConsulLeader,
-                $"'{set}' has no leader{problem}.",
+                $"'{setName}' has no leader{problem}.",
                 Advice.Run(
                     "To check the servers, use Get-ConsulPet. To wait for a leader",
-                    new Suggestion.Wait(WaitCondition.Leader).For(set)
+                    new Suggestion.Wait(WaitCondition.Leader).For(setName)
                 )
-            ),
-            { Health: null } => new PlanRefusal(
+            );
+        }
+
+        if (consul.Health is null)
+        {
+            return new PlanRefusal(
                 ErrorId.ConsulHealthUnknown,
-                $"Autopilot did not report the health of the servers of '{set}'{problem}.",
+                $"Autopilot did not report the health of the servers of '{setName}'{problem}.",
                 "Retry. If the error persists, check the log of the leader."
-            ),
-            _ => null,
-        };
+            );
+        }
+
+        return null;
     }
 
-    public static PlanRefusal VersionUnknown(string set) =>
+    public static PlanRefusal VersionUnknown(string setName) =>
         new(
             ErrorId.ConsulHealthUnknown,
-            $"The servers of '{set}' do not report their Consul version.",
-            Advice.Run("To check them", $"Get-ConsulMember -PetSet {set}")
+            $"The servers of '{setName}' do not report their Consul version.",
+            Advice.Run("To check them", $"Get-ConsulMember -PetSet {setName}")
         );
 
     public static PlanRefusal PetSetIsSuspended(ObservedWorkload workload) =>
@@ -90,23 +83,25 @@ internal static class ConsulPreconditions
             )
         );
 
-    public static PlanRefusal PetNotFound(string name, PetSetObservation observation) =>
-        new(
+    public static PlanRefusal PetNotFound(string name, PetSetObservation observation)
+    {
+        string hint = Spelling.DidYouMean(name, observation.Pods.Select(static pod => pod.Name));
+        return new PlanRefusal(
             ErrorId.PetNotFound,
-            $"'{observation.Workload.Name}' has no server "
-                + $"'{name}'.{Spelling.DidYouMean(name, observation.Pods.Select(static pod => pod.Name))}",
+            $"'{observation.Workload.Name}' has no server '{name}'.{hint}",
             Advice.Run("To list its servers", $"Get-ConsulPet -PetSet {observation.Workload.Name}")
         );
+    }
 
     /// <summary>Refuses to remove a server from a set that is being updated, because the server can return.</summary>
     public static PlanRefusal? UpdateRefusal(PetSetObservation observation)
     {
-        string set = observation.Workload.Name;
+        string setName = observation.Workload.Name;
         return PetSetHealth.IsUpdating(observation)
             ? new PlanRefusal(
                 ErrorId.PetSetIsUpdating,
-                $"'{set}' is being updated, so an unavailable server might only be restarting.",
-                Advice.Run("To wait for the update", new Suggestion.Wait(WaitCondition.Updated).For(set))
+                $"'{setName}' is being updated, so an unavailable server might only be restarting.",
+                Advice.Run("To wait for the update", new Suggestion.Wait(WaitCondition.Updated).For(setName))
             )
             : null;
     }
@@ -115,10 +110,58 @@ internal static class ConsulPreconditions
     public static PlanRefusal? RemovalRefusal(string name, ObservedPeer? peer, PetSetObservation observation)
     {
         RaftQuorum? quorum = observation.Consul?.Quorum;
-        int removed = peer is { IsVoter: true } ? 1 : 0;
-        int healthyRemoved = removed == 1 && observation.Consul!.IsHealthy(peer!.Id) ? 1 : 0;
-        return quorum?.CanRemove(removed, healthyRemoved) == true
-            ? null
-            : QuorumWouldBeLost($"Removing '{name}'", quorum);
+        int removedVoters = peer is { IsVoter: true } ? 1 : 0;
+        int removedHealthyVoters = removedVoters == 1 && observation.Consul!.IsHealthy(peer!.Id) ? 1 : 0;
+        bool keepsQuorum = quorum is not null && quorum.CanRemove(removedVoters, removedHealthyVoters);
+        return keepsQuorum ? null : QuorumWouldBeLost($"Removing '{name}'", quorum);
+    }
+
+    private static PlanRefusal CreateUnreachableRefusal(PetSetObservation observation)
+    {
+        ObservedWorkload workload = observation.Workload;
+        if (workload is { Replicas: 0, Kind: PetSetKind.StatefulSet })
+        {
+            return PetSetIsSuspended(workload);
+        }
+
+        if (LeaderDiagnosis.Of(observation) is { } diagnosis)
+        {
+            return diagnosis.Refusal(workload);
+        }
+
+        string reason = observation.ConsulProblem?.TrimEnd('.') ?? "no Pod is running";
+        return new PlanRefusal(
+            ErrorId.ConsulUnreachable,
+            $"Cannot connect to any server of '{workload.Name}': {reason}.",
+            Advice.Run("To check the servers", $"Get-ConsulPet -PetSet {workload.Name}")
+        );
+    }
+
+    private static PlanRefusal CreateAclRefusal(PetSetObservation observation, string problem)
+    {
+        string setName = observation.Workload.Name;
+        if (observation.TokenProblem is { } tokenProblem)
+        {
+            return new PlanRefusal(
+                ErrorId.ConsulResultsFiltered,
+                $"Consul does not show all of '{setName}' without a valid ACL token. {tokenProblem}",
+                $"Specify a token with -Token. {NewToken}"
+            );
+        }
+
+        if (observation.Consul is { FilteredByAcls: true })
+        {
+            return new PlanRefusal(
+                ErrorId.ConsulResultsFiltered,
+                $"The ACL token cannot read all of '{setName}'{problem}, so the state of the servers is unknown.",
+                "Specify a token with the permissions node:read and operator:read, with -Token."
+            );
+        }
+
+        return new PlanRefusal(
+            ErrorId.ConsulPermissionDenied,
+            $"The ACL token cannot read the Raft configuration of '{setName}'{problem}.",
+            "Specify a token with the permission operator:read, with -Token."
+        );
     }
 }

@@ -24,7 +24,13 @@ internal static class GitOpsRules
         IReadOnlyList<string> writes
     )
     {
-        if (controller is null || writes.Except(controller.Exempt).ToArray() is not [_, ..] reverted)
+        if (controller is null)
+        {
+            return null;
+        }
+
+        string[] revertedWrites = [.. writes.Except(controller.Exempt)];
+        if (revertedWrites.Length == 0)
         {
             return null;
         }
@@ -33,7 +39,7 @@ internal static class GitOpsRules
         {
             return new PlanRefusal(
                 ErrorId.PetSetIsManaged,
-                $"{controller.Title} applies '{name}' from Git, and can revert {Describe(reverted)}. "
+                $"{controller.Title} applies '{name}' from Git, and can revert {Describe(revertedWrites)}. "
                     + "This account cannot see whether the controller is paused, "
                     + "for example because the controller runs in another cluster. Nothing was changed.",
                 "Make the change in Git, and roll it out with Update-ConsulPetSet. "
@@ -46,9 +52,9 @@ internal static class GitOpsRules
         return controller.Mode == SyncMode.ByItself
             ? new PlanRefusal(
                 ErrorId.PetSetIsManaged,
-                $"{controller.Title} applies '{name}' from Git, and would revert {Describe(reverted)}. "
+                $"{controller.Title} applies '{name}' from Git, and would revert {Describe(revertedWrites)}. "
                     + "Nothing was changed.",
-                Alternatives(scope, controller, reverted)
+                DescribeAlternatives(scope, controller, revertedWrites)
             )
             : null;
     }
@@ -56,8 +62,12 @@ internal static class GitOpsRules
     /// <summary>
     /// Returns a remark if nothing shows a controller, but the account cannot rule one out. Otherwise null.
     /// </summary>
-    public static string? Unchecked(string name, Fact<GitOpsController> found, IReadOnlyList<string> writes) =>
-        found is { Value: null, Failure: { } failure } && writes is not [Strategy]
+    public static string? Unchecked(
+        string name,
+        Fact<GitOpsController> controllerLookup,
+        IReadOnlyList<string> writes
+    ) =>
+        controllerLookup is { Value: null, Failure: { } failure } && writes is not [Strategy]
             ? $"Cannot check whether Argo CD applies '{name}' and would revert {Describe(writes)}. "
                 + $"If Argo CD applies the set, pause Argo CD first. {failure.RecommendedAction}"
             : null;
@@ -78,23 +88,23 @@ internal static class GitOpsRules
             return null;
         }
 
-        string commit =
-            "When this command has succeeded, "
-            + $"make the same change in Git{(values is [_, ..] ? $" ({string.Join(", ", values)})" : null)}.";
-        string resume = "Resume the controller only after it has that commit.";
-        string what = Describe(writes);
+        string valueList = values is { Count: > 0 } ? $" ({string.Join(", ", values)})" : string.Empty;
+        string commitAdvice = $"When this command has succeeded, make the same change in Git{valueList}.";
+        string resumeAdvice = "Resume the controller only after it has that commit.";
+        string changes = Describe(writes);
         return controller.Mode switch
         {
             _ when writes is [Strategy] => $"{controller.Title} can revert each step of this rollout. "
                 + "To prevent that, set the update strategy OnDelete in Git.",
-            SyncMode.Paused => $"{controller.Title} is paused, and reverts {what} when it resumes. {commit} {resume}",
+            SyncMode.Paused =>
+                $"{controller.Title} is paused, and reverts {changes} when it resumes. {commitAdvice} {resumeAdvice}",
             SyncMode.AtNextSync =>
-                $"{controller.Title} reverts {what} at its next sync. Do not sync or commit now. {commit}",
+                $"{controller.Title} reverts {changes} at its next sync. Do not sync or commit now. {commitAdvice}",
             SyncMode.ByItself when writes.Except(controller.Exempt).Any() =>
-                $"{controller.Title} reverts {what} by itself. {commit} {resume} To pause it now, run: "
-                    + $"{Pause(scope, controller)}",
-            _ => $"{controller.Title} can revert {what}, even while this command runs. "
-                + $"Pause the controller first. {commit} {resume} The steps are in {Runbook}.",
+                $"{controller.Title} reverts {changes} by itself. {commitAdvice} {resumeAdvice} To pause it now, run: "
+                    + $"{FormatPauseCommand(scope, controller)}",
+            _ => $"{controller.Title} can revert {changes}, even while this command runs. "
+                + $"Pause the controller first. {commitAdvice} {resumeAdvice} The steps are in {Runbook}.",
         };
     }
 
@@ -109,24 +119,27 @@ internal static class GitOpsRules
             _ => [],
         };
 
-    private static string Alternatives(CommandScope scope, GitOpsController controller, IReadOnlyList<string> writes) =>
-        (
-            writes switch
-            {
-                [Strategy] =>
-                    "Set the update strategy OnDelete in Git, then retry. Or pause the controller, and retry.",
-                _ when writes.Contains(Template) => "Make the change in Git with the update strategy OnDelete, "
-                    + "and roll it out with Update-ConsulPetSet. Or pause the controller, retry, "
-                    + "and commit the change before you resume the controller.",
-                _ => "Pause the controller, retry, and make the same change in Git before you resume the controller.",
-            }
-        )
-        + (
-            controller is { HasParent: true, Kind: GitOpsController.Application }
-                ? $" Pause the parent of the {controller.Kind} too, because the parent can undo the pause."
-                : null
-        )
-        + $" The steps are in {Runbook}. To pause, run: {Pause(scope, controller)}";
+    private static string DescribeAlternatives(
+        CommandScope scope,
+        GitOpsController controller,
+        IReadOnlyList<string> writes
+    )
+    {
+        string advice = writes switch
+        {
+            [Strategy] => "Set the update strategy OnDelete in Git, then retry. Or pause the controller, and retry.",
+            _ when writes.Contains(Template) => "Make the change in Git with the update strategy OnDelete, "
+                + "and roll it out with Update-ConsulPetSet. Or pause the controller, retry, "
+                + "and commit the change before you resume the controller.",
+            _ => "Pause the controller, retry, and make the same change in Git before you resume the controller.",
+        };
+        if (controller is { HasParent: true, Kind: GitOpsController.Application })
+        {
+            advice += $" Pause the parent of the {controller.Kind} too, because the parent can undo the pause.";
+        }
+
+        return $"{advice} The steps are in {Runbook}. To pause, run: {FormatPauseCommand(scope, controller)}";
+    }
 
     private static string Describe(IReadOnlyList<string> writes) =>
         string.Join(" and ", writes is [Strategy] ? writes : writes.Except([Strategy]));
@@ -134,7 +147,7 @@ internal static class GitOpsRules
     // Argo CD knows "enabled" from 3.1 on. Unlike its annotation skip-reconcile, this keeps it reading Git, so that it
     // resumes with the newest commit. A parent Kustomization removes the fields of kubectl's own manager, but not those
     // of this one (fluxcd/kustomize-controller, docs/spec/v1).
-    private static string Pause(CommandScope scope, GitOpsController controller)
+    private static string FormatPauseCommand(CommandScope scope, GitOpsController controller)
     {
         const string ArgoPatch = """{"spec":{"syncPolicy":{"automated":{"enabled":false,"selfHeal":false}}}}""";
         const string FluxPatch = """{"spec":{"suspend":true}}""";

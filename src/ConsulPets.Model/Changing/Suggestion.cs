@@ -53,12 +53,12 @@ internal abstract record Suggestion
     /// <summary>Returns the command for an error, to which the cmdlet adds its own location.</summary>
     public ShellCommand For(string set)
     {
-        ShellCommand copy = $"{Syntax(set)}";
+        ShellCommand copy = $"{BuildCommand(set)}";
         copy.Source = this;
         return copy;
     }
 
-    private ShellCommand Syntax(string set) =>
+    private ShellCommand BuildCommand(string set) =>
         this switch
         {
             Show show => show.Command,
