@@ -19,13 +19,13 @@ internal sealed partial class ApiRequest
     {
         Method = method.ToUpperInvariant();
         string[] parts = pathAndQuery.Split('?', 2);
-        string name = Root().Replace(Uri.UnescapeDataString(parts[0]), string.Empty);
+        string name = RootPattern().Replace(Uri.UnescapeDataString(parts[0]), string.Empty);
 
         // Proxies remove such segments. With an empty variable, "kv/app/$name/?recurse" would then mean all keys of
         // "app".
-        if (AmbiguousSegment().IsMatch(name))
+        if (AmbiguousSegmentPattern().IsMatch(name))
         {
-            throw Invalid(
+            throw CreatePathError(
                 "-Path cannot be a URL, or contain '.', '..', or an empty segment.",
                 "Specify a path of Consul's API, for example: kv/app/config"
             );
@@ -38,9 +38,12 @@ internal sealed partial class ApiRequest
             ? $"?{text}".Replace("#", "%23", StringComparison.Ordinal).Replace(";", "%3B", StringComparison.Ordinal)
             : string.Empty;
         options = HttpUtility.ParseQueryString(query);
-        if (Has("token"))
+        if (HasOption("token"))
         {
-            throw Invalid("-Path cannot contain a token, because servers log paths.", "Specify the token with -Token.");
+            throw CreatePathError(
+                "-Path cannot contain a token, because servers log paths.",
+                "Specify the token with -Token."
+            );
         }
     }
 
@@ -57,20 +60,38 @@ internal sealed partial class ApiRequest
     public bool IsTransaction => IsWrite && path == "txn";
 
     /// <summary>Whether the response is a stored value, which must not be parsed.</summary>
-    public bool IsRaw => Has("raw") && !(IsWrite || Has("recurse") || Has("keys"));
+    public bool IsRaw => HasOption("raw") && !(IsWrite || HasOption("recurse") || HasOption("keys"));
 
     public bool IsEndless => path is "agent/monitor" or "agent/metrics/stream";
 
     /// <summary>
     /// The longest wait for the response to begin. Consul extends the wait of a blocking query by up to a sixteenth.
     /// </summary>
-    public TimeSpan Timeout =>
-        TimeSpan.FromMinutes(path == "snapshot" ? 10 : 1 + (Math.Min(Wait.TotalMinutes, 24 * 60) * 17 / 16));
+    public TimeSpan Timeout
+    {
+        get
+        {
+            if (path == "snapshot")
+            {
+                return TimeSpan.FromMinutes(10);
+            }
 
-    private TimeSpan Wait =>
-        ConsulDuration.Parse(options["wait"] ?? string.Empty) is { Ticks: > 0 } wait
-            ? wait
-            : TimeSpan.FromMinutes(Has("index") || Has("hash") ? 5 : 0);
+            double waitMinutes = Math.Min(GetBlockingTime().TotalMinutes, 24 * 60);
+            return TimeSpan.FromMinutes(1 + (waitMinutes * 17 / 16));
+        }
+    }
+
+    private TimeSpan GetBlockingTime()
+    {
+        TimeSpan? requestedWait = ConsulDuration.Parse(options["wait"] ?? string.Empty);
+        if (requestedWait is { Ticks: > 0 })
+        {
+            return requestedWait.Value;
+        }
+
+        bool isBlockingQuery = HasOption("index") || HasOption("hash");
+        return isBlockingQuery ? TimeSpan.FromMinutes(5) : TimeSpan.Zero;
+    }
 
     /// <summary>
     /// Returns whether a response reports bad health. Consul uses the same statuses when it throttles requests.
@@ -85,41 +106,51 @@ internal sealed partial class ApiRequest
         DeletedPrefixes(body).Contains(string.Empty) || (IsWrite && path == "snapshot");
 
     /// <summary>Returns the prefixes whose keys the request deletes.</summary>
-    public IReadOnlyList<string> DeletedPrefixes(byte[]? body) =>
-        Method == "DELETE" && path.Split('/', 2) is ["kv", .. var prefix] && Has("recurse")
-            ? [Uri.UnescapeDataString(string.Concat(prefix))]
-        : IsTransaction ? DeletedTrees(body)
-        : [];
+    public IReadOnlyList<string> DeletedPrefixes(byte[]? body)
+    {
+        string[] segments = path.Split('/', 2);
+        if (Method == "DELETE" && segments[0] == "kv" && HasOption("recurse"))
+        {
+            string prefix = segments.Length > 1 ? segments[1] : string.Empty;
+            return [Uri.UnescapeDataString(prefix)];
+        }
+
+        return IsTransaction ? ParseDeleteTreePrefixes(body) : [];
+    }
 
     /// <summary>
     /// Returns a request for at least the keys with a prefix, in the same datacenter, partition, and namespace.
     /// </summary>
     public ApiRequest ListKeys(string prefix)
     {
-        string name = string.Concat(
+        string urlSafePrefix = string.Concat(
             prefix.TakeWhile((_, index) => new KeyEntry(prefix[..(index + 1)], []).FitsUrl && prefix[index] != '\\')
         );
         IEnumerable<string> scope = query
             .TrimStart('?')
             .Split('&')
             .Where(static option => option.Split('=')[0] is "dc" or "ns" or "partition");
-        return new ApiRequest("GET", $"kv/{Uri.EscapeDataString(name)}?{string.Join('&', scope.Prepend("keys"))}");
+        return new ApiRequest(
+            "GET",
+            $"kv/{Uri.EscapeDataString(urlSafePrefix)}?{string.Join('&', scope.Prepend("keys"))}"
+        );
     }
 
     /// <summary>Returns the sentence of a prompt about the keys that a request deletes.</summary>
     public static string DescribeDeleted(IReadOnlyCollection<string> keys)
     {
-        const int Shown = 10;
-        string names = string.Join(", ", keys.Take(Shown).Select(static key => $"'{new KeyEntry(key, [])}'"));
-        return "It deletes "
-            + $"{Phrases.Count(keys.Count, "key")}{(keys.Count == 0 ? null : ": ")}{names}{(keys.Count > Shown ? ", and so on" : null)}.";
+        const int MaxNames = 10;
+        string names = string.Join(", ", keys.Take(MaxNames).Select(static key => $"'{new KeyEntry(key, [])}'"));
+        string separator = keys.Count == 0 ? string.Empty : ": ";
+        string suffix = keys.Count > MaxNames ? ", and so on" : string.Empty;
+        return $"It deletes {Phrases.Count(keys.Count, "key")}{separator}{names}{suffix}.";
     }
 
-    public override string ToString() => $"{Method} /{LegacyToken().Replace(Address, "[hidden]")}";
+    public override string ToString() => $"{Method} /{LegacyTokenPattern().Replace(Address, "[hidden]")}";
 
     // As Go reads JSON: names ignore case, the last value that is not null wins, and text after the first value is
     // ignored.
-    private static string[] DeletedTrees(byte[]? body)
+    private static string[] ParseDeleteTreePrefixes(byte[]? body)
     {
         try
         {
@@ -128,20 +159,25 @@ internal sealed partial class ApiRequest
                 new JsonReaderOptions { MaxDepth = 10_000 }
             );
             JsonElement root = JsonElement.ParseValue(ref reader);
-            return
-            [
-                .. from operation in root.ValueKind == JsonValueKind.Array ? root.EnumerateArray().ToArray() : [root]
-                let parts = Fields([operation], "KV")
-                where Fields(parts, "Verb").Any(static verb => $"{verb}" == "delete-tree")
-                select $"{Fields(parts, "Key").LastOrDefault()}",
-            ];
+            JsonElement[] operations = root.ValueKind == JsonValueKind.Array ? [.. root.EnumerateArray()] : [root];
+            var prefixes = new List<string>();
+            foreach (JsonElement operation in operations)
+            {
+                IEnumerable<JsonElement> kvFields = FindFields([operation], "KV");
+                if (FindFields(kvFields, "Verb").Any(static verb => verb.ToString() == "delete-tree"))
+                {
+                    prefixes.Add(FindFields(kvFields, "Key").LastOrDefault().ToString());
+                }
+            }
+
+            return [.. prefixes];
         }
         catch (Exception exception) when (exception is JsonException or InvalidOperationException)
         {
             return [];
         }
 
-        static IEnumerable<JsonElement> Fields(IEnumerable<JsonElement> parents, string name) =>
+        static IEnumerable<JsonElement> FindFields(IEnumerable<JsonElement> parents, string name) =>
             from parent in parents
             where parent.ValueKind == JsonValueKind.Object
             from field in parent.EnumerateObject()
@@ -151,18 +187,22 @@ internal sealed partial class ApiRequest
             select field.Value;
     }
 
-    private bool Has(string option) => options[option] is not null || options.GetValues(null)?.Contains(option) == true;
+    private bool HasOption(string option)
+    {
+        string[] optionsWithoutValue = options.GetValues(null) ?? [];
+        return options[option] is not null || optionsWithoutValue.Contains(option);
+    }
 
-    private static ConsulPetsException Invalid(string message, string action) =>
+    private static ConsulPetsException CreatePathError(string message, string action) =>
         new(ErrorId.InvalidArgument, message, action, "Path") { EndsCommand = true };
 
     [GeneratedRegex("^/?(v1/)?")]
-    private static partial Regex Root();
+    private static partial Regex RootPattern();
 
     [GeneratedRegex(@"^(/|$)|//|(^|[/\\])\.\.?([/\\]|$)")]
-    private static partial Regex AmbiguousSegment();
+    private static partial Regex AmbiguousSegmentPattern();
 
     // Before Consul 1.11, these paths end with the secret of a token.
     [GeneratedRegex("(?<=^v1/acl/(info|clone|destroy)/)[^?]+")]
-    private static partial Regex LegacyToken();
+    private static partial Regex LegacyTokenPattern();
 }

@@ -89,7 +89,12 @@ public sealed record ConsulAutopilotServer
     /// <returns>For example <c>consul-1 (leader)</c> or <c>consul-2 (voter, unhealthy)</c>.</returns>
     public override string ToString()
     {
-        string role = IsVoter ? "voter" : "non-voter";
-        return $"{Name} ({(IsLeader ? "leader" : role)}{(Healthy ? string.Empty : ", unhealthy")})";
+        string role = this switch
+        {
+            { IsLeader: true } => "leader",
+            { IsVoter: true } => "voter",
+            _ => "non-voter",
+        };
+        return Healthy ? $"{Name} ({role})" : $"{Name} ({role}, unhealthy)";
     }
 }

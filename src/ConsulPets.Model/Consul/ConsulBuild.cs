@@ -10,15 +10,23 @@ internal sealed record ConsulBuild(Version Number, bool IsEnterprise = false)
     /// Reads a version as Consul reports it: <c>1.15.0-beta1</c>, <c>2.1.0dev</c>, <c>1.21.4+ent</c>. Returns null for
     /// other text.
     /// </summary>
-    public static ConsulBuild? Parse(string? text) =>
-        text is not null
-        && Version.TryParse(
-            string.Concat(text.TakeWhile(static character => char.IsAsciiDigit(character) || character == '.'))
-                .TrimEnd('.'),
-            out Version? number
-        )
-            ? new(number, text.Contains("+ent", StringComparison.Ordinal))
-            : null;
+    public static ConsulBuild? Parse(string? text)
+    {
+        if (text is null)
+        {
+            return null;
+        }
+
+        string numericPrefix = string.Concat(
+            text.TakeWhile(static character => char.IsAsciiDigit(character) || character == '.')
+        );
+        if (!Version.TryParse(numericPrefix.TrimEnd('.'), out Version? number))
+        {
+            return null;
+        }
+
+        return new ConsulBuild(number, IsEnterprise: text.Contains("+ent", StringComparison.Ordinal));
+    }
 
     public override string ToString() => IsEnterprise ? $"{Number}+ent" : $"{Number}";
 }

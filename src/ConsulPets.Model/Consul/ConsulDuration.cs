@@ -29,25 +29,25 @@ public static class ConsulDuration
     {
         ArgumentNullException.ThrowIfNull(text);
         bool isNegative = text.StartsWith('-');
-        ReadOnlySpan<char> rest = text.AsSpan(isNegative || text.StartsWith('+') ? 1 : 0);
-        if (rest is "0")
+        ReadOnlySpan<char> remainingText = text.AsSpan(isNegative || text.StartsWith('+') ? 1 : 0);
+        if (remainingText is "0")
         {
             return TimeSpan.Zero;
         }
 
-        if (rest.IsEmpty)
+        if (remainingText.IsEmpty)
         {
             return null;
         }
 
         decimal nanoseconds = 0;
-        while (!rest.IsEmpty)
+        while (!remainingText.IsEmpty)
         {
-            int digits = rest.IndexOfAnyExcept(Digits);
+            int numberLength = remainingText.IndexOfAnyExcept(Digits);
             if (
-                digits <= 0
+                numberLength <= 0
                 || !decimal.TryParse(
-                    rest[..digits],
+                    remainingText[..numberLength],
                     NumberStyles.AllowDecimalPoint,
                     CultureInfo.InvariantCulture,
                     out decimal amount
@@ -57,14 +57,14 @@ public static class ConsulDuration
                 return null;
             }
 
-            rest = rest[digits..];
-            if (UnitOf(rest) is not { } unit || amount > TimeSpan.MaxValue.Ticks / unit.Nanoseconds * 100)
+            remainingText = remainingText[numberLength..];
+            if (FindUnit(remainingText) is not { } unit || amount > TimeSpan.MaxValue.Ticks / unit.Nanoseconds * 100)
             {
                 return null;
             }
 
             nanoseconds += amount * unit.Nanoseconds;
-            rest = rest[unit.Unit.Length..];
+            remainingText = remainingText[unit.Unit.Length..];
         }
 
         decimal ticks = decimal.Truncate(nanoseconds / 100) * (isNegative ? -1 : 1);
@@ -77,14 +77,20 @@ public static class ConsulDuration
     public static string Text(TimeSpan duration)
     {
         long ticks = duration.Ticks;
-        return ticks % TimeSpan.TicksPerSecond == 0
-                ? string.Create(CultureInfo.InvariantCulture, $"{ticks / TimeSpan.TicksPerSecond}s")
-            : ticks % TimeSpan.TicksPerMillisecond == 0
-                ? string.Create(CultureInfo.InvariantCulture, $"{ticks / TimeSpan.TicksPerMillisecond}ms")
-            : string.Create(CultureInfo.InvariantCulture, $"{(decimal)ticks * 100:0}ns");
+        if (ticks % TimeSpan.TicksPerSecond == 0)
+        {
+            return string.Create(CultureInfo.InvariantCulture, $"{ticks / TimeSpan.TicksPerSecond}s");
+        }
+
+        if (ticks % TimeSpan.TicksPerMillisecond == 0)
+        {
+            return string.Create(CultureInfo.InvariantCulture, $"{ticks / TimeSpan.TicksPerMillisecond}ms");
+        }
+
+        return string.Create(CultureInfo.InvariantCulture, $"{(decimal)ticks * 100:0}ns");
     }
 
-    private static (string Unit, decimal Nanoseconds)? UnitOf(ReadOnlySpan<char> text)
+    private static (string Unit, decimal Nanoseconds)? FindUnit(ReadOnlySpan<char> text)
     {
         foreach ((string Unit, decimal Nanoseconds) unit in Units)
         {

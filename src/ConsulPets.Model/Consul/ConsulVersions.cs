@@ -15,7 +15,7 @@ internal static class ConsulVersions
     /// <summary>The first record type that only Consul Enterprise can read.</summary>
     public const byte FirstEnterpriseRecord = 64;
 
-    /// <summary>All series in order, each with the patch to stop at.</summary>
+    /// <summary>All series in order, each with the patch that an upgrade uses as an intermediate step.</summary>
     public static readonly ConsulSeries[] Series =
     [
         new("1.6.10"),
@@ -131,15 +131,21 @@ internal static class ConsulVersions
     /// Returns whether a server drops the intentions, proxies, and config entries of services that it applies before
     /// its start is complete. No release with a fix is known. See docs/compatibility.md.
     /// </summary>
-    public static bool DropsWritesAtStart(Version? version) => version >= new Version(1, 22);
+    public static bool DropsWritesAtStart(Version? version) => version is not null && version >= new Version(1, 22);
 
     public static bool IsKnown(ConsulBuild build) => Series.Any(series => series.Number == build.Series);
 
     /// <summary>Returns whether a server is known to read a record type.</summary>
-    public static bool CanRead(ConsulBuild build, byte type) =>
-        type >= FirstEnterpriseRecord
-            ? build.IsEnterprise
-            : type <= Records.LastOrDefault(row => row.Series <= build.Series, Records[0]).LastType;
+    public static bool CanRead(ConsulBuild build, byte type)
+    {
+        if (type >= FirstEnterpriseRecord)
+        {
+            return build.IsEnterprise;
+        }
+
+        byte lastKnownType = Records.LastOrDefault(row => row.Series <= build.Series, Records[0]).LastType;
+        return type <= lastKnownType;
+    }
 }
 
 /// <param name="LongTermStop">The patch of Consul Enterprise, if the series has long-term support.</param>

@@ -30,8 +30,11 @@ internal sealed record GossipPool(
     public bool AllUse(string key) => PrimaryKeys is not null && PrimaryKeys.GetValueOrDefault(key) >= Nodes;
 
     public string Name =>
-        IsWan ? "the WAN pool"
-        : Segment.Length > 0 ? $"the segment '{Segment}'"
-        : Partition.Length > 0 ? $"the partition '{Partition}'"
-        : "the LAN pool";
+        this switch
+        {
+            { IsWan: true } => "the WAN pool",
+            { Segment.Length: > 0 } => $"the segment '{Segment}'",
+            { Partition.Length: > 0 } => $"the partition '{Partition}'",
+            _ => "the LAN pool",
+        };
 }

@@ -20,25 +20,33 @@ internal sealed record ImageReference(string Repository, string? Tag, string? Di
     private string[] Words => $"{Name}-{Tag}".Split('-', '_', '.');
 
     /// <summary>The version in the tag; null if there is none.</summary>
-    public Version? Version =>
-        Tag is { } tag && System.Version.TryParse(tag.TrimStart('v').Split('-', '+', '_')[0], out Version? version)
-            ? version
-            : null;
+    public Version? Version
+    {
+        get
+        {
+            string? number = Tag?.TrimStart('v').Split('-', '+', '_')[0];
+            return System.Version.TryParse(number, out Version? version) ? version : null;
+        }
+    }
 
     /// <summary>Returns whether two names differ at most in the prefix of Docker Hub.</summary>
-    public static bool AreSame(string? one, string? other) => Short(one) == Short(other);
+    public static bool AreSame(string? first, string? second) =>
+        TrimDockerHubPrefix(first) == TrimDockerHubPrefix(second);
 
     public static ImageReference Parse(string image)
     {
         string[] parts = image.Split('@', 2);
+        string name = parts[0];
+        string? digest = parts.Length == 2 ? parts[1] : null;
 
         // A colon before the last slash belongs to the registry's port.
-        int colon = parts[0].IndexOf(':', parts[0].LastIndexOf('/') + 1);
-        return new ImageReference(
-            colon < 0 ? parts[0] : parts[0][..colon],
-            colon < 0 ? null : parts[0][(colon + 1)..],
-            parts.Length == 2 ? parts[1] : null
-        );
+        int colon = name.IndexOf(':', name.LastIndexOf('/') + 1);
+        if (colon < 0)
+        {
+            return new ImageReference(name, Tag: null, digest);
+        }
+
+        return new ImageReference(name[..colon], name[(colon + 1)..], digest);
     }
 
     /// <summary>
@@ -47,10 +55,9 @@ internal sealed record ImageReference(string Repository, string? Tag, string? Di
     /// </summary>
     public string WithVersion(Version version)
     {
-        string suffix =
-            Version is not null && Tag!.IndexOfAny(['-', '_']) is >= 0 and var start ? Tag[start..]
-            : IsEnterprise ? "-ent"
-            : string.Empty;
+        int suffixStart = Version is null ? -1 : Tag!.IndexOfAny(['-', '_']);
+        string defaultSuffix = IsEnterprise ? "-ent" : string.Empty;
+        string suffix = suffixStart >= 0 ? Tag![suffixStart..] : defaultSuffix;
         string repository = Repository switch
         {
             "consul" => "hashicorp/consul",
@@ -60,11 +67,11 @@ internal sealed record ImageReference(string Repository, string? Tag, string? Di
         return $"{repository}:{version}{suffix}";
     }
 
-    private static string? Short(string? image) =>
+    private static string? TrimDockerHubPrefix(string? image) =>
         image?.Split('/') switch
         {
             ["docker.io", "library", var name] => name,
-            ["docker.io", .. var rest] => string.Join('/', rest),
+            ["docker.io", .. var segments] => string.Join('/', segments),
             _ => image,
         };
 }

@@ -48,11 +48,14 @@ internal sealed record KeyEntry(string Name, byte[] Value)
         && !$"/{Name}".Contains("//", StringComparison.Ordinal)
         && !Name.Split('/').Intersect([".", ".."]).Any();
 
-    public bool HasContentOf(KeyEntry? other) => Flags == other?.Flags && Value.AsSpan().SequenceEqual(other.Value);
+    public bool HasContentOf(KeyEntry? other) =>
+        other is not null && Flags == other.Flags && Value.AsSpan().SequenceEqual(other.Value);
 
     /// <summary>Returns the name without characters that control a terminal.</summary>
     public override string ToString() =>
         string.Concat(
-            Name.Select(static letter => char.IsControl(letter) ? $"\\x{(int)letter:x2}" : letter.ToString())
+            Name.Select(static character =>
+                char.IsControl(character) ? $"\\x{(int)character:x2}" : character.ToString()
+            )
         );
 }

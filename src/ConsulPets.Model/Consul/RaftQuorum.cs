@@ -40,13 +40,13 @@ internal sealed record RaftQuorum(int Voters, int HealthyVoters)
 
     /// <summary>
     /// Healthy voters leave one after another (<c>leave_on_terminate</c>, <c>consul leave</c>). Each must be removed by
-    /// the voters of before (hashicorp/consul, agent/consul/server.go, Leave).
+    /// the previous configuration (hashicorp/consul, agent/consul/server.go, Leave).
     /// </summary>
-    /// <returns>Null if quorum is lost on the way.</returns>
+    /// <returns>Null if quorum is lost at any step.</returns>
     public RaftQuorum? AfterLeave(int healthyVoters)
     {
         RaftQuorum quorum = this;
-        for (int left = 0; left < healthyVoters; left++)
+        for (int step = 0; step < healthyVoters; step++)
         {
             if (!quorum.CanRemove(1, 1))
             {

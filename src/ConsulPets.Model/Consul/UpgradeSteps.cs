@@ -4,35 +4,50 @@ namespace ConsulPets.Consul;
 internal static class UpgradeSteps
 {
     /// <summary>Returns the fewest steps to a version. The last one is this version.</summary>
-    public static IReadOnlyList<ConsulBuild> Between(ConsulBuild from, ConsulBuild to) =>
-        !IsAllowed(from, to)
-        && ConsulVersions
+    public static IReadOnlyList<ConsulBuild> Between(ConsulBuild from, ConsulBuild to)
+    {
+        if (IsAllowed(from, to))
+        {
+            return [to];
+        }
+
+        ConsulBuild? nextBuild = ConsulVersions
             .Series.Select(series => series.StopFor(from.IsEnterprise))
-            .LastOrDefault(stop => stop.Number > from.Number && stop.Series < to.Series && IsAllowed(from, stop))
-            is { } next
-            ? [next, .. Between(next, to)]
-            : [to];
+            .LastOrDefault(build => build.Number > from.Number && build.Series < to.Series && IsAllowed(from, build));
+        return nextBuild is null ? [to] : [nextBuild, .. Between(nextBuild, to)];
+    }
 
     private static bool IsAllowed(ConsulBuild from, ConsulBuild to)
     {
-        if (
-            from.IsEnterprise
-            && ConsulVersions.EnterprisePatches.Any(row =>
-                to.Series >= row.Series && new ConsulBuild(row.Patch).Series == from.Series && from.Number < row.Patch
-            )
-        )
+        if (from.IsEnterprise && LacksEnterprisePatch(from, to))
         {
             return false;
         }
 
-        Version[] longTerm =
+        int skippedSeries = ConsulVersions.Series.Count(series =>
+            series.Number > from.Series && series.Number < to.Series
+        );
+        if (skippedSeries < ConsulVersions.LongestStep)
+        {
+            return true;
+        }
+
+        return from.IsEnterprise && AreConsecutiveLongTermSeries(from.Series, to.Series);
+    }
+
+    private static bool LacksEnterprisePatch(ConsulBuild from, ConsulBuild to) =>
+        ConsulVersions.EnterprisePatches.Any(row =>
+            to.Series >= row.Series && new ConsulBuild(row.Patch).Series == from.Series && from.Number < row.Patch
+        );
+
+    private static bool AreConsecutiveLongTermSeries(Version from, Version to)
+    {
+        Version[] longTermSeries =
         [
             .. ConsulVersions
                 .Series.Where(static series => series.LongTermStop is not null)
                 .Select(static series => series.Number),
         ];
-        return ConsulVersions.Series.Count(series => series.Number > from.Series && series.Number < to.Series)
-                < ConsulVersions.LongestStep
-            || (from.IsEnterprise && longTerm.Zip(longTerm.Skip(1)).Contains((from.Series, to.Series)));
+        return longTermSeries.Zip(longTermSeries.Skip(1)).Contains((from, to));
     }
 }
