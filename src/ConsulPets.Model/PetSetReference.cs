@@ -70,7 +70,7 @@ public sealed partial record PetSetReference
     internal string? Text { get; }
 
     /// <summary>Whether the user typed the path of a file or a folder instead of a pet set.</summary>
-    internal bool IsPath => Text is not null && PathSign().IsMatch(Text);
+    internal bool IsPath => Text is not null && FilePathPattern().IsMatch(Text);
 
     /// <summary>The kubeconfig context of the object. Null if the reference was created from text.</summary>
     internal string? Context { get; init; }
@@ -93,5 +93,5 @@ public sealed partial record PetSetReference
         @"^[.~]|[\\:]|/.*/|\.(snap|ya?ml|json|csv|zip|t?gz)$",
         RegexOptions.CultureInvariant | RegexOptions.IgnoreCase
     )]
-    private static partial Regex PathSign();
+    private static partial Regex FilePathPattern();
 }

@@ -6,8 +6,8 @@ internal static class Phrases
     /// <summary>Returns the first names in one line, even if an application has put a line break into a name.</summary>
     public static string List(IReadOnlyList<string> names, int most = 3)
     {
-        string shown = string.Join(", ", names.Take(most)).ReplaceLineEndings(" ");
-        return names.Count <= most ? shown : $"{shown}, and {names.Count - most} more";
+        string firstNames = string.Join(", ", names.Take(most)).ReplaceLineEndings(" ");
+        return names.Count <= most ? firstNames : $"{firstNames}, and {names.Count - most} more";
     }
 
     public static string Count(int number, string noun) =>

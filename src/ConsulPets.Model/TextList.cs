@@ -23,7 +23,8 @@ public sealed class TextList : Collection<string>
     /// </summary>
     public TextList(object value)
     {
-        foreach (object? item in value is IEnumerable items and not string ? items : new[] { value })
+        IEnumerable items = value is IEnumerable collection and not string ? collection : new[] { value };
+        foreach (object? item in items)
         {
             Add(Convert.ToString(item, CultureInfo.InvariantCulture) ?? string.Empty);
         }

@@ -15,8 +15,14 @@ internal sealed record Advice(string Text, ShellCommand? Command = null, Advice?
         (Rest?.Suggestions ?? []).Prepend(Command?.Source).OfType<Suggestion>();
 
     /// <summary>The sentences that lead to no command.</summary>
-    public string WithoutCommands =>
-        $"{(Command is null ? Text.TrimStart('.').Trim() : null)} {Rest?.WithoutCommands}".Trim();
+    public string WithoutCommands
+    {
+        get
+        {
+            string sentences = Command is null ? Text.TrimStart('.').Trim() : string.Empty;
+            return $"{sentences} {Rest?.WithoutCommands}".Trim();
+        }
+    }
 
     [return: NotNullIfNotNull(nameof(text))]
     public static implicit operator Advice?(string? text) => text is null ? null : new(text);
@@ -30,7 +36,11 @@ internal sealed record Advice(string Text, ShellCommand? Command = null, Advice?
     /// <summary>Returns "To list the servers, run: Get-ConsulPet".</summary>
     public static Advice Run(string purpose, ShellCommand command) => new($"{purpose}, run: ", command);
 
-    public string In(CommandScope scope) => Text + (Command is null ? null : scope.Locate(Command)) + Rest?.In(scope);
+    public string In(CommandScope scope)
+    {
+        string commandText = Command is null ? string.Empty : scope.Locate(Command);
+        return Text + commandText + Rest?.In(scope);
+    }
 
     public override string ToString() => In(new CommandScope());
 }

@@ -1,6 +1,7 @@
 namespace ConsulPets;
 
-#pragma warning disable CS1591 // Each cause is in docs/about_ConsulPets_Errors.md, which a test compares with this list.
+// Each cause is in docs/about_ConsulPets_Errors.md, which a test compares with this list.
+#pragma warning disable CS1591
 
 /// <summary>Every error that ConsulPets reports. The name is the ID that a script can rely on.</summary>
 public enum ErrorId

@@ -11,38 +11,52 @@ internal static partial class PlainText
     /// Returns the text with spaces for escape codes and invisible characters, and with a space inside logging
     /// commands. Line breaks stay.
     /// </summary>
-    public static string Of(string text) =>
-        IsOrdinary(text) ? text : LoggingCommand().Replace(Invisible().Replace(text, " "), "$0 ");
+    public static string Of(string text)
+    {
+        if (IsHarmlessAscii(text))
+        {
+            return text;
+        }
 
-    /// <summary>Returns whether the text can act. Tabs and line ends cannot.</summary>
-    public static bool CanAct(string text) =>
-        LoggingCommand().IsMatch(text)
-        || Invisible().Matches(text).Any(static found => found.Value is not ("\t" or "\r"));
+        string visibleText = InvisiblePattern().Replace(text, " ");
+        return LoggingCommandPattern().Replace(visibleText, "$0 ");
+    }
 
     /// <summary>
-    /// Returns JSON or YAML with the same values that cannot act. Each string that can act must be in double quotation
-    /// marks.
+    /// Returns whether the text can control a terminal or a pipeline. Tabs and line ends do not count.
     /// </summary>
-    public static string Escape(string code) =>
-        LoggingCommand().Replace(Invisible().Replace(code, EscapeLast), EscapeLast);
+    public static bool CanAct(string text) =>
+        LoggingCommandPattern().IsMatch(text)
+        || InvisiblePattern().Matches(text).Any(static match => match.Value is not ("\t" or "\r"));
+
+    /// <summary>
+    /// Returns equivalent JSON or YAML with escaped control characters and logging commands. Each string that contains
+    /// them must be in double quotation marks.
+    /// </summary>
+    public static string Escape(string code)
+    {
+        string visibleCode = InvisiblePattern().Replace(code, EscapeLastCharacter);
+        return LoggingCommandPattern().Replace(visibleCode, EscapeLastCharacter);
+    }
 
     // The first regular expression of this assembly prepares the others too, which would slow down the first command.
-    private static bool IsOrdinary(string text) =>
+    private static bool IsHarmlessAscii(string text) =>
         !text.AsSpan().ContainsAnyExceptInRange(' ', '~')
         && !text.Contains("##", StringComparison.Ordinal)
         && !text.Contains("::", StringComparison.Ordinal);
 
-    private static string EscapeLast(Match found) =>
-        FormattableString.Invariant($"{found.Value[..^1]}\\u{(int)found.Value[^1]:X4}");
+    private static string EscapeLastCharacter(Match match) =>
+        FormattableString.Invariant($"{match.Value[..^1]}\\u{(int)match.Value[^1]:X4}");
 
     [GeneratedRegex(@"[\p{Cc}\p{Cf}\p{Zl}\p{Zp}-[\n]]", RegexOptions.CultureInvariant)]
-    private static partial Regex Invisible();
+    private static partial Regex InvisiblePattern();
 
     // Runners find "##vso[" and "##[" anywhere in a line. "::error::" must start one, but any word can do so after a
     // line has been wrapped.
     [GeneratedRegex(
-        @"##(?=(vso)?\[)|:(?=:(error|warning|notice|debug|echo|(end)?group|add-(mask|path|matcher)|remove-matcher|set-|save-state|stop-commands))",
+        @"##(?=(vso)?\[)|:(?=:(error|warning|notice|debug|echo|(end)?group|add-(mask|path|matcher)"
+            + "|remove-matcher|set-|save-state|stop-commands))",
         RegexOptions.CultureInvariant | RegexOptions.IgnoreCase
     )]
-    private static partial Regex LoggingCommand();
+    private static partial Regex LoggingCommandPattern();
 }

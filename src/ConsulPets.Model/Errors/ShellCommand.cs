@@ -34,9 +34,9 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
     public static ShellCommand Parameter(string name, JsonNode? value)
     {
         var parameter = new ShellCommand(0, 0);
-        parameter.AppendLiteral(
-            $" -{name}{(value?.GetValueKind() is JsonValueKind.True or JsonValueKind.False ? ':' : ' ')}"
-        );
+        bool isSwitch = value?.GetValueKind() is JsonValueKind.True or JsonValueKind.False;
+        char separator = isSwitch ? ':' : ' ';
+        parameter.AppendLiteral($" -{name}{separator}");
         parameter.AppendFormatted(value);
         return parameter;
     }
@@ -44,24 +44,24 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
     public void AppendLiteral(string text)
     {
         string[] parts = text.Split(' ');
-        Extend(new(parts[0]));
+        AppendToLastWord(new(parts[0]));
         words.AddRange(parts[1..].Select(static part => new Word(part)));
     }
 
-    public void AppendFormatted(string? value) => Extend(new(string.Empty, value ?? string.Empty));
+    public void AppendFormatted(string? value) => AppendToLastWord(new(string.Empty, value ?? string.Empty));
 
     public void AppendFormatted(int value) => AppendLiteral(value.ToString(CultureInfo.InvariantCulture));
 
     public void AppendFormatted(Enum value) => AppendLiteral(value.ToString());
 
     public void AppendFormatted(IEnumerable<string> values) =>
-        Extend(new(string.Join(", ", values.Select(ShellText.Argument))));
+        AppendToLastWord(new(string.Join(", ", values.Select(ShellText.Argument))));
 
-    public void AppendFormatted(JsonNode? value) => Extend(new(ShellText.Argument(value)));
+    public void AppendFormatted(JsonNode? value) => AppendToLastWord(new(ShellText.Argument(value)));
 
     public void AppendFormatted(ShellCommand part)
     {
-        Extend(part.words[0]);
+        AppendToLastWord(part.words[0]);
         words.AddRange(part.words.Skip(1));
     }
 
@@ -90,16 +90,13 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
     /// </summary>
     public string With(IEnumerable<(string Name, string Value)> options)
     {
-        int end = words.FindIndex(static word => word is { Syntax: "|" or "--" or ">", Value: null })
-            is > 0
-                and var index
-            ? index
-            : words.Count;
-        IEnumerable<Word> added = options.SelectMany(static option =>
+        int separatorIndex = words.FindIndex(static word => word is { Syntax: "|" or "--" or ">", Value: null });
+        int end = separatorIndex > 0 ? separatorIndex : words.Count;
+        IEnumerable<Word> optionWords = options.SelectMany(static option =>
             new Word[] { new(option.Name), new(string.Empty, option.Value) }
         );
         string? input = Source is Suggestion.Configure { Input: { } text } ? $"{ShellText.Argument(text)} | " : null;
-        return input + string.Join(' ', words.Take(end).Concat(added).Concat(words.Skip(end)));
+        return input + string.Join(' ', words.Take(end).Concat(optionWords).Concat(words.Skip(end)));
     }
 
     public override string ToString() => new CommandScope().Locate(this);
@@ -109,24 +106,37 @@ internal sealed class ShellCommand(int literalLength, int formattedCount)
     public override int GetHashCode() => words[0].GetHashCode();
 
     // In "--from=cronjob/{name}-now", everything after "=" is one value.
-    private void Extend(Word next)
+    private void AppendToLastWord(Word next)
     {
-        Word last = words[^1];
-        string syntax = last.Syntax + next.Syntax;
-        int option = syntax.StartsWith("--", StringComparison.Ordinal)
-            ? syntax.IndexOf('=', StringComparison.Ordinal) + 1
-            : 0;
-        words[^1] =
-            last.Value is not null ? last with { Value = last.Value + next.Syntax + next.Value }
-            : next.Value is null ? new(syntax)
-            : new(syntax[..option], syntax[option..] + next.Value);
+        Word lastWord = words[^1];
+        if (lastWord.Value is not null)
+        {
+            words[^1] = lastWord with { Value = lastWord.Value + next.Syntax + next.Value };
+            return;
+        }
+
+        string syntax = lastWord.Syntax + next.Syntax;
+        if (next.Value is null)
+        {
+            words[^1] = new Word(syntax);
+            return;
+        }
+
+        bool isLongOption = syntax.StartsWith("--", StringComparison.Ordinal);
+        int valueStart = isLongOption ? syntax.IndexOf('=', StringComparison.Ordinal) + 1 : 0;
+        words[^1] = new Word(syntax[..valueStart], syntax[valueStart..] + next.Value);
     }
 
     private sealed record Word(string Syntax, string? Value = null)
     {
-        public override string ToString() =>
-            Value is null ? Syntax
-            : Syntax.Length == 0 ? ShellText.Argument(Value)
-            : Syntax + ShellText.Value(Value);
+        public override string ToString()
+        {
+            if (Value is null)
+            {
+                return Syntax;
+            }
+
+            return Syntax.Length == 0 ? ShellText.Argument(Value) : Syntax + ShellText.Value(Value);
+        }
     }
 }

@@ -8,51 +8,77 @@ namespace ConsulPets;
 internal static partial class ShellText
 {
     /// <summary>Returns an argument. Even in quotes, <c>--%</c> stops the parser.</summary>
-    public static string Argument(string text) => text == "--%" ? $"({Quoted(text)})" : Value(text);
+    public static string Argument(string text) => text == "--%" ? $"({Quote(text)})" : Value(text);
 
     /// <summary>Returns a value, in quotes if PowerShell needs them.</summary>
     public static string Value(string text) =>
-        BareWord().IsMatch(text) && PlainText.Of(text) == text ? text : Quoted(text);
+        BareWordPattern().IsMatch(text) && PlainText.Of(text) == text ? text : Quote(text);
 
     /// <summary>Returns an argument, for example <c>@{ log_level = 'DEBUG' }</c>.</summary>
     public static string Argument(JsonNode? value) =>
-        value?.GetValueKind() == JsonValueKind.String ? Argument(value.GetValue<string>()) : Literal(value);
+        value?.GetValueKind() == JsonValueKind.String ? Argument(value.GetValue<string>()) : FormatLiteral(value);
 
-    private static string Literal(JsonNode? value) =>
+    private static string FormatLiteral(JsonNode? value) =>
         value switch
         {
             null => "$null",
             JsonObject { Count: 0 } => "@{}",
-            JsonObject map =>
-                $"@{{ {string.Join("; ", map.Select(static entry => $"{Key(entry.Key)} = {Literal(entry.Value)}"))} }}",
-            JsonArray list => $"@({string.Join(", ", list.Select(Literal))})",
+            JsonObject map => FormatHashtable(map),
+            JsonArray list => $"@({string.Join(", ", list.Select(FormatLiteral))})",
             _ => value.GetValueKind() switch
             {
                 JsonValueKind.True => "$true",
                 JsonValueKind.False => "$false",
-                JsonValueKind.String => Quoted(value.GetValue<string>()),
+                JsonValueKind.String => Quote(value.GetValue<string>()),
                 _ => value.ToJsonString(),
             },
         };
 
-    private static string Key(string key) =>
-        key.Length > 0
-        && !char.IsAsciiDigit(key[0])
-        && key.All(static letter => char.IsAsciiLetterOrDigit(letter) || letter == '_')
-            ? key
-            : Quoted(key);
+    private static string FormatHashtable(JsonObject map)
+    {
+        IEnumerable<string> entries = map.Select(static entry =>
+            $"{FormatKey(entry.Key)} = {FormatLiteral(entry.Value)}"
+        );
+        return $"@{{ {string.Join("; ", entries)} }}";
+    }
 
-    // Typographic quotation marks also end a string. What a view would change is written as code points, so that the
-    // command still has the exact value.
-    private static string Quoted(string text) =>
-        text.Contains('\n', StringComparison.Ordinal) || PlainText.Of(text) != text
-            ? $"\"{string.Concat(text.Select(static one => char.IsAsciiLetterOrDigit(one) || one is ' ' or '-' or '.' ? $"{one}" : $"`u{{{(int)one:x}}}"))}\""
-            : $"'{string.Concat(text.Select(static one => one is '\'' or (>= '\u2018' and <= '\u201b') ? $"{one}{one}" : $"{one}"))}'";
+    private static string FormatKey(string key)
+    {
+        bool isIdentifier =
+            key.Length > 0
+            && !char.IsAsciiDigit(key[0])
+            && key.All(static character => char.IsAsciiLetterOrDigit(character) || character == '_');
+        return isIdentifier ? key : Quote(key);
+    }
+
+    // Text that would be sanitized for display is written as code points, so that the command keeps the exact value.
+    private static string Quote(string text)
+    {
+        if (text.Contains('\n', StringComparison.Ordinal) || PlainText.Of(text) != text)
+        {
+            return "\"" + string.Concat(text.Select(EscapeInDoubleQuotes)) + "\"";
+        }
+
+        return "'" + string.Concat(text.Select(EscapeInSingleQuotes)) + "'";
+    }
+
+    private static string EscapeInDoubleQuotes(char character)
+    {
+        bool isSafe = char.IsAsciiLetterOrDigit(character) || character is ' ' or '-' or '.';
+        return isSafe ? $"{character}" : $"`u{{{(int)character:x}}}";
+    }
+
+    // Typographic quotation marks also end a string.
+    private static string EscapeInSingleQuotes(char character)
+    {
+        bool isQuote = character is '\'' or (>= '\u2018' and <= '\u201b');
+        return isQuote ? $"{character}{character}" : $"{character}";
+    }
 
     // Not a parameter, and not a number such as 007, 1e3, 0x10, or 1kb.
     [GeneratedRegex(
         @"\A(?!-|(0x[\da-f]*|0b[01]*|(\d+(\.\d*)?|\.\d+)(e-?\d*)?)(u?[lsy]|[udn])?([kmgtp]b)?\z)[a-z0-9_./:=-]+\z",
         RegexOptions.CultureInvariant | RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture
     )]
-    private static partial Regex BareWord();
+    private static partial Regex BareWordPattern();
 }
