@@ -22,14 +22,16 @@ internal sealed record LabelSelector(
                 .Order(StringComparer.Ordinal)
                 .Select(key => new LabelRequirement(key, "In", [.. pods.Select(pod => pod[key]).Distinct()])),
         ];
-        return labels.FirstOrDefault(label => label.Values.Count == pods.Count) is { } distinct
-            ? new(
-                labels
-                    .Where(static label => label.Values.Count == 1)
-                    .ToDictionary(static label => label.Key, static label => label.Values[0]),
-                [distinct]
-            )
-            : null;
+        LabelRequirement? distinguishingLabel = labels.FirstOrDefault(label => label.Values.Count == pods.Count);
+        if (distinguishingLabel is null)
+        {
+            return null;
+        }
+
+        Dictionary<string, string> sharedLabels = labels
+            .Where(static label => label.Values.Count == 1)
+            .ToDictionary(static label => label.Key, static label => label.Values[0]);
+        return new LabelSelector(sharedLabels, [distinguishingLabel]);
     }
 
     public bool Fits(IReadOnlyDictionary<string, string> labels)
@@ -54,14 +56,19 @@ internal sealed record LabelRequirement(string Key, string Operator, IReadOnlyLi
             "NotIn" => value is null || !Values.Contains(value),
             "Exists" => value is not null,
             "DoesNotExist" => value is null,
-            "Gt" => Compare(value) > 0,
-            "Lt" => Compare(value) < 0,
+            "Gt" => CompareWithBound(value) is { } order && order > 0,
+            "Lt" => CompareWithBound(value) is { } order && order < 0,
             _ => false,
         };
     }
 
-    private int? Compare(string? value) =>
-        long.TryParse(value, out long number) && Values is [{ } bound] && long.TryParse(bound, out long limit)
-            ? number.CompareTo(limit)
-            : null;
+    private int? CompareWithBound(string? value)
+    {
+        if (Values.Count != 1 || !long.TryParse(Values[0], out long bound))
+        {
+            return null;
+        }
+
+        return long.TryParse(value, out long number) ? number.CompareTo(bound) : null;
+    }
 }

@@ -10,18 +10,28 @@ internal sealed record NetworkAddress(IPAddress Value)
     /// Returns the address in a text such as <c>10.1.0.7</c>, <c>fd00::7</c>, or <c>[fd00::7]:8300</c>; null if it has
     /// none.
     /// </summary>
-    public static NetworkAddress? Parse(string? text) =>
-        IPEndPoint.TryParse(text ?? string.Empty, out IPEndPoint? end)
-            ? new(end.Address.IsIPv4MappedToIPv6 ? end.Address.MapToIPv4() : end.Address)
-            : null;
+    public static NetworkAddress? Parse(string? text)
+    {
+        if (!IPEndPoint.TryParse(text ?? string.Empty, out IPEndPoint? endpoint))
+        {
+            return null;
+        }
+
+        IPAddress address = endpoint.Address;
+        return new NetworkAddress(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address);
+    }
 
     /// <summary>
     /// Returns whether two Pods of one cluster can have these addresses: they share a /16 of IPv4, or a /48 of IPv6.
     /// </summary>
     public bool IsNear(NetworkAddress? other)
     {
-        int bytes = Value.AddressFamily == AddressFamily.InterNetwork ? 2 : 6;
-        return Value.AddressFamily == other?.Value.AddressFamily
-            && Value.GetAddressBytes().Take(bytes).SequenceEqual(other.Value.GetAddressBytes().Take(bytes));
+        if (other is null || Value.AddressFamily != other.Value.AddressFamily)
+        {
+            return false;
+        }
+
+        int prefixBytes = Value.AddressFamily == AddressFamily.InterNetwork ? 2 : 6;
+        return Value.GetAddressBytes().Take(prefixBytes).SequenceEqual(other.Value.GetAddressBytes().Take(prefixBytes));
     }
 }

@@ -11,9 +11,9 @@ internal static class PetName
     /// <summary>Returns 2 for <c>consul-2</c>. Null if the name does not belong to the StatefulSet.</summary>
     public static int? Ordinal(string pod, string set)
     {
-        return pod.Length > set.Length + 1 && pod.StartsWith(set, StringComparison.Ordinal) && pod[set.Length] == '-'
-            ? Number(pod.AsSpan(set.Length + 1))
-            : null;
+        bool hasSetPrefix =
+            pod.Length > set.Length + 1 && pod.StartsWith(set, StringComparison.Ordinal) && pod[set.Length] == '-';
+        return hasSetPrefix ? ParseNumber(pod.AsSpan(set.Length + 1)) : null;
     }
 
     /// <summary>Returns 2 for <c>data-consul-2</c>. Null if the name does not belong to the claim template.</summary>
@@ -54,9 +54,13 @@ internal static class PetName
     }
 
     // Ordinals have no leading zeros.
-    private static int? Number(ReadOnlySpan<char> text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number)
-        && (text.Length == 1 || text[0] != '0')
-            ? number
-            : null;
+    private static int? ParseNumber(ReadOnlySpan<char> text)
+    {
+        if (text.Length > 1 && text[0] == '0')
+        {
+            return null;
+        }
+
+        return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int number) ? number : null;
+    }
 }

@@ -11,10 +11,12 @@ internal sealed class PetNameOrder : IComparer<string>
     {
         (string xStem, long xNumber) = Split(x ?? string.Empty);
         (string yStem, long yNumber) = Split(y ?? string.Empty);
-        int stems = string.CompareOrdinal(xStem, yStem);
-        return stems != 0 ? stems
-            : xNumber.CompareTo(yNumber) is var numbers and not 0 ? numbers
-            : string.CompareOrdinal(x, y);
+        if (xStem != yStem)
+        {
+            return string.CompareOrdinal(xStem, yStem);
+        }
+
+        return xNumber != yNumber ? xNumber.CompareTo(yNumber) : string.CompareOrdinal(x, y);
     }
 
     private static (string Stem, long Number) Split(string name)
