@@ -7,20 +7,20 @@ public sealed class EnvironmentVariables : IDisposable
 {
     public const string Collection = "environment variables";
 
-    private readonly Dictionary<string, string?> before = [];
+    private readonly Dictionary<string, string?> originalValues = [];
 
     public EnvironmentVariables(params (string Name, string? Value)[] variables)
     {
         foreach ((string name, string? value) in variables)
         {
-            before[name] = Environment.GetEnvironmentVariable(name);
+            originalValues[name] = Environment.GetEnvironmentVariable(name);
             Environment.SetEnvironmentVariable(name, value);
         }
     }
 
     public void Dispose()
     {
-        foreach ((string name, string? value) in before)
+        foreach ((string name, string? value) in originalValues)
         {
             Environment.SetEnvironmentVariable(name, value);
         }

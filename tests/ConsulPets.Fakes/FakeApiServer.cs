@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Security;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -33,7 +34,7 @@ public sealed class FakeApiServer : IAsyncDisposable
     private readonly List<FakeRoute> routes = [];
     private readonly List<FakeRoute> faults = [];
     private readonly List<FakeRequest> requests = [];
-    private readonly List<(Func<FakeRequest, bool> Match, int Count, TaskCompletionSource Done)> waiting = [];
+    private readonly List<(Func<FakeRequest, bool> Match, int Count, TaskCompletionSource Done)> waiters = [];
     private readonly FakeApiServerOptions options;
     private readonly WebApplication app;
 
@@ -80,18 +81,18 @@ public sealed class FakeApiServer : IAsyncDisposable
     /// <summary>The requests that change the cluster.</summary>
     public IReadOnlyList<FakeRequest> Writes => [.. Requests.Where(static request => request.IsWrite)];
 
-    /// <summary>The writes, without the trials that change nothing.</summary>
+    /// <summary>The writes, without the probes that change nothing.</summary>
     public IReadOnlyList<FakeRequest> Changes => [.. Writes.Where(static write => !write.IsTrialWrite)];
 
     public static async Task<FakeApiServer> StartAsync(FakeApiServerOptions? options = null)
     {
         var server = new FakeApiServer(options ?? new FakeApiServerOptions());
         await server.app.StartAsync();
-        string bound = server
+        string boundAddress = server
             .app.Services.GetRequiredService<IServer>()
             .Features.Get<IServerAddressesFeature>()!
             .Addresses.First();
-        server.Address = server.options.UnixSocket is null ? new Uri(bound) : new Uri("http://localhost");
+        server.Address = server.options.UnixSocket is null ? new Uri(boundAddress) : new Uri("http://localhost");
         server.KubeConfig = server.WriteKubeConfig(
             new FakeKubeConfigOptions
             {
@@ -109,7 +110,7 @@ public sealed class FakeApiServer : IAsyncDisposable
 
     /// <summary>Defines the response to a method and path. The latest matching definition counts.</summary>
     public void On(string method, string pathPattern, Func<FakeCall, Task> handler) =>
-        Add(routes, method, pathPattern, int.MaxValue, handler);
+        AddRoute(routes, method, pathPattern, int.MaxValue, handler);
 
     /// <summary>Defines a constant response to a method and path.</summary>
     public void On(string method, string pathPattern, int status, string body) =>
@@ -117,13 +118,13 @@ public sealed class FakeApiServer : IAsyncDisposable
 
     /// <summary>Makes the next matching requests fail.</summary>
     public void FailNext(int count, string method, string pathPattern, int status, string body) =>
-        Add(faults, method, pathPattern, count, call =>
+        AddRoute(faults, method, pathPattern, count, call =>
             call.AnswerAsync(status, body, body.StartsWith('{') ? "application/json" : "text/plain")
         );
 
     /// <summary>Delays matching requests until a task has completed.</summary>
     public void Delay(string method, string pathPattern, Task until) =>
-        Add(faults, method, pathPattern, int.MaxValue, async call =>
+        AddRoute(faults, method, pathPattern, int.MaxValue, async call =>
         {
             await until.WaitAsync(call.Context.RequestAborted);
             await RouteAsync(call.Request, call.Context);
@@ -131,7 +132,7 @@ public sealed class FakeApiServer : IAsyncDisposable
 
     /// <summary>Breaks the connection at the next matching requests.</summary>
     public void DropConnection(int count, string method, string pathPattern) =>
-        Add(faults, method, pathPattern, count, static call =>
+        AddRoute(faults, method, pathPattern, count, static call =>
         {
             call.Context.Abort();
             return Task.CompletedTask;
@@ -140,7 +141,7 @@ public sealed class FakeApiServer : IAsyncDisposable
     /// <summary>Waits for a number of matching requests.</summary>
     public async Task ReceivedAsync(Func<FakeRequest, bool> match, int count = 1)
     {
-        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var completion = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (gate)
         {
             if (requests.Count(match) >= count)
@@ -148,25 +149,31 @@ public sealed class FakeApiServer : IAsyncDisposable
                 return;
             }
 
-            waiting.Add((match, count, done));
+            waiters.Add((match, count, completion));
         }
 
-        await done.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await completion.Task.WaitAsync(TimeSpan.FromSeconds(30));
     }
 
     public async ValueTask DisposeAsync()
     {
         Watches.EndAll();
-        using (var now = new CancellationTokenSource(TimeSpan.FromMilliseconds(200)))
+        using (var timeoutSource = new CancellationTokenSource(TimeSpan.FromMilliseconds(200)))
         {
-            await app.StopAsync(now.Token);
+            await app.StopAsync(timeoutSource.Token);
         }
 
         await app.DisposeAsync();
         Directory.Delete(Folder, recursive: true);
     }
 
-    private void Add(List<FakeRoute> to, string method, string pathPattern, int count, Func<FakeCall, Task> handler)
+    private void AddRoute(
+        List<FakeRoute> routeList,
+        string method,
+        string pathPattern,
+        int count,
+        Func<FakeCall, Task> handler
+    )
     {
         Regex path = Patterns.GetOrAdd(pathPattern, static pattern => new Regex(
             $"^(?:{pattern})$",
@@ -174,7 +181,7 @@ public sealed class FakeApiServer : IAsyncDisposable
         ));
         lock (gate)
         {
-            to.Insert(0, new FakeRoute(method, path, handler) { Left = count });
+            routeList.Insert(0, new FakeRoute(method, path, handler) { Left = count });
         }
     }
 
@@ -190,13 +197,15 @@ public sealed class FakeApiServer : IAsyncDisposable
         {
             if (!options.PlainHttp)
             {
-                listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(Tls()) });
+                listen.UseHttps(
+                    new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(CreateTlsOptions()) }
+                );
             }
         });
     }
 
-#pragma warning disable CA5359 // IsLetIn judges the certificate of a client.
-    private SslServerAuthenticationOptions Tls() =>
+#pragma warning disable CA5359 // IsAuthenticated checks the certificate of a client.
+    private SslServerAuthenticationOptions CreateTlsOptions() =>
         new()
         {
             ServerCertificateContext = Certificates.GetOrAdd((CA, options.Certificate), static key =>
@@ -223,11 +232,11 @@ public sealed class FakeApiServer : IAsyncDisposable
         Record(request);
         try
         {
-            if (!IsLetIn(context))
+            if (!IsAuthenticated(context))
             {
                 await new FakeCall(request, Match.Empty, context).StatusAsync(401, "Unauthorized", "Unauthorized");
             }
-            else if (!await AnsweredAsync(faults, request, context))
+            else if (!await TryAnswerAsync(faults, request, context))
             {
                 await RouteAsync(request, context);
             }
@@ -240,7 +249,7 @@ public sealed class FakeApiServer : IAsyncDisposable
 
     private async Task RouteAsync(FakeRequest request, HttpContext context)
     {
-        if (await AnsweredAsync(routes, request, context))
+        if (await TryAnswerAsync(routes, request, context))
         {
             return;
         }
@@ -258,12 +267,12 @@ public sealed class FakeApiServer : IAsyncDisposable
         );
     }
 
-    private async Task<bool> AnsweredAsync(List<FakeRoute> among, FakeRequest request, HttpContext context)
+    private async Task<bool> TryAnswerAsync(List<FakeRoute> candidates, FakeRequest request, HttpContext context)
     {
         FakeRoute? route;
         lock (gate)
         {
-            route = among.FirstOrDefault(candidate => candidate.Left > 0 && candidate.Fits(request));
+            route = candidates.FirstOrDefault(candidate => candidate.Left > 0 && candidate.Fits(request));
             if (route is not null && route.Left != int.MaxValue)
             {
                 route.Left--;
@@ -279,21 +288,22 @@ public sealed class FakeApiServer : IAsyncDisposable
         return true;
     }
 
-    private bool IsLetIn(HttpContext context)
+    private bool IsAuthenticated(HttpContext context)
     {
         if (options.Token is { } token && context.Request.Headers.Authorization.ToString() != $"Bearer {token}")
         {
             return false;
         }
 
+        if (!options.DemandClientCertificate)
+        {
+            return true;
+        }
+
         // The real server also accepts any certificate in the handshake, and then treats an invalid one as an unknown
         // account.
-        return !options.DemandClientCertificate
-            || (
-                context.Connection.ClientCertificate is { } certificate
-                && certificate.NotAfter > DateTime.Now
-                && CA.Issued(certificate)
-            );
+        X509Certificate2? certificate = context.Connection.ClientCertificate;
+        return certificate is not null && certificate.NotAfter > DateTime.Now && CA.Issued(certificate);
     }
 
     private void Record(FakeRequest request)
@@ -301,11 +311,11 @@ public sealed class FakeApiServer : IAsyncDisposable
         lock (gate)
         {
             requests.Add(request);
-            foreach ((Func<FakeRequest, bool> match, int count, TaskCompletionSource done) in waiting)
+            foreach ((Func<FakeRequest, bool> match, int count, TaskCompletionSource completion) in waiters)
             {
                 if (requests.Count(match) >= count)
                 {
-                    done.TrySetResult();
+                    completion.TrySetResult();
                 }
             }
         }

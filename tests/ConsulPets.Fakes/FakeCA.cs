@@ -12,11 +12,11 @@ public sealed class FakeCA : IDisposable
     public FakeCA(string name = "fake-ca", bool isIntermediate = false)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        CertificateRequest request = AuthorityRequest(name, key);
+        CertificateRequest request = CreateCARequest(name, key);
         if (isIntermediate)
         {
             using var rootKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            using X509Certificate2 root = AuthorityRequest("fake-root", rootKey)
+            using X509Certificate2 root = CreateCARequest("fake-root", rootKey)
                 .CreateSelfSigned(DateTimeOffset.UtcNow.AddYears(-4), DateTimeOffset.UtcNow.AddYears(4));
             using X509Certificate2 certificate = request.Create(
                 root,
@@ -79,7 +79,7 @@ public sealed class FakeCA : IDisposable
 
     public void Dispose() => ca.Dispose();
 
-    private static CertificateRequest AuthorityRequest(string name, ECDsa key)
+    private static CertificateRequest CreateCARequest(string name, ECDsa key)
     {
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(
@@ -118,11 +118,11 @@ public sealed class FakeCA : IDisposable
             request.CertificateExtensions.Add(names.Build());
         }
 
-        DateTimeOffset end = isExpired ? DateTimeOffset.UtcNow.AddDays(-1) : DateTimeOffset.UtcNow.AddYears(1);
+        DateTimeOffset notAfter = isExpired ? DateTimeOffset.UtcNow.AddDays(-1) : DateTimeOffset.UtcNow.AddYears(1);
         using X509Certificate2 certificate = request.Create(
             ca,
             DateTimeOffset.UtcNow.AddYears(-2),
-            end,
+            notAfter,
             Guid.NewGuid().ToByteArray()
         );
         return certificate.CopyWithPrivateKey(key);

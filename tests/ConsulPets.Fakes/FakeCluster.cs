@@ -9,28 +9,30 @@ namespace ConsulPets.Fakes;
 /// </summary>
 public sealed class FakeCluster
 {
-    private const string Group =
+    private const string CollectionPattern =
         "/(?:api/v1|apis/(?<group>[^/]+)/[^/]+)(?:/namespaces/(?<ns>[^/]+))?/(?<plural>[a-z]+)";
     private readonly Lock gate = new();
     private readonly Dictionary<(string Namespace, string Plural, string Name), JsonObject> objects = [];
     private readonly FakeApiServer server;
-    private int version = 100;
+    private int resourceVersion = 100;
 
     public FakeCluster(FakeApiServer server)
     {
         ArgumentNullException.ThrowIfNull(server);
         this.server = server;
         server.On("GET", "/apis/(?<group>[^/]+)", DiscoverAsync);
-        server.On("GET", Group, call =>
+        server.On("GET", CollectionPattern, call =>
             call.Request.IsWatch ? server.Watches.ServeAsync(call.Request, call.Context) : ListAsync(call)
         );
-        server.On("GET", Group + "/(?<name>[^/]+)", call =>
-            Find(call["ns"], call["plural"], call["name"]) is { } found ? call.AnswerAsync(found) : NotFoundAsync(call)
+        server.On("GET", CollectionPattern + "/(?<name>[^/]+)", call =>
+            Find(call["ns"], call["plural"], call["name"]) is { } item
+                ? call.AnswerAsync(item)
+                : AnswerNotFoundAsync(call)
         );
-        server.On("POST", Group, CreateAsync);
-        server.On("PUT", Group + "/(?<name>[^/]+)", ReplaceAsync);
-        server.On("PATCH", Group + "/(?<name>[^/]+)", ApplyAsync);
-        server.On("DELETE", Group + "/(?<name>[^/]+)", DeleteAsync);
+        server.On("POST", CollectionPattern, CreateAsync);
+        server.On("PUT", CollectionPattern + "/(?<name>[^/]+)", ReplaceAsync);
+        server.On("PATCH", CollectionPattern + "/(?<name>[^/]+)", ApplyAsync);
+        server.On("DELETE", CollectionPattern + "/(?<name>[^/]+)", DeleteAsync);
         server.On("POST", "/api/v1/namespaces/(?<ns>[^/]+)/(?<plural>pods)/(?<name>[^/]+)/eviction", DeleteAsync);
     }
 
@@ -54,8 +56,8 @@ public sealed class FakeCluster
     {
         lock (gate)
         {
-            return objects.TryGetValue((namespaceName, plural, name), out JsonObject? found)
-                ? found.DeepClone().AsObject()
+            return objects.TryGetValue((namespaceName, plural, name), out JsonObject? item)
+                ? item.DeepClone().AsObject()
                 : null;
         }
     }
@@ -86,7 +88,7 @@ public sealed class FakeCluster
                 "yyyy-MM-ddTHH:mm:ssZ",
                 CultureInfo.InvariantCulture
             );
-            metadata["resourceVersion"] = (++version).ToString(CultureInfo.InvariantCulture);
+            metadata["resourceVersion"] = (++resourceVersion).ToString(CultureInfo.InvariantCulture);
             objects[((string?)metadata["namespace"] ?? string.Empty, plural, (string)metadata["name"]!)] = item;
         }
 
@@ -130,10 +132,10 @@ public sealed class FakeCluster
         string group = call["group"];
         if (!Groups.TryGetValue(group, out string[]? versions))
         {
-            return NotFoundAsync(call);
+            return AnswerNotFoundAsync(call);
         }
 
-        JsonObject[] served =
+        JsonObject[] groupVersions =
         [
             .. versions.Select(name => new JsonObject { ["groupVersion"] = $"{group}/{name}", ["version"] = name }),
         ];
@@ -143,8 +145,8 @@ public sealed class FakeCluster
                 ["kind"] = "APIGroup",
                 ["apiVersion"] = "v1",
                 ["name"] = group,
-                ["preferredVersion"] = served[0].DeepClone(),
-                ["versions"] = new JsonArray(served),
+                ["preferredVersion"] = groupVersions[0].DeepClone(),
+                ["versions"] = new JsonArray(groupVersions),
             }
         );
     }
@@ -166,7 +168,10 @@ public sealed class FakeCluster
             {
                 ["kind"] = "List",
                 ["apiVersion"] = "v1",
-                ["metadata"] = new JsonObject { ["resourceVersion"] = version.ToString(CultureInfo.InvariantCulture) },
+                ["metadata"] = new JsonObject
+                {
+                    ["resourceVersion"] = resourceVersion.ToString(CultureInfo.InvariantCulture),
+                },
                 ["items"] = new JsonArray(items),
             }
         );
@@ -174,18 +179,18 @@ public sealed class FakeCluster
 
     private Task CreateAsync(FakeCall call)
     {
-        JsonObject made = call.Json();
-        string name = (string)made["metadata"]!["name"]!;
+        JsonObject newObject = call.Json();
+        string name = (string)newObject["metadata"]!["name"]!;
         if (call.Parameter("dryRun") is { Length: > 0 })
         {
-            return call.AnswerAsync(made, 201);
+            return call.AnswerAsync(newObject, 201);
         }
 
-        if ((string?)made["spec"]?["restartPolicy"] == "Never")
+        if ((string?)newObject["spec"]?["restartPolicy"] == "Never")
         {
             // The Pod of a single task is done at once.
-            string container = (string)made["spec"]!["containers"]![0]!["name"]!;
-            made["status"] = JsonNode.Parse(
+            string container = (string)newObject["spec"]!["containers"]![0]!["name"]!;
+            newObject["status"] = JsonNode.Parse(
                 """{"phase":"Succeeded","containerStatuses":[{"name":"NAME","state":{"terminated":{"exitCode":0}}}]}""".Replace(
                     "NAME",
                     container,
@@ -194,24 +199,45 @@ public sealed class FakeCluster
             );
         }
 
-        return Find(call["ns"], call["plural"], name) is null
-            ? call.AnswerAsync(Put(call["plural"], made, announce: true).DeepClone(), 201)
-            : call.StatusAsync(409, "AlreadyExists", $"{call["plural"]} \"{name}\" already exists");
+        if (Find(call["ns"], call["plural"], name) is not null)
+        {
+            return call.StatusAsync(409, "AlreadyExists", $"{call["plural"]} \"{name}\" already exists");
+        }
+
+        Put(call["plural"], newObject, announce: true);
+        return call.AnswerAsync(newObject.DeepClone(), 201);
     }
 
     private Task ReplaceAsync(FakeCall call)
     {
-        JsonObject made = call.Json();
-        return Find(call["ns"], call["plural"], call["name"]) is not { } known ? NotFoundAsync(call)
-            : IsOutdated(made, known) ? OutdatedAsync(call)
-            : call.AnswerAsync(Put(call["plural"], made, announce: true).DeepClone());
+        JsonObject replacement = call.Json();
+        JsonObject? storedObject = Find(call["ns"], call["plural"], call["name"]);
+        if (storedObject is null)
+        {
+            return AnswerNotFoundAsync(call);
+        }
+
+        if (IsOutdated(replacement, storedObject))
+        {
+            return AnswerConflictAsync(call);
+        }
+
+        Put(call["plural"], replacement, announce: true);
+        return call.AnswerAsync(replacement.DeepClone());
     }
 
-    private static bool IsOutdated(JsonObject sent, JsonObject? known) =>
-        (string?)sent["metadata"]?["resourceVersion"] is { } version
-        && version != (string?)known?["metadata"]?["resourceVersion"];
+    private static bool IsOutdated(JsonObject sentObject, JsonObject? storedObject)
+    {
+        string? sentVersion = (string?)sentObject["metadata"]?["resourceVersion"];
+        if (sentVersion is null)
+        {
+            return false;
+        }
 
-    private static Task OutdatedAsync(FakeCall call) =>
+        return storedObject is null || sentVersion != (string?)storedObject["metadata"]?["resourceVersion"];
+    }
+
+    private static Task AnswerConflictAsync(FakeCall call) =>
         call.StatusAsync(
             409,
             "Conflict",
@@ -221,62 +247,62 @@ public sealed class FakeCluster
 
     private Task ApplyAsync(FakeCall call)
     {
-        JsonObject applied = call.Json();
-        if (UndeclaredFields.FirstOrDefault(field => Has(applied, field)) is { } undeclared)
+        JsonObject patch = call.Json();
+        if (UndeclaredFields.FirstOrDefault(field => HasField(patch, field)) is { } undeclaredField)
         {
-            string what = $"{call["ns"]}/{call["name"]}; {applied["apiVersion"]}, Kind={applied["kind"]}";
+            string description = $"{call["ns"]}/{call["name"]}; {patch["apiVersion"]}, Kind={patch["kind"]}";
             return call.StatusAsync(
                 500,
                 "InternalError",
-                $"failed to create typed patch object ({what}): {undeclared}: field not declared in schema"
+                $"failed to create typed patch object ({description}): {undeclaredField}: field not declared in schema"
             );
         }
 
-        JsonObject? known = Find(call["ns"], call["plural"], call["name"]);
-        if (IsOutdated(applied, known))
+        JsonObject? storedObject = Find(call["ns"], call["plural"], call["name"]);
+        if (IsOutdated(patch, storedObject))
         {
-            return OutdatedAsync(call);
+            return AnswerConflictAsync(call);
         }
 
-        JsonObject result = known?.DeepClone().AsObject() ?? [];
-        Merge(result, applied);
+        JsonObject result = storedObject?.DeepClone().AsObject() ?? [];
+        Merge(result, patch);
         JsonObject metadata = result["metadata"]!.AsObject();
-        if (known is null)
+        if (storedObject is null)
         {
             metadata["generation"] = 1;
         }
-        else if (!JsonNode.DeepEquals(known["spec"], result["spec"]))
+        else if (!JsonNode.DeepEquals(storedObject["spec"], result["spec"]))
         {
-            metadata["generation"] = (int)known["metadata"]!["generation"]! + 1;
+            metadata["generation"] = (int)storedObject["metadata"]!["generation"]! + 1;
         }
 
-        if (!call.Request.IsDryRun && (known is null || !JsonNode.DeepEquals(known, result)))
+        if (!call.Request.IsDryRun && (storedObject is null || !JsonNode.DeepEquals(storedObject, result)))
         {
             result = Put(call["plural"], result, announce: true).DeepClone().AsObject();
         }
 
         metadata = result["metadata"]!.AsObject();
         metadata["uid"] ??= "dry-run";
-        return call.AnswerAsync(result, known is null ? 201 : 200);
+        return call.AnswerAsync(result, storedObject is null ? 201 : 200);
     }
 
     private Task DeleteAsync(FakeCall call)
     {
         JsonObject body = call.Request.Body.Length > 0 ? call.Json() : [];
-        JsonObject? known = Find(call["ns"], call["plural"], call["name"]);
-        if (known is null)
+        JsonObject? storedObject = Find(call["ns"], call["plural"], call["name"]);
+        if (storedObject is null)
         {
-            return NotFoundAsync(call);
+            return AnswerNotFoundAsync(call);
         }
 
-        string? wanted = (string?)((body["deleteOptions"] ?? body)["preconditions"]?["uid"]);
-        string uid = (string)known["metadata"]!["uid"]!;
-        if (wanted is not null && wanted != uid)
+        string? expectedUid = (string?)((body["deleteOptions"] ?? body)["preconditions"]?["uid"]);
+        string uid = (string)storedObject["metadata"]!["uid"]!;
+        if (expectedUid is not null && expectedUid != uid)
         {
             return call.StatusAsync(
                 409,
                 "Conflict",
-                $"Precondition failed: UID in precondition: {wanted}, UID in object meta: {uid}"
+                $"Precondition failed: UID in precondition: {expectedUid}, UID in object meta: {uid}"
             );
         }
 
@@ -297,27 +323,25 @@ public sealed class FakeCluster
         );
     }
 
-    private void RemoveOwned(string namespaceName, string owner)
+    private void RemoveOwned(string namespaceName, string ownerUid)
     {
         foreach (string plural in (string[])["pods", "persistentvolumeclaims"])
         {
-            foreach (JsonObject owned in All(plural).Where(item => FakeSelectors.IsOwnedBy(item, owner)))
+            foreach (JsonObject dependent in All(plural).Where(item => FakeSelectors.IsOwnedBy(item, ownerUid)))
             {
-                Remove(namespaceName, plural, (string)owned["metadata"]!["name"]!);
-                RemoveOwned(namespaceName, (string)owned["metadata"]!["uid"]!);
+                Remove(namespaceName, plural, (string)dependent["metadata"]!["name"]!);
+                RemoveOwned(namespaceName, (string)dependent["metadata"]!["uid"]!);
             }
         }
     }
 
-    private static Task NotFoundAsync(FakeCall call) =>
-        call.StatusAsync(
-            404,
-            "NotFound",
-            $"{call["plural"]}{(call["group"].Length > 0 ? "." + call["group"] : string.Empty)} "
-                + $"\"{call["name"]}\" not found"
-        );
+    private static Task AnswerNotFoundAsync(FakeCall call)
+    {
+        string groupSuffix = call["group"].Length > 0 ? "." + call["group"] : string.Empty;
+        return call.StatusAsync(404, "NotFound", $"{call["plural"]}{groupSuffix} \"{call["name"]}\" not found");
+    }
 
-    private static bool Has(JsonObject item, string field)
+    private static bool HasField(JsonObject item, string field)
     {
         JsonNode? node = item;
         foreach (string part in field.TrimStart('.').Split('.'))
@@ -328,21 +352,26 @@ public sealed class FakeCluster
         return node is not null;
     }
 
-    private static void Merge(JsonObject into, JsonObject from)
+    private static void Merge(JsonObject target, JsonObject source)
     {
-        foreach ((string name, JsonNode? value) in from)
+        foreach ((string name, JsonNode? value) in source)
         {
-            if (value is JsonObject part && (into[name] ??= new JsonObject()) is JsonObject known)
+            if (value is JsonObject)
             {
-                Merge(known, part);
+                target[name] ??= new JsonObject();
+            }
+
+            if (value is JsonObject sourceChild && target[name] is JsonObject targetChild)
+            {
+                Merge(targetChild, sourceChild);
             }
             else if (value is null)
             {
-                into.Remove(name);
+                target.Remove(name);
             }
             else
             {
-                into[name] = value.DeepClone();
+                target[name] = value.DeepClone();
             }
         }
     }

@@ -148,7 +148,7 @@ public sealed class FakeConsul
         ArgumentNullException.ThrowIfNull(path);
         ArgumentNullException.ThrowIfNull(call);
         LastToken = call.Request.Headers.GetValueOrDefault("x-consul-token");
-        (int status, JsonNode? json, string text) = Locked(agent, path, call);
+        (int status, JsonNode? json, string text) = HandleRequest(agent, path, call);
         if (IsFiltered)
         {
             call.Context.Response.Headers["X-Consul-Results-Filtered-By-ACLs"] = "true";
@@ -157,16 +157,18 @@ public sealed class FakeConsul
         return json is null ? call.TextAsync(status, text) : call.AnswerAsync(json, status);
     }
 
-    private (int Status, JsonNode? Json, string Text) Locked(string agent, string path, FakeCall call)
+    private (int Status, JsonNode? Json, string Text) HandleRequest(string agent, string path, FakeCall call)
     {
         lock (gate)
         {
             string method = call.Request.Method;
-            string permission =
-                path == "agent/members" ? "node:read"
-                : path == "agent/self" ? "agent:read"
-                : method == "GET" ? "operator:read"
-                : "operator:write";
+            string permission = (method, path) switch
+            {
+                (_, "agent/members") => "node:read",
+                (_, "agent/self") => "agent:read",
+                ("GET", _) => "operator:read",
+                _ => "operator:write",
+            };
             if (!path.StartsWith("status/", StringComparison.Ordinal) && LackedPermissions.Contains(permission))
             {
                 return (
@@ -181,10 +183,10 @@ public sealed class FakeConsul
             {
                 ("GET", "agent/members") => (
                     200,
-                    MembersJson(agent, call.Context.Request.Query["wan"].ToString().Length > 0),
+                    CreateMembersJson(agent, call.Context.Request.Query["wan"].ToString().Length > 0),
                     string.Empty
                 ),
-                ("GET", "agent/self") => (200, Self(agent), string.Empty),
+                ("GET", "agent/self") => (200, CreateSelfJson(agent), string.Empty),
                 ("GET", "acl/token/self") => (401, null, "ACL support disabled"),
                 ("GET", _)
                     when path is "internal/ui/nodes" or "catalog/nodes"
@@ -203,13 +205,13 @@ public sealed class FakeConsul
                     when Leader is null && !call.Context.Request.Query.ContainsKey("stale") => NoLeader,
                 ("GET", "operator/raft/configuration") => (
                     200,
-                    Configuration(call.Parameter("stale") is null ? Members : Views.GetValueOrDefault(agent, Members)),
+                    CreateRaftJson(call.Parameter("stale") is null ? Members : Views.GetValueOrDefault(agent, Members)),
                     string.Empty
                 ),
                 ("GET", "operator/autopilot/health") when Leader is null => NoLeader,
                 ("GET", "operator/autopilot/health") => (
                     Peers.All(static peer => peer.IsHealthy) ? 200 : 429,
-                    Health(),
+                    CreateHealthJson(),
                     string.Empty
                 ),
                 ("GET", "operator/autopilot/configuration")
@@ -219,8 +221,8 @@ public sealed class FakeConsul
                 ("PUT", "operator/autopilot/configuration") => SetAutopilot(call),
                 ("POST", "operator/raft/transfer-leader") => TransferLeader(call.Parameter("id")),
                 ("DELETE", "operator/raft/peer") => RemovePeer(call.Parameter("id") ?? string.Empty),
-                ("GET", "operator/keyring") => (200, KeyringJson(), string.Empty),
-                ("POST" or "PUT" or "DELETE", "operator/keyring") => TurnKey(method, (string)call.Json()["Key"]!),
+                ("GET", "operator/keyring") => (200, CreateKeyringJson(), string.Empty),
+                ("POST" or "PUT" or "DELETE", "operator/keyring") => ChangeKeyring(method, (string)call.Json()["Key"]!),
                 ("PUT", _) when path.StartsWith("agent/join/", StringComparison.Ordinal) => Join(agent),
                 ("PUT", _) when path.StartsWith("agent/force-leave/", StringComparison.Ordinal) => ForceLeave(
                     agent,
@@ -232,11 +234,11 @@ public sealed class FakeConsul
         }
     }
 
-    private JsonArray MembersJson(string agent, bool wan)
+    private JsonArray CreateMembersJson(string agent, bool wan)
     {
-        List<FakeMember> members = (wan ? WanMembers : Views.GetValueOrDefault(agent) ?? Members).FindAll(member =>
-            member.Name != HiddenMember
-        );
+        List<FakeMember> lanMembers = Views.GetValueOrDefault(agent) ?? Members;
+        List<FakeMember> pool = wan ? WanMembers : lanMembers;
+        List<FakeMember> members = pool.FindAll(member => member.Name != HiddenMember);
         return new JsonArray([
             .. members.Select(
                 static JsonNode (member) =>
@@ -264,7 +266,7 @@ public sealed class FakeConsul
         ]);
     }
 
-    private JsonObject Self(string agent) =>
+    private JsonObject CreateSelfJson(string agent) =>
         new()
         {
             ["Config"] = new JsonObject
@@ -285,7 +287,7 @@ public sealed class FakeConsul
                 },
             },
             ["DebugConfig"] = new JsonObject(
-                Settings.Select(static one => KeyValuePair.Create(one.Key, one.Value?.DeepClone()))
+                Settings.Select(static setting => KeyValuePair.Create(setting.Key, setting.Value?.DeepClone()))
             )
             {
                 ["LeaveOnTerm"] = !StayingPods.Contains(agent),
@@ -298,7 +300,7 @@ public sealed class FakeConsul
         };
 
 #pragma warning disable CA1507 // These are Consul's words, not this class's.
-    private JsonObject Configuration(List<FakeMember> known) =>
+    private JsonObject CreateRaftJson(List<FakeMember> knownMembers) =>
         new()
         {
             ["Servers"] = new JsonArray([
@@ -308,7 +310,7 @@ public sealed class FakeConsul
                         {
                             ["ID"] = peer.NodeId,
                             ["Node"] =
-                                peer.FormerAddress is null && known.Any(member => member.NodeId == peer.NodeId)
+                                peer.FormerAddress is null && knownMembers.Any(member => member.NodeId == peer.NodeId)
                                     ? peer.Name
                                     : "(unknown)",
                             ["Address"] = peer.FormerAddress ?? peer.Address,
@@ -322,7 +324,7 @@ public sealed class FakeConsul
             ["Index"] = 0,
         };
 
-    private JsonObject Health() =>
+    private JsonObject CreateHealthJson() =>
         new()
         {
             ["Healthy"] = Peers.All(static peer => peer.IsHealthy),
@@ -396,7 +398,7 @@ public sealed class FakeConsul
             : (500, null, $"id \"{id}\" was not found in the Raft configuration");
 
     // Both pools have the same keys.
-    private JsonArray KeyringJson() =>
+    private JsonArray CreateKeyringJson() =>
         new([
             .. ((bool[])[true, false]).Select(
                 JsonNode (isWan) =>
@@ -414,9 +416,9 @@ public sealed class FakeConsul
             ),
         ]);
 
-    private (int Status, JsonNode? Json, string Text) TurnKey(string method, string key)
+    private (int Status, JsonNode? Json, string Text) ChangeKeyring(string method, string key)
     {
-        if (method != "POST" && !GossipKeys.ContainsKey(key) && method != "DELETE")
+        if (method == "PUT" && !GossipKeys.ContainsKey(key))
         {
             return (500, null, "Requested key is not in the keyring");
         }
@@ -461,8 +463,8 @@ public sealed class FakeConsul
     private (int Status, JsonNode? Json, string Text) ForceLeave(string agent, string name, bool prune)
     {
         List<FakeMember>[] lists = [Views.GetValueOrDefault(agent) ?? Members, WanMembers];
-        FakeMember[] found = [.. lists.SelectMany(static list => list).Where(member => member.Name == name)];
-        if (found.Length == 0)
+        FakeMember[] matchingMembers = [.. lists.SelectMany(static list => list).Where(member => member.Name == name)];
+        if (matchingMembers.Length == 0)
         {
             return (500, null, $"agent: No node found with name '{name}'");
         }
@@ -484,7 +486,7 @@ public sealed class FakeConsul
 
         if (LeaderReconciles)
         {
-            Peers.RemoveAll(peer => found.Any(member => member.Status != 1 && member.NodeId == peer.NodeId));
+            Peers.RemoveAll(peer => matchingMembers.Any(member => member.Status != 1 && member.NodeId == peer.NodeId));
         }
 
         return (200, null, string.Empty);

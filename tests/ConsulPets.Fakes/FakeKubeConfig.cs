@@ -29,11 +29,11 @@ internal static class FakeKubeConfig
         {
             text.Append(
                 CultureInfo.InvariantCulture,
-                $"    certificate-authority-data: {Base64(options.CACertificates ?? ca.Pem)}\n"
+                $"    certificate-authority-data: {ToBase64(options.CACertificates ?? ca.Pem)}\n"
             );
         }
 
-        Add("    tls-server-name", options.TlsServerName);
+        AppendIfSet("    tls-server-name", options.TlsServerName);
         text.Append(
             CultureInfo.InvariantCulture,
             $$"""
@@ -45,14 +45,14 @@ internal static class FakeKubeConfig
 
             """
         );
-        Add("    namespace", options.Namespace);
+        AppendIfSet("    namespace", options.Namespace);
         text.Append(CultureInfo.InvariantCulture, $"users:\n- name: {options.Context}-user\n  user:\n");
-        Add("    as", options.Impersonate);
-        text.Append(User(folder, ca, options));
+        AppendIfSet("    as", options.Impersonate);
+        text.Append(CreateCredentials(folder, ca, options));
         File.WriteAllText(path, text.ToString());
         return path;
 
-        void Add(string name, string? value)
+        void AppendIfSet(string name, string? value)
         {
             if (value is not null)
             {
@@ -61,7 +61,7 @@ internal static class FakeKubeConfig
         }
     }
 
-    private static string User(string folder, FakeCA ca, FakeKubeConfigOptions options)
+    private static string CreateCredentials(string folder, FakeCA ca, FakeKubeConfigOptions options)
     {
         switch (options.Account)
         {
@@ -77,8 +77,8 @@ internal static class FakeKubeConfig
                 )
                 using (ECDsa key = certificate.GetECDsaPrivateKey()!)
                 {
-                    return $"    client-certificate-data: {Base64(certificate.ExportCertificatePem())}\n"
-                        + $"    client-key-data: {Base64(key.ExportPkcs8PrivateKeyPem())}\n";
+                    return $"    client-certificate-data: {ToBase64(certificate.ExportCertificatePem())}\n"
+                        + $"    client-key-data: {ToBase64(key.ExportPkcs8PrivateKeyPem())}\n";
                 }
 
             case FakeAccount.ExecPlugin:
@@ -112,5 +112,5 @@ internal static class FakeKubeConfig
         }
     }
 
-    private static string Base64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
+    private static string ToBase64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
 }

@@ -24,14 +24,14 @@ public sealed class FakePetSet
             "/api/v1/namespaces/(?<ns>[^/]+)/pods/(?<scheme>https?):(?<pod>[^:/]+):(?<port>[0-9]+)/proxy/v1/(?<path>.+)",
             ProxyAsync
         );
-        Cluster.Put("namespaces", Object("v1", "Namespace", namespaceName, null));
-        Cluster.Put("storageclasses", Object("storage.k8s.io/v1", "StorageClass", "standard", null));
+        Cluster.Put("namespaces", CreateObject("v1", "Namespace", namespaceName, null));
+        Cluster.Put("storageclasses", CreateObject("storage.k8s.io/v1", "StorageClass", "standard", null));
         for (int node = 1; node <= 3; node++)
         {
-            Cluster.Put("nodes", Node(string.Create(CultureInfo.InvariantCulture, $"worker-{node}")));
+            Cluster.Put("nodes", CreateNode(string.Create(CultureInfo.InvariantCulture, $"worker-{node}")));
         }
 
-        Cluster.Put("statefulsets", StatefulSet(replicas));
+        Cluster.Put("statefulsets", CreateStatefulSet(replicas));
         for (int ordinal = 0; ordinal < replicas; ordinal++)
         {
             AddPet(ordinal);
@@ -74,7 +74,7 @@ public sealed class FakePetSet
     /// <summary>Adds or replaces a Secret with one entry.</summary>
     public void PutSecret(string name, string key, string value)
     {
-        JsonObject secret = Object("v1", "Secret", name, Namespace);
+        JsonObject secret = CreateObject("v1", "Secret", name, Namespace);
         secret["data"] = new JsonObject { [key] = Convert.ToBase64String(Encoding.UTF8.GetBytes(value)) };
         Cluster.Put("secrets", secret);
     }
@@ -88,7 +88,7 @@ public sealed class FakePetSet
     {
         string pod = PodName(ordinal);
         string ip = string.Create(CultureInfo.InvariantCulture, $"10.244.1.{ordinal + 10}");
-        Cluster.Put("pods", Pod(pod, ip));
+        Cluster.Put("pods", CreatePod(pod, ip));
         AddClaim(ordinal);
         Consul.Members.Add(new FakeMember(pod, ip, IdOf(pod)));
         Consul.WanMembers.Add(new FakeMember($"{pod}.dc1", ip, IdOf(pod)) { Port = 8302 });
@@ -97,9 +97,9 @@ public sealed class FakePetSet
 
     public void AddClaim(int ordinal)
     {
-        JsonObject claim = Object("v1", "PersistentVolumeClaim", $"data-{PodName(ordinal)}", Namespace);
-        claim["metadata"]!["labels"] = Labels();
-        claim["spec"] = ClaimSpec();
+        JsonObject claim = CreateObject("v1", "PersistentVolumeClaim", $"data-{PodName(ordinal)}", Namespace);
+        claim["metadata"]!["labels"] = CreateLabels();
+        claim["spec"] = CreateClaimSpec();
         claim["status"] = new JsonObject { ["phase"] = "Bound" };
         Cluster.Put("persistentvolumeclaims", claim);
     }
@@ -107,11 +107,11 @@ public sealed class FakePetSet
     /// <summary>Adds a disruption budget for the set's Pods.</summary>
     public void AddBudget(string name = "consul", JsonNode? maxUnavailable = null)
     {
-        JsonObject budget = Object("policy/v1", "PodDisruptionBudget", name, Namespace);
+        JsonObject budget = CreateObject("policy/v1", "PodDisruptionBudget", name, Namespace);
         budget["spec"] = new JsonObject
         {
             ["maxUnavailable"] = maxUnavailable ?? 1,
-            ["selector"] = new JsonObject { ["matchLabels"] = Labels() },
+            ["selector"] = new JsonObject { ["matchLabels"] = CreateLabels() },
         };
         Cluster.Put("poddisruptionbudgets", budget);
     }
@@ -121,10 +121,10 @@ public sealed class FakePetSet
     {
         foreach (string name in (string[])["consul", "consul-client"])
         {
-            JsonObject service = Object("v1", "Service", name, Namespace);
+            JsonObject service = CreateObject("v1", "Service", name, Namespace);
             service["spec"] = new JsonObject
             {
-                ["selector"] = Labels(),
+                ["selector"] = CreateLabels(),
                 ["clusterIP"] = name == "consul" ? "None" : "10.96.0.7",
             };
             Cluster.Put("services", service);
@@ -152,15 +152,15 @@ public sealed class FakePetSet
             int index = consul.Members.FindIndex(candidate => candidate.Name == pod);
             consul.Members[index] = consul.Members[index] with { Name = member, Address = address };
             consul.NodeIds[pod] = consul.Members[index].NodeId;
-            int peer = consul.Peers.FindIndex(candidate => candidate.Name == pod);
-            consul.Peers[peer] = consul.Peers[peer] with { Name = member, Address = $"{address}:8300" };
+            int peerIndex = consul.Peers.FindIndex(candidate => candidate.Name == pod);
+            consul.Peers[peerIndex] = consul.Peers[peerIndex] with { Name = member, Address = $"{address}:8300" };
         });
 
     /// <summary>Changes whether a Pod is ready, and sends the event.</summary>
     public void SetReady(string pod, bool isReady) =>
-        Cluster.Change(Namespace, "pods", pod, item => item["status"]!["conditions"] = Conditions(isReady));
+        Cluster.Change(Namespace, "pods", pod, item => item["status"]!["conditions"] = CreateConditions(isReady));
 
-    private static JsonObject Object(string apiVersion, string kind, string name, string? namespaceName)
+    private static JsonObject CreateObject(string apiVersion, string kind, string name, string? namespaceName)
     {
         var metadata = new JsonObject { ["name"] = name };
         if (namespaceName is not null)
@@ -176,19 +176,19 @@ public sealed class FakePetSet
         };
     }
 
-    private static JsonObject Node(string name)
+    private static JsonObject CreateNode(string name)
     {
-        JsonObject node = Object("v1", "Node", name, null);
+        JsonObject node = CreateObject("v1", "Node", name, null);
         node["metadata"]!["labels"] = new JsonObject { ["kubernetes.io/hostname"] = name };
         node["spec"] = new JsonObject();
-        node["status"] = new JsonObject { ["conditions"] = Conditions(true) };
+        node["status"] = new JsonObject { ["conditions"] = CreateConditions(true) };
         return node;
     }
 
-    private static JsonArray Conditions(bool isReady) =>
+    private static JsonArray CreateConditions(bool isReady) =>
         new(new JsonObject { ["type"] = "Ready", ["status"] = isReady ? "True" : "False" });
 
-    private static JsonObject Container() =>
+    private static JsonObject CreateContainer() =>
         new()
         {
             ["volumeMounts"] = new JsonArray(new JsonObject { ["name"] = "data", ["mountPath"] = "/consul/data" }),
@@ -198,7 +198,7 @@ public sealed class FakePetSet
             ["ports"] = new JsonArray(new JsonObject { ["name"] = "http", ["containerPort"] = 8500 }),
         };
 
-    private JsonObject Labels() =>
+    private JsonObject CreateLabels() =>
         new()
         {
             ["app.kubernetes.io/name"] = "consul",
@@ -206,25 +206,25 @@ public sealed class FakePetSet
             ["app.kubernetes.io/component"] = "server",
         };
 
-    private static JsonObject ClaimSpec() =>
+    private static JsonObject CreateClaimSpec() =>
         new() { ["resources"] = new JsonObject { ["requests"] = new JsonObject { ["storage"] = "10Gi" } } };
 
-    private JsonObject StatefulSet(int replicas)
+    private JsonObject CreateStatefulSet(int replicas)
     {
-        JsonObject set = Object("apps/v1", "StatefulSet", Name, Namespace);
-        set["metadata"]!["labels"] = Labels();
+        JsonObject set = CreateObject("apps/v1", "StatefulSet", Name, Namespace);
+        set["metadata"]!["labels"] = CreateLabels();
         set["metadata"]!["creationTimestamp"] = "2026-11-01T00:00:00Z";
         set["spec"] = new JsonObject
         {
             ["replicas"] = replicas,
             ["serviceName"] = Name,
-            ["selector"] = new JsonObject { ["matchLabels"] = Labels() },
+            ["selector"] = new JsonObject { ["matchLabels"] = CreateLabels() },
             ["template"] = new JsonObject
             {
-                ["metadata"] = new JsonObject { ["labels"] = Labels() },
+                ["metadata"] = new JsonObject { ["labels"] = CreateLabels() },
                 ["spec"] = new JsonObject
                 {
-                    ["containers"] = new JsonArray(Container()),
+                    ["containers"] = new JsonArray(CreateContainer()),
                     ["terminationGracePeriodSeconds"] = 30,
                 },
             },
@@ -232,7 +232,7 @@ public sealed class FakePetSet
                 new JsonObject
                 {
                     ["metadata"] = new JsonObject { ["name"] = "data" },
-                    ["spec"] = ClaimSpec(),
+                    ["spec"] = CreateClaimSpec(),
                 }
             ),
         };
@@ -246,10 +246,10 @@ public sealed class FakePetSet
         return set;
     }
 
-    private JsonObject Pod(string name, string ip)
+    private JsonObject CreatePod(string name, string ip)
     {
-        JsonObject pod = Object("v1", "Pod", name, Namespace);
-        JsonObject labels = Labels();
+        JsonObject pod = CreateObject("v1", "Pod", name, Namespace);
+        JsonObject labels = CreateLabels();
         labels["controller-revision-hash"] = $"{Name}-r1";
         pod["metadata"]!["labels"] = labels;
         pod["metadata"]!["ownerReferences"] = new JsonArray(
@@ -264,7 +264,7 @@ public sealed class FakePetSet
         pod["spec"] = new JsonObject
         {
             ["nodeName"] = "worker-1",
-            ["containers"] = new JsonArray(Container()),
+            ["containers"] = new JsonArray(CreateContainer()),
             ["volumes"] = new JsonArray(
                 new JsonObject
                 {
@@ -278,7 +278,7 @@ public sealed class FakePetSet
             ["phase"] = "Running",
             ["podIP"] = ip,
             ["hostIP"] = "172.18.0.2",
-            ["conditions"] = Conditions(true),
+            ["conditions"] = CreateConditions(true),
             ["containerStatuses"] = new JsonArray(
                 new JsonObject
                 {
@@ -307,7 +307,7 @@ public sealed class FakePetSet
         string name = (string)item["metadata"]!["name"]!;
         if (plural == "pods" && RemakesPods && Cluster.Find(Namespace, "statefulsets", Name) is not null)
         {
-            Cluster.Put("pods", Pod(name, "10.244.2." + name[^1]), announce: true);
+            Cluster.Put("pods", CreatePod(name, "10.244.2." + name[^1]), announce: true);
         }
     }
 

@@ -8,9 +8,9 @@ namespace ConsulPets.Fakes;
 public sealed class FakePortForward
 {
     private readonly Uri target;
-    private int open;
-    private int most;
-    private int dialled;
+    private int openCount;
+    private int peakCount;
+    private int totalCount;
 
     /// <summary>Serves the port-forwards of a server.</summary>
     /// <param name="server">The API server.</param>
@@ -25,13 +25,13 @@ public sealed class FakePortForward
     public string? Problem { get; set; }
 
     /// <summary>The number of open connections.</summary>
-    public int Open => Volatile.Read(ref open);
+    public int Open => Volatile.Read(ref openCount);
 
     /// <summary>The highest number of open connections.</summary>
-    public int Most => Volatile.Read(ref most);
+    public int Most => Volatile.Read(ref peakCount);
 
     /// <summary>The number of connections since the start.</summary>
-    public int Dialled => Volatile.Read(ref dialled);
+    public int Dialled => Volatile.Read(ref totalCount);
 
     /// <summary>Breaks the open connections.</summary>
     public CancellationTokenSource Break { get; private set; } = new();
@@ -39,41 +39,41 @@ public sealed class FakePortForward
     /// <summary>Breaks all open connections. Later ones work.</summary>
     public void BreakAll()
     {
-        CancellationTokenSource former = Break;
+        CancellationTokenSource previousSource = Break;
         Break = new CancellationTokenSource();
-        former.Cancel();
+        previousSource.Cancel();
     }
 
     private async Task ServeAsync(FakeCall call)
     {
-        CancellationToken broken = Break.Token;
+        CancellationToken breakToken = Break.Token;
         using WebSocket socket = await call.Context.WebSockets.AcceptWebSocketAsync("v4.channel.k8s.io");
-        Interlocked.Increment(ref dialled);
-        int now = Interlocked.Increment(ref open);
-        for (int seen = Most; now > seen && Interlocked.CompareExchange(ref most, now, seen) != seen; seen = Most) { }
+        Interlocked.Increment(ref totalCount);
+        int openNow = Interlocked.Increment(ref openCount);
+        RecordPeak(openNow);
 
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(broken, call.Context.RequestAborted);
+        using var stopSource = CancellationTokenSource.CreateLinkedTokenSource(breakToken, call.Context.RequestAborted);
         try
         {
             byte[] port = [.. BitConverter.GetBytes((ushort)8500)];
-            await SendAsync(socket, 0, port, over.Token);
-            await SendAsync(socket, 1, port, over.Token);
+            await SendAsync(socket, 0, port, stopSource.Token);
+            await SendAsync(socket, 1, port, stopSource.Token);
             if (Problem is { } problem)
             {
-                await SendAsync(socket, 1, Encoding.UTF8.GetBytes(problem), over.Token);
+                await SendAsync(socket, 1, Encoding.UTF8.GetBytes(problem), stopSource.Token);
                 return;
             }
 
             using var pod = new TcpClient();
-            await pod.ConnectAsync(target.Host, target.Port, over.Token);
-            Task[] ways =
+            await pod.ConnectAsync(target.Host, target.Port, stopSource.Token);
+            Task[] copyTasks =
             [
-                ToPodAsync(socket, pod.GetStream(), over.Token),
-                ToClientAsync(socket, pod.GetStream(), over.Token),
+                CopyToPodAsync(socket, pod.GetStream(), stopSource.Token),
+                CopyToClientAsync(socket, pod.GetStream(), stopSource.Token),
             ];
-            await Task.WhenAny(ways);
-            await over.CancelAsync();
-            await Task.WhenAll(ways);
+            await Task.WhenAny(copyTasks);
+            await stopSource.CancelAsync();
+            await Task.WhenAll(copyTasks);
         }
         catch (Exception exception)
             when (exception is OperationCanceledException or WebSocketException or IOException or SocketException)
@@ -82,24 +82,38 @@ public sealed class FakePortForward
         }
         finally
         {
-            Interlocked.Decrement(ref open);
+            Interlocked.Decrement(ref openCount);
         }
     }
 
-    private static async Task ToPodAsync(WebSocket socket, NetworkStream pod, CancellationToken cancellationToken)
+    private void RecordPeak(int connections)
+    {
+        int peak = Most;
+        while (connections > peak)
+        {
+            Interlocked.CompareExchange(ref peakCount, connections, peak);
+            peak = Most;
+        }
+    }
+
+    private static async Task CopyToPodAsync(WebSocket socket, NetworkStream pod, CancellationToken cancellationToken)
     {
         byte[] buffer = new byte[64 * 1024];
         while (
             await socket.ReceiveAsync(buffer.AsMemory(), cancellationToken)
-                is { MessageType: not WebSocketMessageType.Close } part
+                is { MessageType: not WebSocketMessageType.Close } frame
         )
         {
-            await pod.WriteAsync(buffer.AsMemory(1, part.Count - 1), cancellationToken);
+            await pod.WriteAsync(buffer.AsMemory(1, frame.Count - 1), cancellationToken);
         }
     }
 
-    // The size of the pieces does not match the client's buffer.
-    private static async Task ToClientAsync(WebSocket socket, NetworkStream pod, CancellationToken cancellationToken)
+    // The size of the messages does not match the client's buffer.
+    private static async Task CopyToClientAsync(
+        WebSocket socket,
+        NetworkStream pod,
+        CancellationToken cancellationToken
+    )
     {
         byte[] buffer = new byte[100_003];
         int length;

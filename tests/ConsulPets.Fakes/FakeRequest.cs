@@ -24,7 +24,7 @@ public sealed record FakeRequest(
     public bool IsWrite => Method is not ("GET" or "HEAD") && !IsDryRun && !IsEvent;
 
     /// <summary>
-    /// Whether the request is the check-and-set with which a rollout tries a server. It changes no key.
+    /// Whether the request is the check-and-set with which a rollout probes a server. It changes no key.
     /// </summary>
     public bool IsTrialWrite => IsWrite && (Path + Body).Contains("consulpets-serving/trial", StringComparison.Ordinal);
 

@@ -8,15 +8,15 @@ namespace ConsulPets.Fakes;
 public sealed class FakeWatches
 {
     private readonly Lock gate = new();
-    private readonly List<(string Path, Channel<string> Lines)> open = [];
-    private readonly List<string> opened = [];
-    private TaskCompletionSource another = New();
+    private readonly List<(string Path, Channel<string> Lines)> openWatches = [];
+    private readonly List<string> openedPaths = [];
+    private TaskCompletionSource watchOpened = CreateSignal();
 
     /// <summary>Sends an event to all watches of a resource, for example <c>pods</c>.</summary>
     public void Push(string plural, string type, JsonNode item)
     {
         string line = new JsonObject { ["type"] = type, ["object"] = item.DeepClone() }.ToJsonString();
-        foreach ((string path, Channel<string> lines) in Copy())
+        foreach ((string path, Channel<string> lines) in CopyOpenWatches())
         {
             if (path.EndsWith("/" + plural, StringComparison.Ordinal))
             {
@@ -30,25 +30,25 @@ public sealed class FakeWatches
     {
         while (true)
         {
-            Task next;
+            Task nextWatch;
             lock (gate)
             {
-                if (opened.Count(path => path.EndsWith("/" + plural, StringComparison.Ordinal)) >= count)
+                if (openedPaths.Count(path => path.EndsWith("/" + plural, StringComparison.Ordinal)) >= count)
                 {
                     return;
                 }
 
-                next = another.Task;
+                nextWatch = watchOpened.Task;
             }
 
-            await next.WaitAsync(TimeSpan.FromSeconds(30));
+            await nextWatch.WaitAsync(TimeSpan.FromSeconds(30));
         }
     }
 
     /// <summary>Ends all open watches, as the server does after their timeout.</summary>
     public void EndAll()
     {
-        foreach ((_, Channel<string> lines) in Copy())
+        foreach ((_, Channel<string> lines) in CopyOpenWatches())
         {
             lines.Writer.TryComplete();
         }
@@ -60,10 +60,10 @@ public sealed class FakeWatches
         (string, Channel<string>) entry = (request.Path, lines);
         lock (gate)
         {
-            open.Add(entry);
-            opened.Add(request.Path);
-            another.SetResult();
-            another = New();
+            openWatches.Add(entry);
+            openedPaths.Add(request.Path);
+            watchOpened.SetResult();
+            watchOpened = CreateSignal();
         }
 
         try
@@ -80,18 +80,18 @@ public sealed class FakeWatches
         {
             lock (gate)
             {
-                open.Remove(entry);
+                openWatches.Remove(entry);
             }
         }
     }
 
-    private static TaskCompletionSource New() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private (string Path, Channel<string> Lines)[] Copy()
+    private (string Path, Channel<string> Lines)[] CopyOpenWatches()
     {
         lock (gate)
         {
-            return [.. open];
+            return [.. openWatches];
         }
     }
 }

@@ -5,36 +5,36 @@ namespace ConsulPets.Fakes;
 /// </summary>
 public sealed class TestClock : TimeProvider
 {
-    private readonly bool skips;
+    private readonly bool skipsDelays;
     private long ticks = new DateTimeOffset(2026, 11, 22, 20, 0, 0, TimeSpan.Zero).Ticks;
-    private long slept;
+    private long sleepTicks;
 
-    private TestClock(bool skips) => this.skips = skips;
+    private TestClock(bool skipsDelays) => this.skipsDelays = skipsDelays;
 
     /// <summary>Creates a clock whose timers never fire.</summary>
-    public static TestClock Frozen() => new(skips: false);
+    public static TestClock Frozen() => new(skipsDelays: false);
 
     /// <summary>Creates a clock whose timers fire at once.</summary>
-    public static TestClock Skipping() => new(skips: true);
+    public static TestClock Skipping() => new(skipsDelays: true);
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
     public override long GetTimestamp() => Interlocked.Read(ref ticks);
 
     public override DateTimeOffset GetUtcNow() =>
-        new(Interlocked.Read(ref ticks) + Interlocked.Read(ref slept), TimeSpan.Zero);
+        new(Interlocked.Read(ref ticks) + Interlocked.Read(ref sleepTicks), TimeSpan.Zero);
 
     /// <summary>
     /// Lets time pass without a timer, as for a stopped process. While a computer sleeps, its timestamps do not advance
     /// either.
     /// </summary>
     public void Freeze(TimeSpan duration, bool isAsleep) =>
-        Interlocked.Add(ref isAsleep ? ref slept : ref ticks, duration.Ticks);
+        Interlocked.Add(ref isAsleep ? ref sleepTicks : ref ticks, duration.Ticks);
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
         var timer = new SkippedTimer();
-        if (skips && dueTime >= TimeSpan.Zero)
+        if (skipsDelays && dueTime >= TimeSpan.Zero)
         {
             Interlocked.Add(ref ticks, dueTime.Ticks);
             ThreadPool.QueueUserWorkItem(_ =>
