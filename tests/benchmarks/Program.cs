@@ -34,8 +34,8 @@ finally
 
 static async Task MeasureAsync()
 {
-    bool cluster = Settings.KubeConfig is not null;
-    if (!cluster)
+    bool hasCluster = Settings.KubeConfig is not null;
+    if (!hasCluster)
     {
         Console.WriteLine(
             "The groups that need a cluster are skipped. "
@@ -43,12 +43,12 @@ static async Task MeasureAsync()
         );
     }
 
-    if (Wanted("import"))
+    if (IsSelected("import"))
     {
         await FreshRows.ImportAsync();
     }
 
-    if (Wanted("first") && cluster)
+    if (IsSelected("first") && hasCluster)
     {
         await FreshRows.FirstAsync();
     }
@@ -61,12 +61,12 @@ static async Task MeasureAsync()
         );
     }
 
-    if (Wanted("members") && Settings.Consul is not null)
+    if (IsSelected("members") && Settings.Consul is not null)
     {
         await WarmRows.MembersAsync();
     }
 
-    if (Wanted("snapshot") && Settings.Consul is not null)
+    if (IsSelected("snapshot") && Settings.Consul is not null)
     {
         await SnapshotRows.MeasureAsync();
     }
@@ -81,7 +81,7 @@ static async Task MeasureAsync()
         await DataRows.MeasureAsync();
     }
 
-    if (Wanted("sandbox"))
+    if (IsSelected("sandbox"))
     {
         await SandboxRows.StartAsync();
         await SandboxRows.ListAsync();
@@ -98,24 +98,24 @@ static async Task MeasureAsync()
         await SandboxRows.ChurnAsync();
     }
 
-    if (Wanted("far") && cluster && Settings.Images is [var image, var otherImage])
+    if (IsSelected("far") && hasCluster && Settings.Images is [var image, var otherImage])
     {
         await FarRows.MeasureAsync(image, otherImage);
     }
 
-    if ((Wanted("sets") || Wanted("wait")) && cluster)
+    if ((IsSelected("sets") || IsSelected("wait")) && hasCluster)
     {
         await using BenchSet set = await BenchSet.CreateAsync();
-        if (Wanted("sets"))
+        if (IsSelected("sets"))
         {
             await WarmRows.SetsAsync(set);
         }
 
-        if (Wanted("wait"))
+        if (IsSelected("wait"))
         {
             await WarmRows.WaitAsync(set);
         }
     }
 }
 
-static bool Wanted(string group) => Settings.Only is null || Settings.Only == group;
+static bool IsSelected(string group) => Settings.Only is null || Settings.Only == group;

@@ -14,25 +14,25 @@ internal static class Settings
     /// <summary>The two images of Consul for the group far.</summary>
     public static string[]? Images { get; private set; }
 
-    public static string? KubeConfig { get; private set; } = Variable("CONSULPETS_TEST_KUBECONFIG");
+    public static string? KubeConfig { get; private set; } = FindVariable("CONSULPETS_TEST_KUBECONFIG");
 
     /// <summary>A folder that is deleted at the end of the run.</summary>
     public static string Scratch { get; } =
         Path.Combine(Path.GetTempPath(), FormattableString.Invariant($"consulpets-benchmarks-{Environment.ProcessId}"));
 
-    public static string Manifest { get; } = Path.Combine(Metadata("RepositoryRoot"), "ConsulPets.psd1");
+    public static string Manifest { get; } = Path.Combine(ReadMetadata("RepositoryRoot"), "ConsulPets.psd1");
 
     /// <summary>The manifest of the module to compare with.</summary>
-    public static string FloorManifest { get; } = Metadata("FloorModule");
+    public static string FloorManifest { get; } = ReadMetadata("FloorModule");
 
-    public static string Sandbox { get; } = Metadata("Sandbox");
+    public static string Sandbox { get; } = ReadMetadata("Sandbox");
 
     /// <summary>The duration of the group 'churn'.</summary>
     public static TimeSpan Churn { get; private set; } = TimeSpan.FromMinutes(10);
 
     /// <summary>The compiler for native images.</summary>
     public static string Crossgen2 { get; } =
-        Metadata("Crossgen2") + (OperatingSystem.IsWindows() ? ".exe" : string.Empty);
+        ReadMetadata("Crossgen2") + (OperatingSystem.IsWindows() ? ".exe" : string.Empty);
 
     public static string? Consul { get; } = FindConsul();
 
@@ -74,13 +74,13 @@ internal static class Settings
         }
     }
 
-    private static string Metadata(string key) =>
+    private static string ReadMetadata(string key) =>
         typeof(Settings)
             .Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
             .First(attribute => attribute.Key == key)
             .Value!;
 
-    private static string? Variable(string name) =>
+    private static string? FindVariable(string name) =>
         Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null;
 
     // Searches the variable, PATH, and the cache of tests/cluster.
@@ -92,12 +92,12 @@ internal static class Settings
             "consulpets",
             "consul"
         );
-        IEnumerable<string> onPath = (Variable("PATH") ?? string.Empty)
+        IEnumerable<string> onPath = (FindVariable("PATH") ?? string.Empty)
             .Split(Path.PathSeparator)
             .Select(static folder => Path.Combine(folder, "consul"));
         IEnumerable<string> cached = Directory.Exists(cache)
             ? Directory.EnumerateFiles(cache, "consul", SearchOption.AllDirectories)
             : [];
-        return Variable("CONSULPETS_TEST_CONSUL") ?? onPath.Concat(cached).FirstOrDefault(File.Exists);
+        return FindVariable("CONSULPETS_TEST_CONSUL") ?? onPath.Concat(cached).FirstOrDefault(File.Exists);
     }
 }

@@ -23,14 +23,14 @@ internal static class PlainClient
         }
 
         string folder = Path.GetDirectoryName(Path.GetFullPath(kubeConfig))!;
-        var authorities = new X509Certificate2Collection();
-        authorities.ImportFromPem(Pem(values, folder, "certificate-authority"));
+        var caCertificates = new X509Certificate2Collection();
+        caCertificates.ImportFromPem(ReadPem(values, folder, "certificate-authority"));
         var handler = new SocketsHttpHandler();
         handler.SslOptions.ClientCertificates =
         [
             X509Certificate2.CreateFromPem(
-                Pem(values, folder, "client-certificate"),
-                Pem(values, folder, "client-key")
+                ReadPem(values, folder, "client-certificate"),
+                ReadPem(values, folder, "client-key")
             ),
         ];
         handler.SslOptions.CertificateChainPolicy = new X509ChainPolicy
@@ -38,7 +38,7 @@ internal static class PlainClient
             TrustMode = X509ChainTrustMode.CustomRootTrust,
             RevocationMode = X509RevocationMode.NoCheck,
         };
-        handler.SslOptions.CertificateChainPolicy.CustomTrustStore.AddRange(authorities);
+        handler.SslOptions.CertificateChainPolicy.CustomTrustStore.AddRange(caCertificates);
         return new HttpClient(handler) { BaseAddress = new Uri(values["server"].TrimEnd('/') + "/") };
     }
 
@@ -51,7 +51,7 @@ internal static class PlainClient
         return document.RootElement.GetProperty("items").GetArrayLength();
     }
 
-    private static string Pem(Dictionary<string, string> values, string folder, string key) =>
+    private static string ReadPem(Dictionary<string, string> values, string folder, string key) =>
         values.TryGetValue(key + "-data", out string? data)
             ? Encoding.UTF8.GetString(Convert.FromBase64String(data))
             : File.ReadAllText(Path.Combine(folder, values[key]));

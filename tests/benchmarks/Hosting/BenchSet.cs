@@ -14,7 +14,7 @@ namespace ConsulPets.Benchmarks.Hosting;
 internal sealed partial class BenchSet : IAsyncDisposable
 {
     public const string Name = "consul";
-    private const string Gate = "consulpets.benchmarks/open";
+    private const string ReadinessGate = "consulpets.benchmarks/open";
 
     // Each run has a new name, because the namespace of the last run may still be terminating.
     public static readonly string Namespace = $"bench-{Guid.NewGuid().ToString("N")[..6]}";
@@ -25,19 +25,31 @@ internal sealed partial class BenchSet : IAsyncDisposable
 
     public static async Task<BenchSet> CreateAsync()
     {
-        Match image = ConsulImage()
-            .Match(await KubectlAsync(null, "get", "nodes", "-o", "jsonpath={.items[*].status.images[*].names}"));
-        string name =
-            Environment.GetEnvironmentVariable("CONSULPETS_TEST_CONSUL_IMAGE") is { Length: > 0 } named ? named
-            : image.Success ? image.Groups[1].Value
-            : throw new InvalidOperationException(
-                "The nodes have no hashicorp/consul image. Specify one in CONSULPETS_TEST_CONSUL_IMAGE."
-            );
+        string nodeImages = await KubectlAsync(
+            null,
+            "get",
+            "nodes",
+            "-o",
+            "jsonpath={.items[*].status.images[*].names}"
+        );
+        Match match = ConsulImage().Match(nodeImages);
+        string? imageName = Environment.GetEnvironmentVariable("CONSULPETS_TEST_CONSUL_IMAGE");
+        if (string.IsNullOrEmpty(imageName))
+        {
+            if (!match.Success)
+            {
+                throw new InvalidOperationException(
+                    "The nodes have no hashicorp/consul image. Specify one in CONSULPETS_TEST_CONSUL_IMAGE."
+                );
+            }
+
+            imageName = match.Groups[1].Value;
+        }
         var set = new BenchSet();
         try
         {
-            await KubectlAsync(Manifest(name), "apply", "-f", "-");
-            await set.ReadyAsync();
+            await KubectlAsync(CreateManifest(imageName), "apply", "-f", "-");
+            await set.WaitUntilReadyAsync();
             return set;
         }
         catch
@@ -53,7 +65,7 @@ internal sealed partial class BenchSet : IAsyncDisposable
     public async Task SetGateAsync(string pod, bool open)
     {
         string patch =
-            $$$"""{"status":{"conditions":[{"type":"{{{Gate}}}","status":"{{{(open ? "True" : "False")}}}"}]}}""";
+            $$$"""{"status":{"conditions":[{"type":"{{{ReadinessGate}}}","status":"{{{(open ? "True" : "False")}}}"}]}}""";
         using var content = new StringContent(
             patch,
             Encoding.UTF8,
@@ -80,16 +92,7 @@ internal sealed partial class BenchSet : IAsyncDisposable
         {
             long now = Stopwatch.GetTimestamp();
             using JsonDocument document = JsonDocument.Parse(line);
-            JsonElement status = document.RootElement.GetProperty("object").GetProperty("status");
-            if (
-                status.TryGetProperty("conditions", out JsonElement conditions)
-                && conditions
-                    .EnumerateArray()
-                    .Any(condition =>
-                        condition.GetProperty("type").GetString() == "Ready"
-                        && condition.GetProperty("status").GetString() == (ready ? "True" : "False")
-                    )
-            )
+            if (PodConditions.HasReadyStatus(document.RootElement.GetProperty("object"), ready ? "True" : "False"))
             {
                 return now;
             }
@@ -104,10 +107,10 @@ internal sealed partial class BenchSet : IAsyncDisposable
         await KubectlAsync(null, "delete", "namespace", Namespace, "--ignore-not-found", "--wait=false");
     }
 
-    private async Task ReadyAsync()
+    private async Task WaitUntilReadyAsync()
     {
-        long began = Stopwatch.GetTimestamp();
-        while (Stopwatch.GetElapsedTime(began) < TimeSpan.FromMinutes(3))
+        long startTime = Stopwatch.GetTimestamp();
+        while (Stopwatch.GetElapsedTime(startTime) < TimeSpan.FromMinutes(3))
         {
             try
             {
@@ -131,7 +134,7 @@ internal sealed partial class BenchSet : IAsyncDisposable
     [GeneratedRegex("docker\\.io/(hashicorp/consul:[0-9]+\\.[0-9]+\\.[0-9]+)\"", RegexOptions.CultureInvariant)]
     private static partial Regex ConsulImage();
 
-    private static string Manifest(string image) =>
+    private static string CreateManifest(string image) =>
         $$"""
             apiVersion: v1
             kind: Namespace
@@ -158,7 +161,7 @@ internal sealed partial class BenchSet : IAsyncDisposable
                 metadata: { labels: { app: consul } }
                 spec:
                   terminationGracePeriodSeconds: 2
-                  readinessGates: [{ conditionType: {{Gate}} }]
+                  readinessGates: [{ conditionType: {{ReadinessGate}} }]
                   containers:
                     - name: consul
                       image: {{image}}

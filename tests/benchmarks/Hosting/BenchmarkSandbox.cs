@@ -10,7 +10,7 @@ namespace ConsulPets.Benchmarks.Hosting;
 /// <summary>A sandbox in its own process, and a client for it.</summary>
 internal sealed class BenchmarkSandbox : IAsyncDisposable
 {
-    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
     private readonly Process process;
     private readonly k8s.Kubernetes client;
 
@@ -47,12 +47,10 @@ internal sealed class BenchmarkSandbox : IAsyncDisposable
                 RedirectStandardOutput = true,
             }
         )!;
-        using var deadline = new CancellationTokenSource(Longest);
-        return new BenchmarkSandbox(
-            process,
-            await process.StandardOutput.ReadLineAsync(deadline.Token)
-                ?? throw new InvalidOperationException("The sandbox did not start.")
-        );
+        using var deadline = new CancellationTokenSource(Timeout);
+        string kubeConfig = await process.StandardOutput.ReadLineAsync(deadline.Token)
+            ?? throw new InvalidOperationException("The sandbox did not start.");
+        return new BenchmarkSandbox(process, kubeConfig);
     }
 
     public async Task<JsonElement> GetAsync(string path)
@@ -82,16 +80,16 @@ internal sealed class BenchmarkSandbox : IAsyncDisposable
         (await SendAsync(HttpMethod.Delete, path, null, CancellationToken.None)).Dispose();
 
     /// <summary>Reads a watch until an event matches.</summary>
-    public async Task WatchAsync(string path, Func<JsonElement, bool> isWanted)
+    public async Task WatchAsync(string path, Func<JsonElement, bool> isMatch)
     {
-        using var deadline = new CancellationTokenSource(Longest);
+        using var deadline = new CancellationTokenSource(Timeout);
         using HttpResponseMessage response = await SendAsync(HttpMethod.Get, path, null, deadline.Token);
         using Stream stream = await response.Content.ReadAsStreamAsync(deadline.Token);
         using var reader = new StreamReader(stream);
         while (await reader.ReadLineAsync(deadline.Token) is { } line)
         {
             using JsonDocument document = JsonDocument.Parse(line);
-            if (isWanted(document.RootElement))
+            if (isMatch(document.RootElement))
             {
                 return;
             }
@@ -104,7 +102,7 @@ internal sealed class BenchmarkSandbox : IAsyncDisposable
     {
         client.Dispose();
         process.StandardInput.Close();
-        using var deadline = new CancellationTokenSource(Longest);
+        using var deadline = new CancellationTokenSource(Timeout);
         try
         {
             await process.WaitForExitAsync(deadline.Token);

@@ -8,7 +8,7 @@ namespace ConsulPets.Benchmarks.Hosting;
 /// <summary>A Consul server on free ports of the loopback address. Its data is in memory.</summary>
 internal sealed class ConsulAgent : IDisposable
 {
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Process process;
 
@@ -22,8 +22,8 @@ internal sealed class ConsulAgent : IDisposable
 
     public static async Task<ConsulAgent> StartAsync(string program)
     {
-        string[] ports = FreePorts(4);
-        var start = new ProcessStartInfo(
+        string[] ports = FindFreePorts(4);
+        var startInfo = new ProcessStartInfo(
             program,
             [
                 "agent",
@@ -44,17 +44,17 @@ internal sealed class ConsulAgent : IDisposable
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        Process process = Process.Start(start)!;
+        Process process = Process.Start(startInfo)!;
         process.OutputDataReceived += static (_, _) => { };
         process.ErrorDataReceived += static (_, _) => { };
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
         var agent = new ConsulAgent(process, $"127.0.0.1:{ports[0]}");
         using var client = new HttpClient { BaseAddress = new Uri($"http://{agent.Address}/") };
-        long began = Stopwatch.GetTimestamp();
+        long startTime = Stopwatch.GetTimestamp();
         while (!await HasLeaderAsync(client))
         {
-            if (process.HasExited || Stopwatch.GetElapsedTime(began) > Longest)
+            if (process.HasExited || Stopwatch.GetElapsedTime(startTime) > StartTimeout)
             {
                 agent.Dispose();
                 throw new InvalidOperationException("'consul agent -dev' did not elect a leader.");
@@ -93,7 +93,7 @@ internal sealed class ConsulAgent : IDisposable
     }
 
     // All listeners are open at the same time, so that their ports differ.
-    private static string[] FreePorts(int count)
+    private static string[] FindFreePorts(int count)
     {
         TcpListener[] listeners =
         [

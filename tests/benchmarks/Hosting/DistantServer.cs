@@ -23,30 +23,37 @@ internal sealed class DistantServer : IDisposable
 
     public void Dispose() => listener.Dispose();
 
-    private static async Task ServeAsync(Socket accepted, Uri server, TimeSpan roundTrip)
+    private static async Task ServeAsync(Socket acceptedSocket, Uri server, TimeSpan roundTrip)
     {
-        using Socket near = accepted;
-        using var far = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        near.NoDelay = far.NoDelay = true;
+        using Socket clientSocket = acceptedSocket;
+        using var serverSocket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        clientSocket.NoDelay = serverSocket.NoDelay = true;
         await Task.Delay(roundTrip);
-        await far.ConnectAsync(server.Host, server.Port);
-        await Task.WhenAny(CopyAsync(near, far, roundTrip / 2), CopyAsync(far, near, roundTrip / 2));
+        await serverSocket.ConnectAsync(server.Host, server.Port);
+        await Task.WhenAny(
+            CopyAsync(clientSocket, serverSocket, roundTrip / 2),
+            CopyAsync(serverSocket, clientSocket, roundTrip / 2)
+        );
     }
 
-    private static async Task CopyAsync(Socket from, Socket to, TimeSpan delay)
+    private static async Task CopyAsync(Socket source, Socket target, TimeSpan delay)
     {
         var queue = Channel.CreateUnbounded<(long Received, byte[] Data)>();
         _ = ReceiveAsync().ContinueWith(_ => queue.Writer.Complete(), TaskScheduler.Default);
-        await foreach ((long received, byte[] data) in queue.Reader.ReadAllAsync())
+        await foreach ((long receivedAt, byte[] data) in queue.Reader.ReadAllAsync())
         {
-            await Task.Delay(TimeSpan.FromTicks(Math.Max(0, (delay - Stopwatch.GetElapsedTime(received)).Ticks)));
-            await to.SendAsync(data);
+            TimeSpan remainingDelay = delay - Stopwatch.GetElapsedTime(receivedAt);
+            if (remainingDelay > TimeSpan.Zero)
+            {
+                await Task.Delay(remainingDelay);
+            }
+            await target.SendAsync(data);
         }
 
         async Task ReceiveAsync()
         {
             byte[] buffer = new byte[256 * 1024];
-            while (await from.ReceiveAsync(buffer) is > 0 and var length)
+            while (await source.ReceiveAsync(buffer) is > 0 and var length)
             {
                 queue.Writer.TryWrite((Stopwatch.GetTimestamp(), buffer[..length]));
             }

@@ -17,7 +17,7 @@ internal static class HostMode
         using Runspace runspace = RunspaceFactory.CreateRunspace(InitialSessionState.CreateDefault2());
         runspace.Open();
         Invoke(runspace, static shell => shell.AddCommand("Get-Module"));
-        long began = Stopwatch.GetTimestamp();
+        long startTime = Stopwatch.GetTimestamp();
         if (manifest.Length > 0)
         {
             Invoke(runspace, shell =>
@@ -25,21 +25,23 @@ internal static class HostMode
             );
         }
 
-        double import = Stopwatch.GetElapsedTime(began).TotalMilliseconds;
-        began = Stopwatch.GetTimestamp();
+        double importMilliseconds = Stopwatch.GetElapsedTime(startTime).TotalMilliseconds;
+        startTime = Stopwatch.GetTimestamp();
         if (script.Length > 0)
         {
             Invoke(runspace, shell => shell.AddScript(script));
         }
 
-        double first = Stopwatch.GetElapsedTime(began).TotalMilliseconds;
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{import:0.000} {first:0.000}"));
+        double scriptMilliseconds = Stopwatch.GetElapsedTime(startTime).TotalMilliseconds;
+        Console.WriteLine(
+            string.Create(CultureInfo.InvariantCulture, $"{importMilliseconds:0.000} {scriptMilliseconds:0.000}")
+        );
         return 0;
     }
 
-    private static void Invoke(Runspace runspace, Func<PowerShell, PowerShell> add)
+    private static void Invoke(Runspace runspace, Func<PowerShell, PowerShell> addCommand)
     {
-        using PowerShell shell = add(PowerShell.Create(runspace));
+        using PowerShell shell = addCommand(PowerShell.Create(runspace));
         shell.Invoke();
         if (shell.Streams.Error.Count > 0)
         {

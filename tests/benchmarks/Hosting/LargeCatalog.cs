@@ -15,7 +15,7 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
 {
     private const int PodsOnNode = 100;
 
-    private static readonly string Recorded = File.ReadAllText(
+    private static readonly string RecordedPod = File.ReadAllText(
             Path.Combine(Settings.Manifest, "../tests/ConsulPets.Engine.Tests/Recorded/consul-k8s/pod-web.json")
         )
         .Replace("consul-server.chart.svc", "consul.default.svc", StringComparison.Ordinal)
@@ -36,11 +36,11 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
     public async Task FillAsync()
     {
         using var session = new WarmSession();
-        string where = $"-KubeConfig '{sandbox.KubeConfig}'";
-        session.Run(
-            $"New-ConsulPetSet consul {where} -Image {await SandboxRows.ImageAsync(sandbox)} -Replicas 1 -Acl -Wait"
-        );
-        consul.BaseAddress = new Uri($"http://{session.Run($"(Get-ConsulPet {where}).PodIP").Objects[0]}:8500/v1/");
+        string connection = $"-KubeConfig '{sandbox.KubeConfig}'";
+        string image = await SandboxRows.ImageAsync(sandbox);
+        session.Run($"New-ConsulPetSet consul {connection} -Image {image} -Replicas 1 -Acl -Wait");
+        object podIP = session.Run($"(Get-ConsulPet {connection}).PodIP").Objects[0];
+        consul.BaseAddress = new Uri($"http://{podIP}:8500/v1/");
         JsonElement secret = await sandbox.GetAsync("/api/v1/namespaces/default/secrets/consul-token");
         consul.DefaultRequestHeaders.Add(
             "X-Consul-Token",
@@ -96,17 +96,17 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
     // The sandbox neither schedules nor runs a Pod of a node that it does not have.
     private async Task CreatePodAsync(int pod)
     {
-        JsonElement created = await sandbox.CreateAsync(
+        JsonElement createdPod = await sandbox.CreateAsync(
             "/api/v1/namespaces/default/pods",
             $$$"""{"metadata":{"name":"{{{Name(pod)}}}","labels":{"app":"web"}},"spec":{"nodeName":"none","containers":[{"name":"web","image":"busybox"}]}}"""
         );
-        uids[pod] = created.GetProperty("metadata").GetProperty("uid").GetString()!;
+        uids[pod] = createdPod.GetProperty("metadata").GetProperty("uid").GetString()!;
     }
 
     // The first Pod acts as the injector.
     private async Task CreateMeshPodAsync(int number)
     {
-        JsonNode pod = JsonNode.Parse(Recorded)!;
+        JsonNode pod = JsonNode.Parse(RecordedPod)!;
         pod["spec"]!["nodeName"] = "none";
         pod["metadata"] = new JsonObject
         {
@@ -117,8 +117,8 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
                     : pod["metadata"]!["labels"]!.DeepClone(),
             ["annotations"] = pod["metadata"]!["annotations"]!.DeepClone(),
         };
-        JsonElement created = await sandbox.CreateAsync("/api/v1/namespaces/default/pods", pod.ToJsonString());
-        uids[number] = created.GetProperty("metadata").GetProperty("uid").GetString()!;
+        JsonElement createdPod = await sandbox.CreateAsync("/api/v1/namespaces/default/pods", pod.ToJsonString());
+        uids[number] = createdPod.GetProperty("metadata").GetProperty("uid").GetString()!;
         await sandbox.PutAsync($"/api/v1/namespaces/default/pods/{Name(number)}/status", pod.ToJsonString());
     }
 
@@ -126,11 +126,11 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
     // creates a new client.
     private async Task LogInAsync(IEnumerable<int> numbers, TokenReviewStub reviews)
     {
-        foreach (int[] five in numbers.Chunk(5))
+        foreach (int[] batch in numbers.Chunk(5))
         {
             await SendAsync(HttpMethod.Put, "acl/auth-method/k8s", AuthMethod(reviews.Address));
             await Task.WhenAll(
-                five.SelectMany(pod => (Task[])[LogInAsync(pod, uid: null), LogInAsync(pod, UidInConsul(pod))])
+                batch.SelectMany(pod => (Task[])[LogInAsync(pod, uid: null), LogInAsync(pod, UidInConsul(pod))])
             );
         }
     }
@@ -138,7 +138,8 @@ internal sealed class LargeCatalog(BenchmarkSandbox sandbox, int pods) : IDispos
     // The token of the init container has no UID. It is dead only if no Pod has its name.
     private Task LogInAsync(int pod, string? uid)
     {
-        var meta = new JsonObject { ["pod"] = $"default/{Name(pod)}{(uid is null && IsDead(pod) ? "-old" : null)}" };
+        string suffix = uid is null && IsDead(pod) ? "-old" : string.Empty;
+        var meta = new JsonObject { ["pod"] = $"default/{Name(pod)}{suffix}" };
         if (uid is not null)
         {
             meta["pod-uid"] = uid;

@@ -24,10 +24,10 @@ internal sealed class TokenReviewStub : IDisposable
 
     public TokenReviewStub()
     {
-        using (var free = new TcpListener(IPAddress.Loopback, 0))
+        using (var portFinder = new TcpListener(IPAddress.Loopback, 0))
         {
-            free.Start();
-            Address = $"http://{free.LocalEndpoint}/";
+            portFinder.Start();
+            Address = $"http://{portFinder.LocalEndpoint}/";
         }
 
         listener.Prefixes.Add(Address);

@@ -21,20 +21,23 @@ internal sealed class WarmSession : IDisposable
     {
         using PowerShell shell = PowerShell.Create(runspace).AddScript(script);
         Collection<PSObject> objects = shell.Invoke();
-        return shell.Streams.Error.Count == 0
-            ? (
-                objects,
-                shell.Streams.Debug.Count(static record => record.Message.StartsWith("GET ", StringComparison.Ordinal))
-            )
-            : throw new InvalidOperationException($"{script}: {shell.Streams.Error[0]}");
+        if (shell.Streams.Error.Count > 0)
+        {
+            throw new InvalidOperationException($"{script}: {shell.Streams.Error[0]}");
+        }
+
+        int requests = shell.Streams.Debug.Count(static record =>
+            record.Message.StartsWith("GET ", StringComparison.Ordinal)
+        );
+        return (objects, requests);
     }
 
     /// <summary>Returns the duration of a script in milliseconds.</summary>
     public double Time(string script)
     {
-        long began = Stopwatch.GetTimestamp();
+        long startTime = Stopwatch.GetTimestamp();
         Run(script);
-        return Stopwatch.GetElapsedTime(began).TotalMilliseconds;
+        return Stopwatch.GetElapsedTime(startTime).TotalMilliseconds;
     }
 
     public void Dispose() => runspace.Dispose();

@@ -8,36 +8,36 @@ namespace ConsulPets.Benchmarks.Images;
 /// </summary>
 internal static class ReadyProgram
 {
-    private static readonly string Plain = AppContext.BaseDirectory;
+    private static readonly string ProgramFolder = AppContext.BaseDirectory;
 
     /// <summary>Creates a copy with a compiled library, and returns its folder.</summary>
     public static async Task<string> CopyAsync(string name, string library)
     {
         string target = Path.Combine(Settings.Scratch, name);
-        foreach (string source in Directory.EnumerateFiles(Plain, "*", SearchOption.AllDirectories))
+        foreach (string source in Directory.EnumerateFiles(ProgramFolder, "*", SearchOption.AllDirectories))
         {
-            string copy = Path.Combine(target, Path.GetRelativePath(Plain, source));
+            string copy = Path.Combine(target, Path.GetRelativePath(ProgramFolder, source));
             Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
             File.Copy(source, copy, overwrite: true);
         }
 
-        string original = Library(library);
-        await CompileAsync(original, Path.Combine(target, Path.GetRelativePath(Plain, original)));
+        string original = GetLibraryPath(library);
+        await CompileAsync(original, Path.Combine(target, Path.GetRelativePath(ProgramFolder, original)));
         return target;
     }
 
     // Libraries that differ between operating systems are in runtimes/.
-    private static string Library(string name)
+    private static string GetLibraryPath(string name)
     {
-        string ofSystem = Path.Combine(
-            Plain,
+        string platformPath = Path.Combine(
+            ProgramFolder,
             "runtimes",
             OperatingSystem.IsWindows() ? "win" : "unix",
             "lib",
             "net10.0",
             name
         );
-        return File.Exists(ofSystem) ? ofSystem : Path.Combine(Plain, name);
+        return File.Exists(platformPath) ? platformPath : Path.Combine(ProgramFolder, name);
     }
 
     private static Task<ChildResult> CompileAsync(string source, string target) =>
@@ -51,7 +51,7 @@ internal static class ReadyProgram
                 "-r",
                 Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "*.dll"),
                 "-r",
-                Path.Combine(Plain, "*.dll"),
+                Path.Combine(ProgramFolder, "*.dll"),
             ]
         );
 }

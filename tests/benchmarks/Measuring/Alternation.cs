@@ -9,7 +9,7 @@ internal static class Alternation
     /// <summary>Returns the medians of each candidate. The first round does not count.</summary>
     public static async Task<IReadOnlyList<double[]>> MediansAsync(int runs, params Candidate[] candidates)
     {
-        List<double[]>[] figures = [.. candidates.Select(static _ => new List<double[]>())];
+        List<double[]>[] samples = [.. candidates.Select(static _ => new List<double[]>())];
         for (int round = -1; round < runs; round++)
         {
             for (int index = 0; index < candidates.Length; index++)
@@ -17,20 +17,23 @@ internal static class Alternation
                 double[] run = await candidates[index].RunAsync();
                 if (round >= 0)
                 {
-                    figures[index].Add(run);
+                    samples[index].Add(run);
                 }
             }
         }
 
-        return
-        [
-            .. figures.Select(static runs =>
-                Enumerable
-                    .Range(0, runs[0].Length)
-                    .Select(figure => Median([.. runs.Select(run => run[figure])]))
-                    .ToArray()
-            ),
-        ];
+        return [.. samples.Select(GetMedians)];
+    }
+
+    private static double[] GetMedians(List<double[]> runs)
+    {
+        double[] medians = new double[runs[0].Length];
+        for (int index = 0; index < medians.Length; index++)
+        {
+            medians[index] = Median([.. runs.Select(run => run[index])]);
+        }
+
+        return medians;
     }
 
     public static double Median(double[] values)

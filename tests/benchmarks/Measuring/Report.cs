@@ -32,19 +32,23 @@ internal static class Report
     public static void Print(Row row)
     {
         double? ratio = row.Milliseconds / row.ReferenceMilliseconds;
-        string goal =
-            row.GoalMilliseconds is { } time ? string.Create(CultureInfo.InvariantCulture, $"{time:0} ms")
-            : row.Goal is { } most ? string.Create(CultureInfo.InvariantCulture, $"{most:0.0#}")
-            : "-";
-        string reached =
-            row.GoalMilliseconds is { } limit ? YesNo(row.Milliseconds <= limit)
-            : row.Goal is { } times ? YesNo(ratio <= times)
-            : "-";
+        string goal = "-";
+        string verdict = "-";
+        if (row.GoalMilliseconds is { } maxMilliseconds)
+        {
+            goal = string.Create(CultureInfo.InvariantCulture, $"{maxMilliseconds:0} ms");
+            verdict = YesNo(row.Milliseconds <= maxMilliseconds);
+        }
+        else if (row.Goal is { } maxRatio)
+        {
+            goal = string.Create(CultureInfo.InvariantCulture, $"{maxRatio:0.0#}");
+            verdict = YesNo(ratio is not null && ratio.Value <= maxRatio);
+        }
         Console.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"| {row.Command} | {row.Reference} | {row.ReferenceMilliseconds:0.0} | "
-                    + $"{row.Milliseconds:0.0} | {ratio:0.00#} | {goal} | {reached} |"
+                    + $"{row.Milliseconds:0.0} | {ratio:0.00#} | {goal} | {verdict} |"
             )
         );
         if (row.Note.Length > 0)

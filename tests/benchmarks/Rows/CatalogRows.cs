@@ -17,16 +17,16 @@ internal static class CatalogRows
         await MeasureMeshAsync();
 
         // The small catalog is filled first and searched last, so that its tokens are old enough by then.
-        await using BenchmarkSandbox small = await BenchmarkSandbox.StartAsync();
-        int inSmall = await FillAsync(small, 1_000);
-        await using (BenchmarkSandbox large = await BenchmarkSandbox.StartAsync())
+        await using BenchmarkSandbox smallSandbox = await BenchmarkSandbox.StartAsync();
+        int smallStaleCount = await FillAsync(smallSandbox, 1_000);
+        await using (BenchmarkSandbox largeSandbox = await BenchmarkSandbox.StartAsync())
         {
-            int inLarge = await FillAsync(large, 10_000);
+            int largeStaleCount = await FillAsync(largeSandbox, 10_000);
             Report.Heading("Leftovers of dead Pods, without the interval");
-            await MeasureAsync(large, "20,000 instances, 20,000 tokens, 10,000 Pods", inLarge, 15_000);
+            await MeasureAsync(largeSandbox, "20,000 instances, 20,000 tokens, 10,000 Pods", largeStaleCount, 15_000);
         }
 
-        await MeasureAsync(small, "2,000 instances, 2,000 tokens, 1,000 Pods", inSmall, null);
+        await MeasureAsync(smallSandbox, "2,000 instances, 2,000 tokens, 1,000 Pods", smallStaleCount, null);
     }
 
     private static async Task MeasureMeshAsync()
@@ -47,7 +47,7 @@ internal static class CatalogRows
             "$($watch.ElapsedMilliseconds) $((Get-Process -Id $PID).PeakWorkingSet64 / 1e6)"
             """;
         double[] medians = (
-            await Alternation.MediansAsync(Settings.Runs, new Candidate("module", () => FiguresAsync(script)))
+            await Alternation.MediansAsync(Settings.Runs, new Candidate("module", () => RunMeasurementAsync(script)))
         )[0];
         Report.Heading("The check Mesh");
         await PrintAsync("Mesh: 20,000 instances, 20,000 tokens, 10,000 Pods", "all of -Deep", medians, 15_000);
@@ -62,13 +62,18 @@ internal static class CatalogRows
 
     private static async Task MeasureAsync(BenchmarkSandbox sandbox, string size, int items, double? goal)
     {
-        long began = Stopwatch.GetTimestamp();
-        while ((await SearchAsync(sandbox))[2] is var found && (int)found != items)
+        long startTime = Stopwatch.GetTimestamp();
+        while (true)
         {
-            if (Stopwatch.GetElapsedTime(began) > TimeSpan.FromMinutes(5))
+            double foundCount = (await SearchAsync(sandbox))[2];
+            if ((int)foundCount == items)
+            {
+                break;
+            }
+            if (Stopwatch.GetElapsedTime(startTime) > TimeSpan.FromMinutes(5))
             {
                 throw new InvalidOperationException(
-                    FormattableString.Invariant($"The search found {found} items instead of {items}.")
+                    FormattableString.Invariant($"The search found {foundCount} items instead of {items}.")
                 );
             }
         }
@@ -110,10 +115,10 @@ internal static class CatalogRows
                 * 1000}}) $((Get-Process -Id $PID).PeakWorkingSet64 / 1e6) $($found.Count)"
             """
         );
-        return await FiguresAsync(script);
+        return await RunMeasurementAsync(script);
     }
 
-    private static async Task<double[]> FiguresAsync(string script)
+    private static async Task<double[]> RunMeasurementAsync(string script)
     {
         ChildResult result = await ChildProcess.RunAsync(
             "dotnet",

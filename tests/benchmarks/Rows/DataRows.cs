@@ -20,21 +20,30 @@ internal static class DataRows
     {
         await using BenchmarkSandbox sandbox = await BenchmarkSandbox.StartAsync();
         using var session = new WarmSession();
-        string where = $"-KubeConfig '{sandbox.KubeConfig}'";
-        session.Run($"New-ConsulPetSet consul {where} -Image {await SandboxRows.ImageAsync(sandbox)} -Wait");
-        string server =
-            $"http://{session.Run($"(Get-ConsulPet {where} | Where-Object RaftRole -eq Leader).PodIP").Objects[0]}:8500";
-        string[] save = ["snapshot", "save", $"-http-addr={server}", Path.Combine(Settings.Scratch, "consul.snap")];
+        string connection = $"-KubeConfig '{sandbox.KubeConfig}'";
+        string image = await SandboxRows.ImageAsync(sandbox);
+        session.Run($"New-ConsulPetSet consul {connection} -Image {image} -Wait");
+        object leaderIP = session.Run($"(Get-ConsulPet {connection} | Where-Object RaftRole -eq Leader).PodIP").Objects[
+            0
+        ];
+        string server = $"http://{leaderIP}:8500";
+        string[] saveArguments =
+        [
+            "snapshot",
+            "save",
+            $"-http-addr={server}",
+            Path.Combine(Settings.Scratch, "consul.snap"),
+        ];
         Report.Heading("The check Data");
-        foreach ((int first, int keys) in new[] { (0, 10_000), (10_000, 100_000) })
+        foreach ((int firstKey, int keys) in new[] { (0, 10_000), (10_000, 100_000) })
         {
-            await FillAsync(server, first, keys);
+            await FillAsync(server, firstKey, keys);
             IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
                 Settings.Runs,
                 new Candidate("reference", async () =>
-                    [(await ChildProcess.RunAsync(Settings.Consul!, save)).Milliseconds]
+                    [(await ChildProcess.RunAsync(Settings.Consul!, saveArguments)).Milliseconds]
                 ),
-                new Candidate("module", () => CheckAsync(where))
+                new Candidate("module", () => CheckAsync(connection))
             );
             string load = (await File.ReadAllTextAsync("/proc/loadavg")).Split(' ')[0];
             string size = FormattableString.Invariant($"{keys / 1000} MB in {keys:N0} keys");
@@ -55,12 +64,12 @@ internal static class DataRows
     }
 
     // Returns the milliseconds of the check and of the whole command, and the peak memory of the process in MB.
-    private static async Task<double[]> CheckAsync(string where)
+    private static async Task<double[]> CheckAsync(string connection)
     {
         string script = $$"""
             $ErrorActionPreference = 'Stop'
             Import-Module '{{Settings.Manifest}}'
-            $time = Measure-Command { $output = Test-ConsulPetSet consul {{where}} -Deep -Verbose 4>&1 }
+            $time = Measure-Command { $output = Test-ConsulPetSet consul {{connection}} -Deep -Verbose 4>&1 }
             $check = $output | Where-Object Name -eq Data
             if ($check.Result -ne 'Passed' -or "$($output.Message)" -notmatch 'compared \d+ items of 3 servers in ([\d.]+)') { throw $check.Detail }
             "$(1000 * $Matches[1]) $($time.TotalMilliseconds) $((Get-Process -Id $PID).PeakWorkingSet64 / 1e6)"
@@ -80,10 +89,10 @@ internal static class DataRows
     }
 
     // Base64, because Consul's snapshots of random text are a little smaller than the text, as those of real data are.
-    private static async Task FillAsync(string server, int first, int end)
+    private static async Task FillAsync(string server, int firstKey, int end)
     {
         using var client = new HttpClient(new HttpClientHandler { UseProxy = false }) { BaseAddress = new Uri(server) };
-        foreach (int[] keys in Enumerable.Range(first, end - first).Chunk(KeysInTransaction))
+        foreach (int[] keys in Enumerable.Range(firstKey, end - firstKey).Chunk(KeysInTransaction))
         {
             var operations = keys.Select(static key => new
             {

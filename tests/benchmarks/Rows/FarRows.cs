@@ -7,9 +7,9 @@ namespace ConsulPets.Benchmarks.Rows;
 /// <summary>Measures repeated commands on a secured set whose API server is 150 ms away.</summary>
 internal static partial class FarRows
 {
-    private const int RoundTrip = 150;
+    private const int RoundTripMilliseconds = 150;
 
-    // The goals are round trips. Half of one more is for the work on both ends.
+    // The goals are round trips. Another half of a round trip is allowed for processing.
     private static readonly (string Command, int Goal)[] Commands =
     [
         ("Invoke-ConsulApi kv/a -Method Put -Body 1 -PetSet consul", 1),
@@ -24,21 +24,21 @@ internal static partial class FarRows
     {
         string text = await File.ReadAllTextAsync(Settings.KubeConfig!);
         var server = new Uri(Server().Match(text).Groups[2].Value);
-        using var distant = new DistantServer(server, TimeSpan.FromMilliseconds(RoundTrip));
+        using var proxy = new DistantServer(server, TimeSpan.FromMilliseconds(RoundTripMilliseconds));
         string kubeConfig = Path.Combine(Settings.Scratch, "far.kubeconfig");
         await File.WriteAllTextAsync(
             kubeConfig,
-            Server().Replace(text, $"$1server: https://127.0.0.1:{distant.Port}\n$1tls-server-name: {server.Host}")
+            Server().Replace(text, $"$1server: https://127.0.0.1:{proxy.Port}\n$1tls-server-name: {server.Host}")
         );
         string namespaceName = $"{BenchSet.Namespace}-far";
-        string where = $"-KubeConfig '{kubeConfig}' -Namespace {namespaceName}";
+        string connection = $"-KubeConfig '{kubeConfig}' -Namespace {namespaceName}";
         using var session = new WarmSession();
         await BenchSet.KubectlAsync(null, "create", "namespace", namespaceName);
         try
         {
             session.Run(
-                $"New-ConsulPetSet consul {where} -Image {image} -Secure -StorageSize 1Gi -Wait; "
-                    + $"Wait-ConsulPetSet consul {where} -For Stable"
+                $"New-ConsulPetSet consul {connection} -Image {image} -Secure -StorageSize 1Gi -Wait; "
+                    + $"Wait-ConsulPetSet consul {connection} -For Stable"
             );
             string token = await BenchSet.KubectlAsync(
                 null,
@@ -50,7 +50,7 @@ internal static partial class FarRows
                 "-o",
                 "go-template={{.data.token | base64decode}}"
             );
-            string[] members =
+            string[] membersArguments =
             [
                 "--kubeconfig",
                 kubeConfig,
@@ -66,29 +66,31 @@ internal static partial class FarRows
             IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
                 Settings.Runs,
                 [
-                    new("reference", async () => [(await ChildProcess.RunAsync("kubectl", members)).Milliseconds]),
+                    new("reference", async () =>
+                        [(await ChildProcess.RunAsync("kubectl", membersArguments)).Milliseconds]
+                    ),
                     .. Commands.Select(row => new Candidate(row.Command, () =>
-                        Task.FromResult(new[] { session.Time($"{row.Command} {where}") })
+                        Task.FromResult(new[] { session.Time($"{row.Command} {connection}") })
                     )),
                 ]
             );
-            Report.Heading($"An API server {RoundTrip} ms away");
+            Report.Heading($"An API server {RoundTripMilliseconds} ms away");
             foreach (((string command, int goal), double[] median) in Commands.Zip(medians.Skip(1)))
             {
                 Report.Print(
                     new Row(command, "kubectl exec … consul members", medians[0][0], median[0], null)
                     {
-                        GoalMilliseconds = (goal + 0.5) * RoundTrip,
+                        GoalMilliseconds = (goal + 0.5) * RoundTripMilliseconds,
                     }
                 );
             }
 
-            double update = session.Time(
-                $"Update-ConsulPetSet consul {where} -Image {otherImage} -SnapshotPath "
+            double updateMilliseconds = session.Time(
+                $"Update-ConsulPetSet consul {connection} -Image {otherImage} -SnapshotPath "
                     + $"'{Settings.Scratch}' -Confirm:$false"
             );
             Report.Print(
-                new Row("Update-ConsulPetSet -Image, once", string.Empty, null, update, null)
+                new Row("Update-ConsulPetSet -Image, once", string.Empty, null, updateMilliseconds, null)
                 {
                     GoalMilliseconds = 30_000,
                 }

@@ -11,12 +11,12 @@ internal static class FreshRows
 
     public static async Task ImportAsync()
     {
-        string host = await HostAsync();
+        string host = await CreateHostAsync();
         IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
             Settings.Runs,
-            new Candidate("bare", () => SessionAsync(host, string.Empty, string.Empty)),
-            new Candidate("floor", () => SessionAsync(host, Settings.FloorManifest, string.Empty)),
-            new Candidate("ours", () => SessionAsync(host, Settings.Manifest, string.Empty))
+            new Candidate("bare", () => MeasureSessionAsync(host, string.Empty, string.Empty)),
+            new Candidate("floor", () => MeasureSessionAsync(host, Settings.FloorManifest, string.Empty)),
+            new Candidate("ours", () => MeasureSessionAsync(host, Settings.Manifest, string.Empty))
         );
         Report.Heading("Import");
         Report.Print(
@@ -33,13 +33,13 @@ internal static class FreshRows
 
     public static async Task FirstAsync()
     {
-        string host = await HostAsync();
-        string floor = $"Get-FloorPod -KubeConfig '{Settings.KubeConfig}' -Namespace {NoSuchNamespace}";
-        string ours = $"Get-ConsulPetSet -KubeConfig '{Settings.KubeConfig}' -Namespace {NoSuchNamespace}";
+        string host = await CreateHostAsync();
+        string baselineCommand = $"Get-FloorPod -KubeConfig '{Settings.KubeConfig}' -Namespace {NoSuchNamespace}";
+        string moduleCommand = $"Get-ConsulPetSet -KubeConfig '{Settings.KubeConfig}' -Namespace {NoSuchNamespace}";
         IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
             Settings.Runs,
-            new Candidate("floor", () => SessionAsync(host, Settings.FloorManifest, floor)),
-            new Candidate("ours", () => SessionAsync(host, Settings.Manifest, ours))
+            new Candidate("floor", () => MeasureSessionAsync(host, Settings.FloorManifest, baselineCommand)),
+            new Candidate("ours", () => MeasureSessionAsync(host, Settings.Manifest, moduleCommand))
         );
         Report.Heading("First command of a session");
         Report.Print(
@@ -65,10 +65,10 @@ internal static class FreshRows
 
     // The package of PowerShell's engine has no native code, but pwsh has. Otherwise, the import would measure the
     // compilation of the engine.
-    private static async Task<string> HostAsync() =>
+    private static async Task<string> CreateHostAsync() =>
         await ReadyProgram.CopyAsync("host", "System.Management.Automation.dll");
 
-    private static async Task<double[]> SessionAsync(string host, string manifest, string script)
+    private static async Task<double[]> MeasureSessionAsync(string host, string manifest, string script)
     {
         ChildResult result = await ChildProcess.AgainAsync(host, "session", manifest, script);
         double[] figures =

@@ -17,34 +17,38 @@ internal static class MeasureRows
     public static async Task MeasureAsync()
     {
         Report.Heading("Contents of snapshots");
-        await CompareWithConsulAsync("1,000 keys", Write("large", 1000, 100_000));
-        await CompareWithConsulAsync("200,000 keys", Write("many", 200_000, 380));
+        await CompareWithConsulAsync("1,000 keys", WriteSnapshot("large", 1000, 100_000));
+        await CompareWithConsulAsync("200,000 keys", WriteSnapshot("many", 200_000, 380));
         foreach (int keys in (int[])[200_000, 2_000_000])
         {
-            (string older, string newer) = (Write("older", keys, 8), Write("newer", keys + 1000, 8));
-            await AloneAsync($"Measure-ConsulSnapshot '{newer}' -Since '{older}'", keys);
-            await AloneAsync($"Compare-ConsulSnapshot '{older}' '{newer}'", keys);
+            (string olderFile, string newerFile) = (
+                WriteSnapshot("older", keys, 8),
+                WriteSnapshot("newer", keys + 1000, 8)
+            );
+            await MeasureInNewProcessAsync($"Measure-ConsulSnapshot '{newerFile}' -Since '{olderFile}'", keys);
+            await MeasureInNewProcessAsync($"Compare-ConsulSnapshot '{olderFile}' '{newerFile}'", keys);
         }
     }
 
     private static async Task CompareWithConsulAsync(string keys, string file)
     {
         using var session = new WarmSession();
-        string measure = $"Measure-ConsulSnapshot '{file}'";
+        string command = $"Measure-ConsulSnapshot '{file}'";
         string[] arguments = ["snapshot", "inspect", "-kvdetails", "-format=json", file];
-        long theirs = JsonSerializer
-            .Deserialize<JsonElement>((await ChildProcess.RunAsync(Settings.Consul!, arguments)).Output)
+        ChildResult inspection = await ChildProcess.RunAsync(Settings.Consul!, arguments);
+        long consulTotal = JsonSerializer
+            .Deserialize<JsonElement>(inspection.Output)
             .GetProperty("TotalSizeKV")
             .GetInt64();
-        long ours = session
-            .Run($"({measure}).Size")
+        long moduleTotal = session
+            .Run($"({command}).Size")
             .Objects.Sum(static size => long.Parse($"{size}", CultureInfo.InvariantCulture));
         IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
             Settings.Runs,
             new Candidate("reference", async () =>
                 [(await ChildProcess.RunAsync(Settings.Consul!, arguments)).Milliseconds]
             ),
-            new Candidate("module", () => Task.FromResult(new[] { session.Time(measure) }))
+            new Candidate("module", () => Task.FromResult(new[] { session.Time(command) }))
         );
         Report.Print(
             new Row(
@@ -55,12 +59,12 @@ internal static class MeasureRows
                 1
             )
             {
-                Note = FormattableString.Invariant($"totals: {theirs} and {ours} bytes"),
+                Note = FormattableString.Invariant($"totals: {consulTotal} and {moduleTotal} bytes"),
             }
         );
     }
 
-    private static async Task AloneAsync(string command, int keys)
+    private static async Task MeasureInNewProcessAsync(string command, int keys)
     {
         string script = $$"""
             $ErrorActionPreference = 'Stop'
@@ -82,10 +86,10 @@ internal static class MeasureRows
         );
     }
 
-    private static string Write(string name, int keys, int valueBytes)
+    private static string WriteSnapshot(string name, int keys, int valueBytes)
     {
         using var state = new MemoryStream();
-        state.Write([0x81, .. Text("LastIndex"), 1]);
+        state.Write([0x81, .. PackString("LastIndex"), 1]);
         for (int key = 0; key < keys; key++)
         {
             string prefix = Convert.ToHexStringLower(SHA256.HashData(BitConverter.GetBytes(key)), 0, 16);
@@ -96,21 +100,21 @@ internal static class MeasureRows
             state.Write([
                 2,
                 0x87,
-                .. Text("LockIndex"),
+                .. PackString("LockIndex"),
                 0,
-                .. Text("Key"),
-                .. Text($"{prefix}/lease"),
-                .. Text("Flags"),
+                .. PackString("Key"),
+                .. PackString($"{prefix}/lease"),
+                .. PackString("Flags"),
                 0,
-                .. Text("Value"),
-                .. Text(value),
+                .. PackString("Value"),
+                .. PackString(value),
             ]);
             state.Write([
-                .. Text("Session"),
-                .. Text(string.Empty),
-                .. Text("CreateIndex"),
+                .. PackString("Session"),
+                .. PackString(string.Empty),
+                .. PackString("CreateIndex"),
                 1,
-                .. Text("ModifyIndex"),
+                .. PackString("ModifyIndex"),
                 1,
             ]);
         }
@@ -142,7 +146,7 @@ internal static class MeasureRows
     }
 
     // MessagePack has a short form for up to 31 bytes.
-    private static byte[] Text(string text) =>
+    private static byte[] PackString(string text) =>
         text.Length < 32
             ? [(byte)(0xA0 + text.Length), .. Encoding.ASCII.GetBytes(text)]
             : [0xDB, .. BitConverter.GetBytes(text.Length).Reverse(), .. Encoding.ASCII.GetBytes(text)];

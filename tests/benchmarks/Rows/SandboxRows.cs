@@ -14,77 +14,71 @@ internal static class SandboxRows
 
     public static async Task StartAsync()
     {
-        var starts = new List<double>();
-        var leaders = new List<double>();
+        var startDurations = new List<double>();
+        var electionDurations = new List<double>();
         for (int round = -1; round < Settings.Runs; round++)
         {
-            long began = Stopwatch.GetTimestamp();
+            long startTime = Stopwatch.GetTimestamp();
             await using BenchmarkSandbox sandbox = await BenchmarkSandbox.StartAsync();
             await sandbox.ReadAsync("/readyz");
-            double start = Stopwatch.GetElapsedTime(began).TotalMilliseconds;
+            double startDuration = Stopwatch.GetElapsedTime(startTime).TotalMilliseconds;
             using var session = new WarmSession();
             string image = await ImageAsync(sandbox);
-            began = Stopwatch.GetTimestamp();
+            startTime = Stopwatch.GetTimestamp();
             session.Run($"New-ConsulPetSet consul -KubeConfig '{sandbox.KubeConfig}' -Image {image}");
             session.Run($"Wait-ConsulPetSet consul -For Leader -KubeConfig '{sandbox.KubeConfig}' -TimeoutSeconds 120");
             if (round >= 0)
             {
-                starts.Add(start);
-                leaders.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+                startDurations.Add(startDuration);
+                electionDurations.Add(Stopwatch.GetElapsedTime(startTime).TotalMilliseconds);
             }
         }
 
         Report.Heading("The sandbox");
-        Report.Print(Slowest("start", starts, 2000));
-        Report.Print(Slowest("create three servers and elect a leader", leaders, 15_000));
+        Report.Print(CreateSlowestRow("start", startDurations, 2000));
+        Report.Print(CreateSlowestRow("create three servers and elect a leader", electionDurations, 15_000));
     }
 
     public static async Task ListAsync()
     {
         await using BenchmarkSandbox sandbox = await BenchmarkSandbox.StartAsync();
-        long began = Stopwatch.GetTimestamp();
+        long startTime = Stopwatch.GetTimestamp();
         for (int set = 0; set < Sets; set++)
         {
-            await sandbox.CreateAsync("/apis/apps/v1/namespaces/default/statefulsets", SleepingSet($"set-{set}"));
+            await sandbox.CreateAsync("/apis/apps/v1/namespaces/default/statefulsets", CreateIdleSetJson($"set-{set}"));
         }
 
-        int ready = 0;
-        var seen = new HashSet<string>();
+        var readyUids = new HashSet<string>();
         await sandbox.WatchAsync("/api/v1/namespaces/default/pods?watch=true", change =>
         {
             JsonElement pod = change.GetProperty("object");
-            if (
-                pod.GetProperty("status").TryGetProperty("conditions", out JsonElement conditions)
-                && conditions
-                    .EnumerateArray()
-                    .Any(static condition =>
-                        condition.GetProperty("type").GetString() == "Ready"
-                        && condition.GetProperty("status").GetString() == "True"
-                    )
-                && seen.Add(pod.GetProperty("metadata").GetProperty("uid").GetString()!)
-            )
+            if (PodConditions.HasReadyStatus(pod, "True"))
             {
-                ready++;
+                readyUids.Add(pod.GetProperty("metadata").GetProperty("uid").GetString()!);
             }
 
-            return ready == Pods;
+            return readyUids.Count == Pods;
         });
-        double all = Stopwatch.GetElapsedTime(began).TotalMilliseconds;
-        double[] lists = await OftenAsync(() => sandbox.ReadAsync("/api/v1/namespaces/default/pods"));
-        double[] sets = await OftenAsync(() => sandbox.ReadAsync("/apis/apps/v1/namespaces/default/statefulsets"));
-        double[] watches = await OftenAsync(() =>
+        double readyMilliseconds = Stopwatch.GetElapsedTime(startTime).TotalMilliseconds;
+        double[] podListTimes = await MeasureRepeatedlyAsync(() =>
+            sandbox.ReadAsync("/api/v1/namespaces/default/pods")
+        );
+        double[] setListTimes = await MeasureRepeatedlyAsync(() =>
+            sandbox.ReadAsync("/apis/apps/v1/namespaces/default/statefulsets")
+        );
+        double[] watchTimes = await MeasureRepeatedlyAsync(() =>
             sandbox.WatchAsync("/api/v1/namespaces/default/pods?watch=true", static _ => true)
         );
         Report.Heading(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"{Pods} Pods in {Sets} StatefulSets (all ready after {all / 1000:0.0} s, "
+                $"{Pods} Pods in {Sets} StatefulSets (all ready after {readyMilliseconds / 1000:0.0} s, "
                     + $"{sandbox.MemoryMebibytes:0} MiB)"
             )
         );
-        Report.Print(Slowest("list all Pods", lists, 200));
-        Report.Print(Slowest("list all StatefulSets", sets, 200));
-        Report.Print(Slowest("first line of a watch", watches, 200));
+        Report.Print(CreateSlowestRow("list all Pods", podListTimes, 200));
+        Report.Print(CreateSlowestRow("list all StatefulSets", setListTimes, 200));
+        Report.Print(CreateSlowestRow("first line of a watch", watchTimes, 200));
     }
 
     /// <summary>
@@ -93,18 +87,18 @@ internal static class SandboxRows
     public static async Task ChurnAsync()
     {
         await using BenchmarkSandbox sandbox = await BenchmarkSandbox.StartAsync();
-        long began = Stopwatch.GetTimestamp();
-        double printed = 0;
+        long startTime = Stopwatch.GetTimestamp();
+        double lastPrintSeconds = 0;
         int rounds = 0;
         Console.WriteLine();
         Console.WriteLine("## Churn");
         Console.WriteLine();
         Console.WriteLine("| seconds | sets | MiB |");
         Console.WriteLine("| ---: | ---: | ---: |");
-        while (Stopwatch.GetElapsedTime(began) < Settings.Churn)
+        while (Stopwatch.GetElapsedTime(startTime) < Settings.Churn)
         {
             string name = string.Create(CultureInfo.InvariantCulture, $"churn-{rounds++}");
-            await sandbox.CreateAsync("/apis/apps/v1/namespaces/default/statefulsets", SleepingSet(name));
+            await sandbox.CreateAsync("/apis/apps/v1/namespaces/default/statefulsets", CreateIdleSetJson(name));
             await sandbox.CreateAsync(
                 "/api/v1/namespaces/default/configmaps",
                 $$$"""{"metadata":{"name":"{{{name}}}"},"data":{"text":"{{{new string('x', 20_000)}}}"}}"""
@@ -118,10 +112,10 @@ internal static class SandboxRows
             );
             await sandbox.DeleteAsync($"/apis/apps/v1/namespaces/default/statefulsets/{name}");
             await sandbox.DeleteAsync($"/api/v1/namespaces/default/configmaps/{name}");
-            double seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
-            if (seconds - printed >= 30)
+            double seconds = Stopwatch.GetElapsedTime(startTime).TotalSeconds;
+            if (seconds - lastPrintSeconds >= 30)
             {
-                printed = seconds;
+                lastPrintSeconds = seconds;
                 Console.WriteLine(
                     string.Create(
                         CultureInfo.InvariantCulture,
@@ -132,30 +126,30 @@ internal static class SandboxRows
         }
     }
 
-    private static Row Slowest(string what, IReadOnlyList<double> figures, double goal) =>
-        new(what, string.Empty, null, figures.Max(), null)
+    private static Row CreateSlowestRow(string name, IReadOnlyList<double> durations, double goal) =>
+        new(name, string.Empty, null, durations.Max(), null)
         {
             GoalMilliseconds = goal,
             Note = string.Create(
                 CultureInfo.InvariantCulture,
-                $"slowest of {figures.Count}, median {Alternation.Median([.. figures]):0}"
+                $"slowest of {durations.Count}, median {Alternation.Median([.. durations]):0}"
             ),
         };
 
-    private static async Task<double[]> OftenAsync(Func<Task> run)
+    private static async Task<double[]> MeasureRepeatedlyAsync(Func<Task> run)
     {
-        var figures = new List<double>();
+        var durations = new List<double>();
         for (int round = -1; round < Settings.Runs; round++)
         {
-            long began = Stopwatch.GetTimestamp();
+            long startTime = Stopwatch.GetTimestamp();
             await run();
             if (round >= 0)
             {
-                figures.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+                durations.Add(Stopwatch.GetElapsedTime(startTime).TotalMilliseconds);
             }
         }
 
-        return [.. figures];
+        return [.. durations];
     }
 
     public static async Task<string> ImageAsync(BenchmarkSandbox sandbox) =>
@@ -169,7 +163,7 @@ internal static class SandboxRows
             .First(static name => name.Contains("hashicorp/consul:", StringComparison.Ordinal))
             .Replace("docker.io/", string.Empty, StringComparison.Ordinal);
 
-    private static string SleepingSet(string name) =>
+    private static string CreateIdleSetJson(string name) =>
         $$"""
             { "metadata": { "name": "{{name}}" },
               "spec": { "replicas": 3, "serviceName": "{{name}}", "podManagementPolicy": "Parallel", "selector": { "matchLabels": { "set": "{{name}}" } },

@@ -14,13 +14,16 @@ internal static class SnapshotRows
     {
         await using BenchmarkSandbox sandbox = await BenchmarkSandbox.StartAsync();
         using var session = new WarmSession();
-        string where = $"-KubeConfig '{sandbox.KubeConfig}'";
-        session.Run($"New-ConsulPetSet consul {where} -Image {await SandboxRows.ImageAsync(sandbox)} -Wait");
-        string leader =
-            $"http://{session.Run($"(Get-ConsulPet {where} | Where-Object RaftRole -eq Leader).PodIP").Objects[0]}:8500";
+        string connection = $"-KubeConfig '{sandbox.KubeConfig}'";
+        string image = await SandboxRows.ImageAsync(sandbox);
+        session.Run($"New-ConsulPetSet consul {connection} -Image {image} -Wait");
+        object leaderIP = session.Run($"(Get-ConsulPet {connection} | Where-Object RaftRole -eq Leader).PodIP").Objects[
+            0
+        ];
+        string leader = $"http://{leaderIP}:8500";
         await FillAsync(leader);
-        string save =
-            $"Save-ConsulSnapshot consul {where} -Path '{Path.Combine(Settings.Scratch, "module.snap")}' -Force";
+        string saveCommand =
+            $"Save-ConsulSnapshot consul {connection} -Path '{Path.Combine(Settings.Scratch, "module.snap")}' -Force";
         string[] arguments =
         [
             "snapshot",
@@ -33,7 +36,7 @@ internal static class SnapshotRows
             new Candidate("reference", async () =>
                 [(await ChildProcess.RunAsync(Settings.Consul!, arguments)).Milliseconds]
             ),
-            new Candidate("module", () => Task.FromResult(new[] { session.Time(save) }))
+            new Candidate("module", () => Task.FromResult(new[] { session.Time(saveCommand) }))
         );
         Report.Heading("Snapshots");
         Report.Print(

@@ -8,7 +8,7 @@ namespace ConsulPets.Benchmarks.Rows;
 internal static class WarmRows
 {
     private const int RunsToWarmUp = 40;
-    private const int Waits = 7;
+    private const int MaxWaitRuns = 7;
 
     public static async Task MembersAsync()
     {
@@ -25,7 +25,7 @@ internal static class WarmRows
                     ).Milliseconds,
                 ]
             ),
-            new Candidate("module", () => OftenAsync(session, command))
+            new Candidate("module", () => MeasureMedianAsync(session, command))
         );
         Report.Heading("Members");
         Report.Print(new Row("Get-ConsulMember -Address", "consul members", medians[0][0], medians[1][0], 0.1));
@@ -34,12 +34,12 @@ internal static class WarmRows
     public static async Task SetsAsync(BenchSet set)
     {
         using var session = new WarmSession();
-        string where = $"-KubeConfig '{Settings.KubeConfig}' -Namespace {BenchSet.Namespace}";
-        session.Run($"Wait-ConsulPetSet {BenchSet.Name} {where} -TimeoutSeconds 180");
-        string sets = $"Get-ConsulPetSet {where}";
-        string pets = $"Get-ConsulPet {where}";
-        WarmUp(session, sets);
-        WarmUp(session, pets);
+        string connection = $"-KubeConfig '{Settings.KubeConfig}' -Namespace {BenchSet.Namespace}";
+        session.Run($"Wait-ConsulPetSet {BenchSet.Name} {connection} -TimeoutSeconds 180");
+        string setsCommand = $"Get-ConsulPetSet {connection}";
+        string serversCommand = $"Get-ConsulPet {connection}";
+        WarmUp(session, setsCommand);
+        WarmUp(session, serversCommand);
         IReadOnlyList<double[]> medians = await Alternation.MediansAsync(
             Settings.Runs,
             new Candidate("reference", async () =>
@@ -61,20 +61,20 @@ internal static class WarmRows
                     ).Milliseconds,
                 ]
             ),
-            new Candidate("sets", () => OftenAsync(session, sets)),
-            new Candidate("pets", () => OftenAsync(session, pets))
+            new Candidate("sets", () => MeasureMedianAsync(session, setsCommand)),
+            new Candidate("pets", () => MeasureMedianAsync(session, serversCommand))
         );
         Report.Heading("Sets and servers");
         Report.Print(
             new Row("Get-ConsulPetSet", "kubectl get sts,pods -o json", medians[0][0], medians[1][0], 1)
             {
-                Note = $"{session.Run($"{sets} -Debug").Requests} requests",
+                Note = $"{session.Run($"{setsCommand} -Debug").Requests} requests",
             }
         );
         Report.Print(
             new Row("Get-ConsulPet", "kubectl get sts,pods -o json", medians[0][0], medians[2][0], 1)
             {
-                Note = $"{session.Run($"{pets} -Debug").Requests} requests",
+                Note = $"{session.Run($"{serversCommand} -Debug").Requests} requests",
             }
         );
     }
@@ -84,24 +84,24 @@ internal static class WarmRows
     {
         using var session = new WarmSession();
         string pod = $"{BenchSet.Name}-0";
-        string wait =
+        string waitCommand =
             $"Wait-ConsulPetSet {BenchSet.Name} -KubeConfig '{Settings.KubeConfig}' -Namespace "
             + $"{BenchSet.Namespace} -TimeoutSeconds 180";
-        session.Run(wait);
+        session.Run(waitCommand);
         var delays = new List<double>();
-        for (int round = -1; round < Math.Min(Settings.Runs, Waits); round++)
+        for (int round = -1; round < Math.Min(Settings.Runs, MaxWaitRuns); round++)
         {
             await set.SetGateAsync(pod, open: false);
             await set.WatchAsync(pod, ready: false);
-            Task<long> waited = Task.Run(() =>
+            Task<long> commandEndTime = Task.Run(() =>
             {
-                session.Run(wait);
+                session.Run(waitCommand);
                 return Stopwatch.GetTimestamp();
             });
-            Task<long> reference = set.WatchAsync(pod, ready: true);
+            Task<long> eventTime = set.WatchAsync(pod, ready: true);
             await Task.Delay(TimeSpan.FromSeconds(3 + (0.31 * round)));
             await set.SetGateAsync(pod, open: true);
-            double delay = Stopwatch.GetElapsedTime(await reference, await waited).TotalMilliseconds;
+            double delay = Stopwatch.GetElapsedTime(await eventTime, await commandEndTime).TotalMilliseconds;
             if (round >= 0)
             {
                 delays.Add(delay);
@@ -127,6 +127,6 @@ internal static class WarmRows
     }
 
     // A run takes only a few milliseconds, so the median of ten runs is more reliable.
-    private static Task<double[]> OftenAsync(WarmSession session, string command) =>
+    private static Task<double[]> MeasureMedianAsync(WarmSession session, string command) =>
         Task.FromResult(new[] { Alternation.Median([.. Enumerable.Range(0, 10).Select(_ => session.Time(command))]) });
 }
