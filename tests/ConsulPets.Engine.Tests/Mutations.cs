@@ -41,41 +41,47 @@ internal static class Mutations
             })
             .WaitAsync(TimeSpan.FromMinutes(3));
 
-    public static byte[] Of(byte[] valid, Random random)
+    public static byte[] Of(byte[] validInput, Random random)
     {
-        List<byte> bytes = [.. valid];
+        List<byte> bytes = [.. validInput];
         for (int changes = random.Next(1, 4); changes > 0; changes--)
         {
             int index = random.Next(bytes.Count);
             int kind = random.Next(3);
-            bytes.RemoveRange(index, kind == 0 ? 0 : 1);
-            bytes.InsertRange(
-                index,
-                Enumerable.Repeat((byte)random.Next(256), kind == 0 ? random.Next(1, 2000) : kind - 1)
-            );
+            byte value = (byte)random.Next(256);
+            switch (kind)
+            {
+                case 0:
+                    bytes.InsertRange(index, Enumerable.Repeat(value, random.Next(1, 2000)));
+                    break;
+                case 1:
+                    bytes.RemoveAt(index);
+                    break;
+                default:
+                    bytes[index] = value;
+                    break;
+            }
         }
 
         return [.. bytes];
     }
 
-    public static string Of(string valid, Random random)
+    public static string Of(string validInput, Random random)
     {
-        List<string> lines = [.. valid.Split('\n')];
+        List<string> lines = [.. validInput.Split('\n')];
         for (int changes = random.Next(1, 4); changes > 0; changes--)
         {
             int index = random.Next(lines.Count);
-            (string line, string other, string part) = (
-                lines[index],
-                lines[random.Next(lines.Count)],
-                YamlParts[random.Next(YamlParts.Length)]
-            );
+            string line = lines[index];
+            string otherLine = lines[random.Next(lines.Count)];
+            string part = YamlParts[random.Next(YamlParts.Length)];
             string key = line[..(line.IndexOf(':', StringComparison.Ordinal) + 1)];
             lines[index] = random.Next(6) switch
             {
                 0 => string.Empty,
-                1 => $"{line}\n{other}",
+                1 => $"{line}\n{otherLine}",
                 2 => line.Insert(random.Next(line.Length + 1), part),
-                3 => key + other[(other.IndexOf(':', StringComparison.Ordinal) + 1)..],
+                3 => key + otherLine[(otherLine.IndexOf(':', StringComparison.Ordinal) + 1)..],
                 _ => $"{key} {part}",
             };
         }

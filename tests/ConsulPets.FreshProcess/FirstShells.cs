@@ -11,20 +11,23 @@ namespace ConsulPets.FreshProcess;
 /// </summary>
 internal static class FirstShells
 {
-    private const BindingFlags Private = BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance;
+    private const BindingFlags PrivateMembers = BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.Instance;
 
     /// <summary>Prints one line for each shell: the name of the imported module, or the error.</summary>
     public static void Open()
     {
-        Thread[] threads = [.. Enumerable.Range(0, 6).Select(static _ => new Thread(OpenOne) { IsBackground = true })];
+        Thread[] threads =
+        [
+            .. Enumerable.Range(0, 6).Select(static _ => new Thread(OpenShell) { IsBackground = true }),
+        ];
 
         // The cache of providers is a ConcurrentDictionary. Its locks stop a thread that writes, but not one that
         // reads.
-        var locks = (object[])Field(Field(Cache("s_providerCache"), "_tables"), "_locks");
+        var locks = (object[])ReadField(ReadField(GetCache("s_providerCache"), "_tables"), "_locks");
         Array.ForEach(locks, Monitor.Enter);
 
         threads[0].Start();
-        WaitUntil(static () => Cache("s_cmdletCache").Count > 0);
+        WaitUntil(static () => GetCache("s_cmdletCache").Count > 0);
         foreach (Thread thread in threads[1..])
         {
             thread.Start();
@@ -35,7 +38,7 @@ internal static class FirstShells
         Array.ForEach(threads, static thread => thread.Join());
     }
 
-    private static void OpenOne()
+    private static void OpenShell()
     {
         try
         {
@@ -51,15 +54,16 @@ internal static class FirstShells
     private static void WaitUntil(Func<bool> condition) =>
         Xunit.Assert.True(SpinWait.SpinUntil(condition, TimeSpan.FromSeconds(30)));
 
-    private static IDictionary Cache(string name)
+    private static IDictionary GetCache(string name)
     {
         Type helpers = typeof(PowerShell).Assembly.GetType(
             "System.Management.Automation.Runspaces.PSSnapInHelpers",
             throwOnError: true
         )!;
-        object lazy = helpers.GetField(name, Private)!.GetValue(null)!;
+        object lazy = helpers.GetField(name, PrivateMembers)!.GetValue(null)!;
         return (IDictionary)lazy.GetType().GetProperty("Value")!.GetValue(lazy)!;
     }
 
-    private static object Field(object owner, string name) => owner.GetType().GetField(name, Private)!.GetValue(owner)!;
+    private static object ReadField(object owner, string name) =>
+        owner.GetType().GetField(name, PrivateMembers)!.GetValue(owner)!;
 }

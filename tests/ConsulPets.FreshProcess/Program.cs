@@ -4,8 +4,9 @@ using System.Management.Automation.Runspaces;
 using System.Reflection;
 using ConsulPets.FreshProcess;
 
-// Usage: ConsulPets.FreshProcess [--kill-after-write=<what to skip, separated by commas>] <script> [assembly to load
-// first] It prints each output object, "error: <id>: <text>" for each error, and "loaded: <context>: <name> <version>"
+// Usage: ConsulPets.FreshProcess [--kill-after-write=<writes to skip, comma-separated>] <script> [assembly to preload]
+//
+// It prints each output object, "error: <id>: <text>" for each error, and "loaded: <context>: <name> <version>"
 // for each loaded assembly. With --kill-after-write, it also prints verbose messages. As soon as one reports a write
 // that is not to be skipped, it prints "killed after: <kind> <name>" and kills itself (SIGKILL). Skip writes of a kind
 // ("DeletePod") or a single write ("Secret consul-token"). With --first-shells as the only argument, it runs
@@ -17,10 +18,10 @@ if (args is ["--first-shells"])
 }
 
 const string KillOption = "--kill-after-write=";
-string[]? skipped = args[0].StartsWith(KillOption, StringComparison.Ordinal)
+string[]? writesToSkip = args[0].StartsWith(KillOption, StringComparison.Ordinal)
     ? args[0][KillOption.Length..].Split(',')
     : null;
-args = skipped is null ? args : args[1..];
+args = writesToSkip is null ? args : args[1..];
 if (args.Length > 1)
 {
     Assembly.LoadFrom(args[1]);
@@ -36,9 +37,9 @@ if (OperatingSystem.IsWindows())
 using Runspace runspace = RunspaceFactory.CreateRunspace(state);
 runspace.Open();
 using var shell = PowerShell.Create(runspace);
-if (skipped is not null)
+if (writesToSkip is not null)
 {
-    shell.Streams.Verbose.DataAdding += (_, added) => KillAfterWrite(added.ItemAdded.ToString()!);
+    shell.Streams.Verbose.DataAdding += (_, eventArgs) => KillAfterWrite(eventArgs.ItemAdded.ToString()!);
 }
 
 try
@@ -67,12 +68,14 @@ foreach (Assembly assembly in AppDomain.CurrentDomain.GetAssemblies())
 void KillAfterWrite(string message)
 {
     Console.WriteLine($"verbose: {message}");
-    const string Written = ": written: ";
-    if (
-        message.Split(Written) is not [_, string write]
-        || skipped!.Contains(write)
-        || skipped.Contains(write.Split(' ')[0])
-    )
+    const string WriteMarker = ": written: ";
+    if (message.Split(WriteMarker) is not [_, string write])
+    {
+        return;
+    }
+
+    string kind = write.Split(' ')[0];
+    if (writesToSkip!.Contains(write) || writesToSkip.Contains(kind))
     {
         return;
     }

@@ -1,6 +1,6 @@
 namespace ConsulPets.HelpBuilder.Tests;
 
-/// <summary>Pages without a problem: a test changes what it is about.</summary>
+/// <summary>Valid help pages. Each test changes only the part that it checks.</summary>
 internal static class GoodPages
 {
     public const string Topic = """

@@ -43,7 +43,7 @@ internal sealed class HelpWorkspace : IDisposable
         return exitCode;
     }
 
-    /// <summary>The command element of a cmdlet, of pages that have no problem.</summary>
+    /// <summary>Builds the help, which must succeed, and returns the command element of a cmdlet.</summary>
     public XElement BuildCommand(string name)
     {
         int exitCode = Build();

@@ -2,7 +2,7 @@ using System.Xml.Linq;
 
 namespace ConsulPets.HelpBuilder.Tests;
 
-/// <summary>Finds elements by their local name, as Get-Help does; one test is about the namespaces.</summary>
+/// <summary>Finds elements by their local name, as Get-Help does. A separate test checks the namespaces.</summary>
 internal static class XmlFinding
 {
     public static IEnumerable<XElement> All(this XElement element, string name) =>

@@ -5,7 +5,7 @@ namespace ConsulPets.Tests;
 /// <summary>Runs a script in a new process, to check which assemblies it loads.</summary>
 public static class FreshProcess
 {
-    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     /// <summary>Runs a script and returns its output lines.</summary>
     /// <param name="script">The script.</param>
@@ -14,20 +14,20 @@ public static class FreshProcess
     public static string[] Run(string script, string? preload = null, params (string Name, string Value)[] environment)
     {
         string program = Path.Combine(AppContext.BaseDirectory, "ConsulPets.FreshProcess.dll");
-        var start = new ProcessStartInfo("dotnet", preload is null ? [program, script] : [program, script, preload])
+        var startInfo = new ProcessStartInfo("dotnet", preload is null ? [program, script] : [program, script, preload])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
         foreach ((string name, string value) in environment)
         {
-            start.Environment[name] = value;
+            startInfo.Environment[name] = value;
         }
 
-        using Process process = Process.Start(start)!;
+        using Process process = Process.Start(startInfo)!;
         Task<string> errors = process.StandardError.ReadToEndAsync();
         Task<string> output = process.StandardOutput.ReadToEndAsync();
-        if (!process.WaitForExit(Longest))
+        if (!process.WaitForExit(Timeout))
         {
             process.Kill();
             throw new TimeoutException(script);

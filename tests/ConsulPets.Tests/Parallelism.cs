@@ -16,8 +16,14 @@ public sealed class AloneInTheEnvironment;
 /// <summary>Starts the longest classes first, so that none runs alone at the end.</summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
-    private static readonly string[] Longest = [nameof(HazardTests), nameof(TimeoutTests)];
+    private static readonly string[] LongestClasses = [nameof(HazardTests), nameof(TimeoutTests)];
 
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>
-        testCollections.OrderByDescending(static collection => Longest.Contains(collection.DisplayName.Split('.')[^1]));
+        testCollections.OrderBy(GetRank);
+
+    private static int GetRank(ITestCollection collection)
+    {
+        string className = collection.DisplayName.Split('.')[^1];
+        return LongestClasses.Contains(className) ? 0 : 1;
+    }
 }

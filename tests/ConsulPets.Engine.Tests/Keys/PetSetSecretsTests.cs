@@ -60,8 +60,8 @@ public class PetSetSecretsTests : FakeClusterTest
         [
             token,
             (string)configuration["encrypt"]!,
-            .. ((string[])["fresh-ca/ca.key", "fresh-server-secrets/tls.key"]).Select(place =>
-                Entry(place.Split('/')[0], place.Split('/')[1]).Split('\n')[1]
+            .. ((string[])["fresh-ca/ca.key", "fresh-server-secrets/tls.key"]).Select(entryPath =>
+                Entry(entryPath.Split('/')[0], entryPath.Split('/')[1]).Split('\n')[1]
             ),
         ];
         foreach (

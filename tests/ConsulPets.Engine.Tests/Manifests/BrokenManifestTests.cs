@@ -89,13 +89,13 @@ public partial class BrokenManifestTests
 
     [Theory]
     [MemberData(nameof(HandMade))]
-    public void An_invalid_manifest_causes_one_clear_error(string text, string place, string problem)
+    public void An_invalid_manifest_causes_one_clear_error(string text, string position, string problem)
     {
         ConsulPetsException exception = Broken(text);
         Assert.Contains(problem, exception.Message, StringComparison.Ordinal);
-        if (place.Length > 0)
+        if (position.Length > 0)
         {
-            string[] parts = place.Split(':');
+            string[] parts = position.Split(':');
             Assert.Contains($"line {parts[0]}, column {parts[1]}: ", exception.Message, StringComparison.Ordinal);
         }
     }
@@ -277,10 +277,10 @@ public partial class BrokenManifestTests
             + $"|\n{string.Concat(Enumerable.Repeat("    a line of text\n", 500))}";
         string Text(int length) => string.Concat(Enumerable.Repeat(unit, (length / unit.Length) + 1));
         ManifestConverter.Convert(unit, null);
-        (long one, _) = Cost(Text(Tier.Cases(1_000_000)));
+        (long baseCost, _) = Cost(Text(Tier.Cases(1_000_000)));
         (long ten, ConvertedManifest converted) = Cost(Text(Tier.Cases(10_000_000)));
         Assert.All(converted.Manifests, static manifest => Assert.NotEqual("PetSet", manifest.Kind));
-        Assert.InRange(ten, 0, 20 * one);
+        Assert.InRange(ten, 0, 20 * baseCost);
     }
 
     private static (long Allocated, ConvertedManifest Converted) Cost(string text)

@@ -19,10 +19,11 @@ internal static class Examples
     public static ConvertedManifest Converted(string text)
     {
         ConvertedManifest converted = ManifestConverter.Convert(text, null);
-        ConvertedManifest again = ManifestConverter.Convert(converted.Text, null);
-        Assert.Equal(converted.Text, again.Text);
-        Assert.DoesNotContain(again.Manifests.SelectMany(static manifest => manifest.Changes), static change =>
-            change.Action != ManifestAction.Noted
+        ConvertedManifest secondConversion = ManifestConverter.Convert(converted.Text, null);
+        Assert.Equal(converted.Text, secondConversion.Text);
+        Assert.DoesNotContain(
+            secondConversion.Manifests.SelectMany(static manifest => manifest.Changes),
+            static change => change.Action != ManifestAction.Noted
         );
         return converted;
     }

@@ -70,9 +70,9 @@ public class FieldDifferenceTests
     [InlineData("1Gi", "1G", false)]
     [InlineData("1", "x", false)]
     [InlineData("1", null, false)]
-    public void Quantities_are_compared_by_value(string? one, string? other, bool areEqual)
+    public void Quantities_are_compared_by_value(string? quantity, string? other, bool areEqual)
     {
-        var live = new JsonObject { ["sizeLimit"] = one };
+        var live = new JsonObject { ["sizeLimit"] = quantity };
         var desired = new JsonObject { ["sizeLimit"] = other };
         Assert.Equal(areEqual, FieldDifference.Between(live, desired).Count == 0);
         Assert.Equal(areEqual, FieldDifference.Between(desired, live).Count == 0);

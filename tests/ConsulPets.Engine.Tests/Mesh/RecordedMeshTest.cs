@@ -15,13 +15,13 @@ public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
     private protected Dictionary<string, JsonNode> Pods { get; } =
         "injector gateway web edge".Split(' ').ToDictionary(static name => name, static name => Load($"pod-{name}"));
 
-    private protected List<JsonNode> Tokens { get; } = Items("tokens");
+    private protected List<JsonNode> Tokens { get; } = LoadItems("tokens");
 
-    private protected List<JsonNode> Instances { get; } = Items("instances");
+    private protected List<JsonNode> Instances { get; } = LoadItems("instances");
 
-    private protected List<JsonNode> Resources { get; } = Items("resources");
+    private protected List<JsonNode> Resources { get; } = LoadItems("resources");
 
-    private protected List<JsonNode> Entries { get; } = Items("entries");
+    private protected List<JsonNode> Entries { get; } = LoadItems("entries");
 
     private protected static bool Has(JsonNode item, string text) =>
         item.ToJsonString().Contains(text, StringComparison.Ordinal);
@@ -65,9 +65,9 @@ public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
                 .Replace("consul-server.chart.svc", "consul.default.svc", StringComparison.Ordinal)
         )!;
 
-    private static List<JsonNode> Items(string name) => [.. Load(name).AsArray().OfType<JsonNode>()];
+    private static List<JsonNode> LoadItems(string name) => [.. Load(name).AsArray().OfType<JsonNode>()];
 
-    private static string Json(IEnumerable<JsonNode> items) => $"[{string.Join(',', items)}]";
+    private static string ToJsonArray(IEnumerable<JsonNode> items) => $"[{string.Join(',', items)}]";
 
     private void Serve()
     {
@@ -77,30 +77,32 @@ public abstract class RecordedMeshTest() : FakeClusterTest(TestClock.Skipping())
         }
 
         isServing = true;
-        On("/api/v1/pods", () => $$"""{"items":{{Json(Pods.Values)}}}""");
+        On("/api/v1/pods", () => $$"""{"items":{{ToJsonArray(Pods.Values)}}}""");
         On("/apis/apps/v1", static () => """{"resources":[{"name":"deployments","kind":"Deployment"}]}""");
         On("/apis/apps/v1/deployments", static () => $$"""{"items":[{{Load("deployment-edge")}}]}""");
         On("/api/v1/namespaces/chart-app/services", static () => """{"items":[{"spec":{"selector":{"app":"web"}}}]}""");
         On(".*/v1/acl/token/self", static () =>
             """{"AccessorID":"a","Policies":[{"ID":"00000000-0000-0000-0000-000000000001"}]}"""
         );
-        On(".*/v1/acl/tokens", () => Json(Tokens));
+        On(".*/v1/acl/tokens", () => ToJsonArray(Tokens));
         On(".*/v1/catalog/nodes", static () => """[{"Node":"node-virtual"}]""");
-        On(".*/v1/catalog/node-services/node-virtual", () => $$"""{"Node":{},"Services":{{Json(Instances)}}}""");
-        On(".*/v1/acl/auth-methods", static () => Json(Items("auth-methods")));
-        Items("auth-methods").ForEach(method => On($".*/v1/acl/auth-method/{method["Name"]}", method.ToString));
-        IEnumerable<JsonNode> served = ResourceKind.All.Select(static kind => new JsonObject
+        On(".*/v1/catalog/node-services/node-virtual", () => $$"""{"Node":{},"Services":{{ToJsonArray(Instances)}}}""");
+        On(".*/v1/acl/auth-methods", static () => ToJsonArray(LoadItems("auth-methods")));
+        LoadItems("auth-methods").ForEach(method => On($".*/v1/acl/auth-method/{method["Name"]}", method.ToString));
+        IEnumerable<JsonNode> apiResources = ResourceKind.All.Select(static kind => new JsonObject
         {
             ["name"] = kind.Plural,
             ["kind"] = kind.Name,
         });
-        On("/apis/consul.hashicorp.com/v1alpha1", () => $$"""{"resources":{{Json(served)}}}""");
+        On("/apis/consul.hashicorp.com/v1alpha1", () => $$"""{"resources":{{ToJsonArray(apiResources)}}}""");
         foreach (ResourceKind kind in ResourceKind.All)
         {
             On($".*/v1alpha1/{kind.Plural}", () =>
-                $$"""{"items":{{Json(Resources.Where(one => (string?)one["kind"] == kind.Name))}}}"""
+                $$"""{"items":{{ToJsonArray(Resources.Where(item => (string?)item["kind"] == kind.Name))}}}"""
             );
-            On($".*/v1/config/{kind.Entry}", () => Json(Entries.Where(one => (string?)one["Kind"] == kind.Entry)));
+            On($".*/v1/config/{kind.Entry}", () =>
+                ToJsonArray(Entries.Where(item => (string?)item["Kind"] == kind.Entry))
+            );
         }
 
         void On(string path, Func<string> body) => Lab.Server.On("GET", path, call =>

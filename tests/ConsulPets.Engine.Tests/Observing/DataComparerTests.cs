@@ -62,7 +62,7 @@ public sealed class DataComparerTests() : FakeClusterTest(TestClock.Skipping())
             (string status, int index) = server == "consul-2" ? ("passing", 50) : ("critical", 60);
             JsonNode node = lists["internal/ui/nodes"]!
                 .AsArray()
-                .Single(static one => (string?)one!["Node"] == "virtual")!;
+                .Single(static node => (string?)node!["Node"] == "virtual")!;
             node["Checks"] = JsonNode.Parse(
                 $$"""[{"Node":"virtual","CheckID":"ready","ServiceID":"app-proxy","Status":"{{status}}","ModifyIndex":{{index}}}]"""
             );

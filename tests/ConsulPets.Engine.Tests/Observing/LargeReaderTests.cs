@@ -270,10 +270,10 @@ public sealed class LargeReaderTests() : FakeClusterTest(TestClock.Skipping())
         return new()
         {
             ["Gauges"] = new JsonArray([
-                .. gauges.Select(static one => new JsonObject
+                .. gauges.Select(static gauge => new JsonObject
                 {
-                    ["Name"] = $"consul.{one.Name}",
-                    ["Value"] = one.Value,
+                    ["Name"] = $"consul.{gauge.Name}",
+                    ["Value"] = gauge.Value,
                 }),
             ]),
         };

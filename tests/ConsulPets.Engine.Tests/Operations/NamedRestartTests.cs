@@ -143,7 +143,7 @@ public class NamedRestartTests : FakeClusterTest
             429,
             KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString()
         );
-        await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart, patience: 300));
+        await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart, timeoutSeconds: 300));
         Assert.False(IsMarked());
     }
 
@@ -179,7 +179,7 @@ public class NamedRestartTests : FakeClusterTest
             429,
             KubernetesStatus.Make(429, "TooManyRequests", "disruption budget").ToJsonString()
         );
-        await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart, patience: 12));
+        await FailsAsync(ErrorId.DisruptionBudgetExceeded, () => RunAsync(Restart, timeoutSeconds: 12));
         Assert.False(IsMarked());
     }
 
@@ -257,10 +257,10 @@ public class NamedRestartTests : FakeClusterTest
         );
     }
 
-    private async Task RunAsync(OperationRequest operation, int patience = 9) =>
+    private async Task RunAsync(OperationRequest operation, int timeoutSeconds = 9) =>
         await new OperationRunner(Lab.Cluster).RunAsync(
             await Lab.PrepareAsync(operation),
-            TimeSpan.FromSeconds(patience),
+            TimeSpan.FromSeconds(timeoutSeconds),
             Token
         );
 

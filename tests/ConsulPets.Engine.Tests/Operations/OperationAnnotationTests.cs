@@ -69,8 +69,8 @@ public class OperationAnnotationTests
         OperationState read = OperationAnnotation.TryRead<OperationState>(stored.ToJsonString())!;
 
         Assert.Equal("protect-run 99 true", $"{stored["run"]} {stored["restorePartition"]} {stored["restoreCleanup"]}");
-        Assert.All([read, read.Replaced!], one =>
-            Assert.Equal((state.Run, state.Purpose, state.Borrowed), (one.Run, one.Purpose, one.Borrowed))
+        Assert.All([read, read.Replaced!], copy =>
+            Assert.Equal((state.Run, state.Purpose, state.Borrowed), (copy.Run, copy.Purpose, copy.Borrowed))
         );
     }
 
@@ -123,8 +123,8 @@ public class OperationAnnotationTests
     [InlineData("""{"b":[1,2]}""", """{"b":[2,1]}""", false)]
     [InlineData("""{"a":1}""", """{"a":"1"}""", false)]
     [InlineData("""{"a":1}""", """{"a":1,"b":{}}""", false)]
-    public void Hash_does_not_depend_on_the_order_of_fields(string one, string other, bool isSame) =>
-        Assert.Equal(isSame, Hash(one) == Hash(other));
+    public void Hash_does_not_depend_on_the_order_of_fields(string json, string other, bool isSame) =>
+        Assert.Equal(isSame, Hash(json) == Hash(other));
 
     private static string Hash(string json) => OperationAnnotation.HashOf(JsonDocument.Parse(json).RootElement);
 

@@ -21,9 +21,9 @@ public class OperationHolderTests : FakeClusterTest
         Lab.Set.Consul.Change(static consul => consul.Leader = null);
         foreach (string run in (string[])["0123456789abcdef", "fedcba9876543210"])
         {
-            PreparedRollout one = rollout with { Operation = rollout.Operation with { Run = run } };
+            PreparedRollout attempt = rollout with { Operation = rollout.Operation with { Run = run } };
             await FailsAsync(ErrorId.WaitTimedOut, () =>
-                new OperationRunner(Lab.Cluster).RunAsync(one, TimeSpan.Zero, Token)
+                new OperationRunner(Lab.Cluster).RunAsync(attempt, TimeSpan.Zero, Token)
             );
         }
 

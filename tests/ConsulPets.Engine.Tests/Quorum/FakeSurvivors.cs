@@ -17,9 +17,9 @@ internal sealed class FakeSurvivors
         Path.Combine(AppContext.BaseDirectory, "Recorded", "consul-1.22", "snapshot.snap")
     );
 
-    private const string Agent = ".*/pods/http:(?<pod>[^:/]+):8500/proxy/v1/";
+    private const string AgentPattern = ".*/pods/http:(?<pod>[^:/]+):8500/proxy/v1/";
     private readonly FakeConsul consul;
-    private readonly Dictionary<string, int> logs = [];
+    private readonly Dictionary<string, int> lastIndexes = [];
 
     /// <param name="indexes">
     /// The last index in the log of each server, in the order of the Pods. It is 0 for a server that has lost its data.
@@ -29,17 +29,19 @@ internal sealed class FakeSurvivors
         consul = lab.Set.Consul;
         for (int ordinal = 0; ordinal < indexes.Length; ordinal++)
         {
-            logs[lab.Set.PodName(ordinal)] = indexes[ordinal];
+            lastIndexes[lab.Set.PodName(ordinal)] = indexes[ordinal];
         }
 
-        lab.Server.On("GET", Agent + "agent/self", call => call.AnswerAsync(Self(call["pod"])));
-        lab.Server.On("GET", Agent + "status/peers", call =>
-            logs[call["pod"]] == 0 ? call.AnswerAsync(200, "[]") : consul.AnswerAsync(call["pod"], "status/peers", call)
+        lab.Server.On("GET", AgentPattern + "agent/self", call => call.AnswerAsync(CreateSelfJson(call["pod"])));
+        lab.Server.On("GET", AgentPattern + "status/peers", call =>
+            lastIndexes[call["pod"]] == 0
+                ? call.AnswerAsync(200, "[]")
+                : consul.AnswerAsync(call["pod"], "status/peers", call)
         );
-        lab.Server.On("GET", Agent + "snapshot", static call =>
+        lab.Server.On("GET", AgentPattern + "snapshot", static call =>
             call.Context.Response.Body.WriteAsync(Snapshot).AsTask()
         );
-        lab.Server.On("PUT", Agent + "agent/leave", 200, string.Empty);
+        lab.Server.On("PUT", AgentPattern + "agent/leave", 200, string.Empty);
         lab.Server.On("GET", ".*/pods/(?<pod>[^/]+)/exec", ExecuteAsync);
     }
 
@@ -70,11 +72,11 @@ internal sealed class FakeSurvivors
     /// <summary>What the start guard of each server reports.</summary>
     public string Start { get; set; } = string.Empty;
 
-    private JsonObject Self(string pod)
+    private JsonObject CreateSelfJson(string pod)
     {
         FakeMember member = consul.Members.Single(candidate => candidate.Name == pod);
         IEnumerable<string> voters =
-            logs[pod] == 0
+            lastIndexes[pod] == 0
                 ? []
                 : consul.Peers.Select(static peer => $"{{Suffrage:Voter ID:{peer.NodeId} Address:{peer.Address}}}");
         return new JsonObject
@@ -102,8 +104,8 @@ internal sealed class FakeSurvivors
             {
                 ["raft"] = new JsonObject
                 {
-                    ["last_log_term"] = logs[pod] == 0 ? "0" : "2",
-                    ["last_log_index"] = logs[pod].ToString(CultureInfo.InvariantCulture),
+                    ["last_log_term"] = lastIndexes[pod] == 0 ? "0" : "2",
+                    ["last_log_index"] = lastIndexes[pod].ToString(CultureInfo.InvariantCulture),
                     ["latest_configuration"] = $"[{string.Join(' ', voters)}]",
                 },
             },
@@ -114,7 +116,7 @@ internal sealed class FakeSurvivors
     private async Task ExecuteAsync(FakeCall call)
     {
         string?[] command = call.Context.Request.Query["command"].ToArray();
-        string? output = Run(call["pod"], command[2]!, command[^1]!);
+        string? output = SimulateScript(call["pod"], command[2]!, command[^1]!);
         using WebSocket socket = await call.Context.WebSockets.AcceptWebSocketAsync("v4.channel.k8s.io");
         if (Scripts is not null && command[2]!.Contains("-repair", StringComparison.Ordinal))
         {
@@ -138,7 +140,7 @@ internal sealed class FakeSurvivors
     }
 
     // Returns the output of a script of RaftFolder, or null if the script fails.
-    private string? Run(string pod, string script, string argument)
+    private string? SimulateScript(string pod, string script, string argument)
     {
         LastScript = script;
         if (FailingScript is not null && script.Contains(FailingScript, StringComparison.Ordinal))
@@ -153,10 +155,13 @@ internal sealed class FakeSurvivors
             ("chown", "store"),
             ("raft/snapshots/ &&", "install"),
         ];
-        if (steps.FirstOrDefault(step => script.Contains(step.Part, StringComparison.Ordinal)).Name is { } name)
+        foreach ((string part, string name) in steps)
         {
-            Replays.Enqueue($"{name} {pod}");
-            return string.Empty;
+            if (script.Contains(part, StringComparison.Ordinal))
+            {
+                Replays.Enqueue($"{name} {pod}");
+                return string.Empty;
+            }
         }
 
         switch (script.Split(' ')[0])

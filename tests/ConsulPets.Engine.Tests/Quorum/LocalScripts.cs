@@ -10,7 +10,7 @@ namespace ConsulPets.Engine.Tests.Quorum;
 /// </summary>
 internal sealed class LocalScripts
 {
-    private const string Consul = """
+    private const string FakeConsulScript = """
         #!/bin/sh
         case $* in
           version) echo 'Consul v2.1.0'; exit ;;
@@ -28,7 +28,7 @@ internal sealed class LocalScripts
     public LocalScripts(string folder)
     {
         this.folder = folder;
-        File.WriteAllText(Path.Combine(folder, "consul"), Consul);
+        File.WriteAllText(Path.Combine(folder, "consul"), FakeConsulScript);
         if (!OperatingSystem.IsWindows())
         {
             File.SetUnixFileMode(Path.Combine(folder, "consul"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
@@ -41,14 +41,14 @@ internal sealed class LocalScripts
     public async Task<string?> RunAsync(string pod, string[] command, WebSocket socket)
     {
         Directory.CreateDirectory(SnapshotsOf(pod));
-        var start = new ProcessStartInfo("sh", ["-c", command[2], Path.Combine(folder, pod), .. command[4..]])
+        var startInfo = new ProcessStartInfo("sh", ["-c", command[2], Path.Combine(folder, pod), .. command[4..]])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             StandardOutputEncoding = Encoding.Latin1,
             Environment = { ["PATH"] = $"{folder}:/usr/bin:/bin" },
         };
-        using Process script = Process.Start(start)!;
+        using Process script = Process.Start(startInfo)!;
         _ = PassInputAsync(socket, script.StandardInput.BaseStream);
         string output = await script.StandardOutput.ReadToEndAsync(Token);
         await script.WaitForExitAsync(Token);
@@ -59,11 +59,13 @@ internal sealed class LocalScripts
     private static async Task PassInputAsync(WebSocket socket, Stream input)
     {
         byte[] buffer = new byte[4096];
-        int first = 1;
-        while (await socket.ReceiveAsync(buffer.AsMemory(), Token) is { MessageType: WebSocketMessageType.Binary } part)
+        int dataOffset = 1;
+        while (
+            await socket.ReceiveAsync(buffer.AsMemory(), Token) is { MessageType: WebSocketMessageType.Binary } frame
+        )
         {
-            await input.WriteAsync(buffer.AsMemory(first..part.Count), Token);
-            first = part.EndOfMessage ? 1 : 0;
+            await input.WriteAsync(buffer.AsMemory(dataOffset..frame.Count), Token);
+            dataOffset = frame.EndOfMessage ? 1 : 0;
         }
     }
 }

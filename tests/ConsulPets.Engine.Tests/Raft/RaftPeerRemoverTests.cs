@@ -7,7 +7,7 @@ public class RaftPeerRemoverTests() : FakeClusterTest(TestClock.Skipping())
     private static readonly string Lost = FakePetSet.LostPeer;
 
     private StaleRemover remover = null!;
-    private PetSetObservation seen = null!;
+    private PetSetObservation observation = null!;
 
     // Each test starts after the removal of a lost peer is planned.
     public override async Task InitializeAsync()
@@ -15,7 +15,7 @@ public class RaftPeerRemoverTests() : FakeClusterTest(TestClock.Skipping())
         await base.InitializeAsync();
         Lab.Set.AddLostPeer();
         remover = new StaleRemover(Lab.Cluster);
-        (seen, ConsulPetPlan plan) = await remover.PlanAsync(await Lab.WorkloadAsync(), Lost, Token);
+        (observation, ConsulPetPlan plan) = await remover.PlanAsync(await Lab.WorkloadAsync(), Lost, Token);
         Assert.Null(plan.Refusal);
         Assert.Single(plan.Steps);
         Assert.Empty(Lab.Server.Writes);
@@ -25,7 +25,7 @@ public class RaftPeerRemoverTests() : FakeClusterTest(TestClock.Skipping())
     public async Task Dead_peer_is_removed_after_a_second_observation_five_seconds_later()
     {
         DateTimeOffset planned = Lab.Cluster.Clock.GetUtcNow();
-        await remover.RemoveAsync(seen, Lost, Token);
+        await remover.RemoveAsync(observation, Lost, Token);
         Assert.True(Lab.Cluster.Clock.GetUtcNow() - planned >= StaleRemover.BetweenObservations);
         FakeRequest write = Assert.Single(Lab.Server.Writes);
         Assert.Equal(("DELETE", $"?id={Lost}"), (write.Method, write.Query));
@@ -66,7 +66,7 @@ public class RaftPeerRemoverTests() : FakeClusterTest(TestClock.Skipping())
                     break;
             }
         });
-        await FailsAsync(errorId, () => remover.RemoveAsync(seen, Lost, Token));
+        await FailsAsync(errorId, () => remover.RemoveAsync(observation, Lost, Token));
         Assert.Empty(Lab.Server.Writes);
     }
 
@@ -74,7 +74,7 @@ public class RaftPeerRemoverTests() : FakeClusterTest(TestClock.Skipping())
     public async Task Nothing_is_sent_if_it_is_removed_already()
     {
         Lab.Set.Consul.Change(static consul => consul.Peers.RemoveAt(3));
-        await remover.RemoveAsync(seen, Lost, Token);
+        await remover.RemoveAsync(observation, Lost, Token);
         Assert.Empty(Lab.Server.Writes);
     }
 
@@ -82,7 +82,7 @@ public class RaftPeerRemoverTests() : FakeClusterTest(TestClock.Skipping())
     public async Task Peer_that_returns_is_reported()
     {
         Lab.Server.On("DELETE", ".*/operator/raft/peer", static call => call.TextAsync(200, string.Empty));
-        await FailsAsync(ErrorId.RaftPeerNotRemoved, () => remover.RemoveAsync(seen, Lost, Token));
+        await FailsAsync(ErrorId.RaftPeerNotRemoved, () => remover.RemoveAsync(observation, Lost, Token));
         Assert.Single(Lab.Server.Writes);
     }
 
@@ -99,7 +99,7 @@ public class RaftPeerRemoverTests() : FakeClusterTest(TestClock.Skipping())
             return call.TextAsync(200, string.Empty);
         });
         ConsulPetsException exception = await FailsAsync(ErrorId.RaftPeerNotRemoved, () =>
-            remover.RemoveAsync(seen, Lost, Token)
+            remover.RemoveAsync(observation, Lost, Token)
         );
         Assert.Contains("Cannot check whether", exception.Message, StringComparison.Ordinal);
     }
@@ -111,6 +111,6 @@ public class RaftPeerRemoverTests() : FakeClusterTest(TestClock.Skipping())
     public async Task Failed_removal_has_its_error(int status, string answer, ErrorId errorId)
     {
         Lab.Server.On("DELETE", ".*/operator/raft/peer", call => call.TextAsync(status, answer));
-        await FailsAsync(errorId, () => remover.RemoveAsync(seen, Lost, Token));
+        await FailsAsync(errorId, () => remover.RemoveAsync(observation, Lost, Token));
     }
 }

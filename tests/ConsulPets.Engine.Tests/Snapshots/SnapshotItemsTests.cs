@@ -78,8 +78,8 @@ public class SnapshotItemsTests
     [InlineData("920102", "920201", false)]
     [InlineData("81A161C2", "81A161C3", false)]
     [InlineData("A100", "A20000", false)]
-    public void Fingerprint_depends_only_on_the_content(string one, string other, bool isSame) =>
-        Assert.Equal(isSame, Fingerprint(one) == Fingerprint(other));
+    public void Fingerprint_depends_only_on_the_content(string content, string other, bool isSame) =>
+        Assert.Equal(isSame, Fingerprint(content) == Fingerprint(other));
 
     [Fact]
     public void Items_that_wait_in_files_return_in_order()

@@ -20,7 +20,7 @@ internal sealed class ApiFixture : IAsyncDisposable
 
     private readonly SandboxCertificates certificates;
     private readonly ApiServer server;
-    private readonly HttpClient administrator;
+    private readonly HttpClient adminClient;
 
     private ApiFixture(ObjectRegistry registry, FakePods pods, SandboxCertificates certificates, ApiServer server)
     {
@@ -28,7 +28,7 @@ internal sealed class ApiFixture : IAsyncDisposable
         Pods = pods;
         this.certificates = certificates;
         this.server = server;
-        administrator = Client(Token);
+        adminClient = Client(Token);
     }
 
     public ObjectRegistry Registry { get; }
@@ -69,7 +69,7 @@ internal sealed class ApiFixture : IAsyncDisposable
     public HttpClient Client(string? token)
     {
         var handler = new SocketsHttpHandler();
-        handler.SslOptions.RemoteCertificateValidationCallback = IsTheServers;
+        handler.SslOptions.RemoteCertificateValidationCallback = IsServerCertificate;
         var client = new HttpClient(handler) { BaseAddress = server.Address };
         client.DefaultRequestHeaders.Authorization = token is null
             ? null
@@ -82,7 +82,7 @@ internal sealed class ApiFixture : IAsyncDisposable
         string path,
         string? body = null,
         string type = "application/json"
-    ) => SendAsync(administrator, method, path, body, type);
+    ) => SendAsync(adminClient, method, path, body, type);
 
     public static async Task<(HttpStatusCode Code, JsonNode Json)> SendAsync(
         HttpClient client,
@@ -99,10 +99,10 @@ internal sealed class ApiFixture : IAsyncDisposable
     }
 
     /// <summary>Returns a response before its body is complete.</summary>
-    public async Task<Stream> OpenAsync(string path) => await administrator.GetStreamAsync(path);
+    public async Task<Stream> OpenAsync(string path) => await adminClient.GetStreamAsync(path);
 
     public Task<HttpResponseMessage> PostAsync(string path, HttpContent content) =>
-        administrator.SendAsync(
+        adminClient.SendAsync(
             new HttpRequestMessage(HttpMethod.Post, path) { Content = content },
             HttpCompletionOption.ResponseHeadersRead
         );
@@ -112,7 +112,7 @@ internal sealed class ApiFixture : IAsyncDisposable
         var socket = new ClientWebSocket();
         socket.Options.AddSubProtocol(protocol);
         socket.Options.SetRequestHeader("Authorization", $"Bearer {Token}");
-        socket.Options.RemoteCertificateValidationCallback = IsTheServers;
+        socket.Options.RemoteCertificateValidationCallback = IsServerCertificate;
         await socket.ConnectAsync(
             new UriBuilder(new Uri(server.Address, path)) { Scheme = "wss" }.Uri,
             CancellationToken.None
@@ -139,12 +139,16 @@ internal sealed class ApiFixture : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        administrator.Dispose();
+        adminClient.Dispose();
         await server.DisposeAsync();
         certificates.Dispose();
         Pods.Dispose();
     }
 
-    private bool IsTheServers(object sender, X509Certificate? shown, X509Chain? chain, SslPolicyErrors errors) =>
-        shown?.GetCertHashString() == certificates.Server.GetCertHashString();
+    private bool IsServerCertificate(
+        object sender,
+        X509Certificate? certificate,
+        X509Chain? chain,
+        SslPolicyErrors errors
+    ) => certificate?.GetCertHashString() == certificates.Server.GetCertHashString();
 }

@@ -71,7 +71,7 @@ internal sealed class FakePods : IPodRuntime, INodeFaults, IDisposable
 
         public Stream Error => process.StandardError.BaseStream;
 
-        public Task<int> ExitCode { get; } = EndAsync(process);
+        public Task<int> ExitCode { get; } = WaitForExitCodeAsync(process);
 
         public ValueTask DisposeAsync()
         {
@@ -79,7 +79,7 @@ internal sealed class FakePods : IPodRuntime, INodeFaults, IDisposable
             return ValueTask.CompletedTask;
         }
 
-        private static async Task<int> EndAsync(Process process)
+        private static async Task<int> WaitForExitCodeAsync(Process process)
         {
             await process.WaitForExitAsync();
             return process.ExitCode;

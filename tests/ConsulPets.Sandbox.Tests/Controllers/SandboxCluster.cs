@@ -15,7 +15,7 @@ internal sealed class SandboxCluster : IAsyncDisposable
 
     private static readonly TimeSpan ProgressTimeout = TimeSpan.FromSeconds(60);
 
-    private readonly CancellationTokenSource ending = new();
+    private readonly CancellationTokenSource stopSource = new();
     private readonly string folder = Directory.CreateTempSubdirectory("sandbox-volumes-").FullName;
     private readonly Task[] tasks;
 
@@ -42,7 +42,7 @@ internal sealed class SandboxCluster : IAsyncDisposable
             .. Context
                 .CreateControllers()
                 .Append(new FakeKubelet(this))
-                .Select(controller => Task.Run(() => controller.RunAsync(ending.Token))),
+                .Select(controller => Task.Run(() => controller.RunAsync(stopSource.Token))),
         ];
     }
 
@@ -125,10 +125,10 @@ internal sealed class SandboxCluster : IAsyncDisposable
             new WriteRequest("test", Subresource: subresource)
         );
 
-    public string[] Events(string about) =>
+    public string[] Events(string objectName) =>
         [
             .. List(ResourceKinds.Events)
-                .Where(item => item.Json.Text("involvedObject", "name") == about)
+                .Where(item => item.Json.Text("involvedObject", "name") == objectName)
                 .Select(static item => $"{item.Json.Text("reason")}: {item.Json.Text("message")}"),
         ];
 
@@ -136,15 +136,13 @@ internal sealed class SandboxCluster : IAsyncDisposable
         Find(ResourceKinds.Pods, pod)?.Json.Items("spec", "containers").First().Text("image");
 
     public Task UntilRolled() =>
-        Until(
-            () =>
-                Get(ResourceKinds.StatefulSets) is var set
-                && set.Number("status", "observedGeneration") == set.Number("metadata", "generation")
-                && set.Number("status", "updatedReplicas") == set.Number("spec", "replicas")
-                && set.Number("status", "availableReplicas") == set.Number("spec", "replicas")
-                && set.Text("status", "currentRevision") == set.Text("status", "updateRevision"),
-            "the StatefulSet is rolled out"
-        );
+        Until(() => IsRolledOut(Get(ResourceKinds.StatefulSets)), "the StatefulSet is rolled out");
+
+    private static bool IsRolledOut(JsonObject set) =>
+        set.Number("status", "observedGeneration") == set.Number("metadata", "generation")
+        && set.Number("status", "updatedReplicas") == set.Number("spec", "replicas")
+        && set.Number("status", "availableReplicas") == set.Number("spec", "replicas")
+        && set.Text("status", "currentRevision") == set.Text("status", "updateRevision");
 
     /// <summary>Waits until a condition holds. Checks it after each change.</summary>
     public async Task Until(Func<bool> condition, string description)
@@ -169,9 +167,9 @@ internal sealed class SandboxCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await ending.CancelAsync();
+        await stopSource.CancelAsync();
         await Task.WhenAll(tasks);
-        ending.Dispose();
+        stopSource.Dispose();
         Directory.Delete(folder, recursive: true);
     }
 
@@ -197,13 +195,13 @@ internal sealed class SandboxCluster : IAsyncDisposable
             else if (PodState.Phase(item.Json) == "Pending" && cluster.Image(item.Name) != "broken")
             {
                 cluster.Started.Enqueue(item.Name);
-                Registry.Update(ResourceKinds.Pods, item.Namespace, item.Name, Run, WriteRequest.NodeStatus);
+                Registry.Update(ResourceKinds.Pods, item.Namespace, item.Name, MarkRunning, WriteRequest.NodeStatus);
             }
 
             return TimeSpan.FromSeconds(10);
         }
 
-        private JsonObject Run(JsonObject json)
+        private JsonObject MarkRunning(JsonObject json)
         {
             json.Make("status")["phase"] = "Running";
             json.Make("status")["podIP"] = "10.244.0.1";

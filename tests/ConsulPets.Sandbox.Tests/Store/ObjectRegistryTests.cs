@@ -112,10 +112,10 @@ public sealed class ObjectRegistryTests
     [Fact]
     public void An_update_of_an_outdated_version_conflicts()
     {
-        JsonObject seen = Make().Copy();
+        JsonObject staleCopy = Make().Copy();
         Change(static json => json["spec"]!["replicas"] = 5);
         void Replace() =>
-            registry.Update(ResourceKinds.StatefulSets, "one", "s", _ => (JsonObject)seen.DeepClone(), Write);
+            registry.Update(ResourceKinds.StatefulSets, "one", "s", _ => (JsonObject)staleCopy.DeepClone(), Write);
         ApiException refusal = Assert.Throws<ApiException>(Replace);
         Assert.Equal((409, "Conflict"), (refusal.Code, refusal.Reason));
         Assert.Contains(
@@ -125,7 +125,7 @@ public sealed class ObjectRegistryTests
         );
 
         // Without a version, the writer replaces any version.
-        seen["metadata"]!.AsObject().Remove("resourceVersion");
+        staleCopy["metadata"]!.AsObject().Remove("resourceVersion");
         Replace();
         Assert.Equal(3, Get().Json.Number("spec", "replicas"));
     }

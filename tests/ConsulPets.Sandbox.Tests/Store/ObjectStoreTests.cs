@@ -22,12 +22,12 @@ public sealed class ObjectStoreTests
     [Fact]
     public void An_outdated_writer_writes_nothing()
     {
-        StoredObject seen = Write("a");
-        StoredObject latest = store.Write(seen.Key, seen, seen.Copy())!;
-        Assert.Null(store.Write(seen.Key, seen, seen.Copy()));
-        Assert.Null(store.Write(seen.Key, null, seen.Copy()));
-        Assert.Null(store.Remove(seen));
-        Assert.Same(latest, store.Get(seen.Key));
+        StoredObject original = Write("a");
+        StoredObject latest = store.Write(original.Key, original, original.Copy())!;
+        Assert.Null(store.Write(original.Key, original, original.Copy()));
+        Assert.Null(store.Write(original.Key, null, original.Copy()));
+        Assert.Null(store.Remove(original));
+        Assert.Same(latest, store.Get(original.Key));
     }
 
     [Fact]
@@ -122,10 +122,10 @@ public sealed class ObjectStoreTests
         {
             while (true)
             {
-                StoredObject seen = store.Get(item.Key)!;
-                JsonObject copy = seen.Copy();
+                StoredObject original = store.Get(item.Key)!;
+                JsonObject copy = original.Copy();
                 copy["count"] = (copy.Number("count") ?? 0) + 1;
-                if (store.Write(seen.Key, seen, copy) is not null)
+                if (store.Write(original.Key, original, copy) is not null)
                 {
                     return;
                 }

@@ -3,7 +3,7 @@ namespace ConsulPets.Sandbox.Tests.Streaming;
 /// <summary>A large body that repeats one block and needs no memory.</summary>
 internal sealed class RepeatedStream(byte[] block, int times) : Stream
 {
-    private long left = (long)block.Length * times;
+    private long remainingBytes = (long)block.Length * times;
 
     public override bool CanRead => true;
 
@@ -21,9 +21,9 @@ internal sealed class RepeatedStream(byte[] block, int times) : Stream
 
     public override int Read(byte[] buffer, int offset, int count)
     {
-        int read = (int)Math.Min(count, left);
-        left -= read;
-        return read;
+        int bytesRead = (int)Math.Min(count, remainingBytes);
+        remainingBytes -= bytesRead;
+        return bytesRead;
     }
 
     public override void Flush() { }

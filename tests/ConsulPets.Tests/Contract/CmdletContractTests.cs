@@ -140,9 +140,9 @@ public sealed class CmdletContractTests(CmdletContractTests.Session session)
                 $"{set.Name}: {string.Join(", ", fromPipeline.Select(static parameter => parameter.Name))}"
             );
         });
-        if (cmdlet.Parameters.TryGetValue("Namespace", out ParameterMetadata? space))
+        if (cmdlet.Parameters.TryGetValue("Namespace", out ParameterMetadata? namespaceParameter))
         {
-            Assert.Contains("ns", space.Aliases);
+            Assert.Contains("ns", namespaceParameter.Aliases);
         }
 
         if (cmdlet.Parameters.ContainsKey("Wait") || cmdlet.Verb == "Wait")

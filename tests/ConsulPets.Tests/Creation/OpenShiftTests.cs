@@ -10,11 +10,11 @@ public sealed class OpenShiftTests : FakeShellTest
     [InlineData("default", Range, true)]
     [InlineData("system", Range + """, "labels": { "openshift.io/run-level": "1" }""", true)]
     [InlineData("shop", Range, false)]
-    public void Set_has_its_fixed_user_unless_OpenShift_assigns_one(string place, string metadata, bool isFixed)
+    public void Set_has_its_fixed_user_unless_OpenShift_assigns_one(string namespaceName, string metadata, bool isFixed)
     {
-        AddNamespace(place, metadata);
-        Shell.Ok($"New-ConsulPetSet pets @kube -Namespace {place}");
-        Assert.Equal(isFixed, HasUser(place));
+        AddNamespace(namespaceName, metadata);
+        Shell.Ok($"New-ConsulPetSet pets @kube -Namespace {namespaceName}");
+        Assert.Equal(isFixed, HasUser(namespaceName));
     }
 
     [Theory]
@@ -46,7 +46,9 @@ public sealed class OpenShiftTests : FakeShellTest
         );
     }
 
-    private bool HasUser(string place) =>
-        Set.Cluster.Find(place, "statefulsets", "pets")!["spec"]!["template"]!["spec"]!["securityContext"]!["runAsUser"]
+    private bool HasUser(string namespaceName) =>
+        Set.Cluster.Find(namespaceName, "statefulsets", "pets")!["spec"]!["template"]!["spec"]!["securityContext"]![
+            "runAsUser"
+        ]
             is not null;
 }

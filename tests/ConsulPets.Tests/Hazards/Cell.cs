@@ -26,17 +26,17 @@ public abstract record TestedCell(string[] Commands) : Cell(Commands)
     public void Run(HazardSet set, Hazard hazard, string command)
     {
         Given?.Invoke(set);
-        ShellResult healthy = set.Shell.Ok($"{command} @kube -WhatIf");
-        Assert.Empty(healthy.Warnings);
-        string planBefore = set.Shell.Host.Screen;
+        ShellResult healthyResult = set.Shell.Ok($"{command} @kube -WhatIf");
+        Assert.Empty(healthyResult.Warnings);
+        string healthyPlan = set.Shell.Host.Screen;
 
         Add(set, Instead ?? hazard.Add);
-        Check(set, $"{command} @kube", planBefore);
+        Check(set, $"{command} @kube", healthyPlan);
     }
 
     protected virtual void Add(HazardSet set, Action<HazardSet> hazard) => hazard(set);
 
-    protected abstract void Check(HazardSet set, string command, string planBefore);
+    protected abstract void Check(HazardSet set, string command, string healthyPlan);
 
     /// <summary>
     /// Runs a command, and returns its writes except those of its Lease, its Events, and its helper Pods.
@@ -47,23 +47,22 @@ public abstract record TestedCell(string[] Commands) : Cell(Commands)
         string confirm = "-Confirm:$false"
     )
     {
-        int before = set.Server.Writes.Count;
+        int earlierWriteCount = set.Server.Writes.Count;
         ShellResult result = set.Shell.Run($"{command} {confirm} -TimeoutSeconds 5");
-        return (
-            result,
-            [
-                .. set
-                    .Server.Writes.Skip(before)
-                    .Where(static write => !Regex.IsMatch(write.Path, "/(leases|events)|/pods$|-image-check$")),
-            ]
-        );
+        FakeRequest[] writes =
+        [
+            .. set
+                .Server.Writes.Skip(earlierWriteCount)
+                .Where(static write => !Regex.IsMatch(write.Path, "/(leases|events)|/pods$|-image-check$")),
+        ];
+        return (result, writes);
     }
 }
 
 /// <summary>The commands fail with an error ID, and change nothing.</summary>
 public sealed record Refused(string ErrorId, params string[] Commands) : TestedCell(Commands)
 {
-    protected override void Check(HazardSet set, string command, string planBefore)
+    protected override void Check(HazardSet set, string command, string healthyPlan)
     {
         (ShellResult result, FakeRequest[] writes) = Confirm(set, command);
         Assert.True(result.ErrorId == ErrorId, $"{result.ErrorId}: {string.Concat(result.Errors)}");
@@ -74,11 +73,11 @@ public sealed record Refused(string ErrorId, params string[] Commands) : TestedC
 /// <summary>The plan of the commands says something that it does not say for a healthy set.</summary>
 public sealed record Says(string Pattern, params string[] Commands) : TestedCell(Commands)
 {
-    protected override void Check(HazardSet set, string command, string planBefore)
+    protected override void Check(HazardSet set, string command, string healthyPlan)
     {
-        Assert.DoesNotMatch(Pattern, planBefore);
+        Assert.DoesNotMatch(Pattern, healthyPlan);
         set.Shell.Ok($"{command} -WhatIf");
-        Assert.Matches(Pattern, Regex.Replace(set.Shell.Host.Screen[planBefore.Length..], @"\s+", " "));
+        Assert.Matches(Pattern, Regex.Replace(set.Shell.Host.Screen[healthyPlan.Length..], @"\s+", " "));
     }
 }
 
@@ -87,7 +86,7 @@ public sealed record Says(string Pattern, params string[] Commands) : TestedCell
 /// </summary>
 public sealed record FirstSends(string Method, string Path, params string[] Commands) : TestedCell(Commands)
 {
-    protected override void Check(HazardSet set, string command, string planBefore)
+    protected override void Check(HazardSet set, string command, string healthyPlan)
     {
         bool isSent = false;
         set.Server.On(Method, Path, call =>
@@ -113,7 +112,7 @@ public sealed record RefusedAfterPrompt(string ErrorId, params string[] Commands
     protected override void Add(HazardSet set, Action<HazardSet> hazard) =>
         set.Shell.Host.OnQuestion = () => hazard(set);
 
-    protected override void Check(HazardSet set, string command, string planBefore)
+    protected override void Check(HazardSet set, string command, string healthyPlan)
     {
         (ShellResult result, FakeRequest[] writes) = Confirm(set, command, "-Confirm");
         Assert.True(result.ErrorId == ErrorId, $"{result.ErrorId}: {string.Concat(result.Errors)}");

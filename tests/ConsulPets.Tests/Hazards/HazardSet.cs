@@ -15,13 +15,13 @@ public sealed class HazardSet : IAsyncDisposable
     public const string Image = "hashicorp/consul:1.21.4";
     public const string DistantImage = "hashicorp/consul:2.1.0";
 
-    private const string Space = "default";
+    private const string Namespace = "default";
     private const string ServerSecrets = "consul-server-secrets";
     private static readonly string[] Servers = ["consul-0", "consul-1", "consul-2"];
 
     private readonly FakeShell fake;
-    private FakeApiServer? expired;
-    private int revisions;
+    private FakeApiServer? expiredServer;
+    private int revisionCount;
 
     private HazardSet(FakeShell fake)
     {
@@ -36,8 +36,8 @@ public sealed class HazardSet : IAsyncDisposable
 
     public FakePetSet Set => fake.Set;
 
-    private FakeApiServer Expired =>
-        expired ??= Task.Run(static () =>
+    private FakeApiServer ExpiredServer =>
+        expiredServer ??= Task.Run(static () =>
                 FakeApiServer.StartAsync(new() { Certificate = FakeServerCertificate.Expired })
             )
             .GetAwaiter()
@@ -46,17 +46,17 @@ public sealed class HazardSet : IAsyncDisposable
     public static async Task<HazardSet> StartAsync() => new(await FakeShell.StartAsync(replicas: 0));
 
     /// <summary>The servers use an expired certificate, and their Secret has a valid one.</summary>
-    public void RenewCertificate() => _ = new FakePortForward(Server, Expired.Address);
+    public void RenewCertificate() => _ = new FakePortForward(Server, ExpiredServer.Address);
 
     public void ExpireCertificate()
     {
         RenewCertificate();
-        using X509Certificate2 certificate = Expired.CA.Server(FakeServerCertificate.Expired);
+        using X509Certificate2 certificate = ExpiredServer.CA.Server(FakeServerCertificate.Expired);
         string encoded = Convert.ToBase64String(Encoding.ASCII.GetBytes(certificate.ExportCertificatePem()));
-        Set.Cluster.Change(Space, "secrets", ServerSecrets, secret => secret["data"]!["tls.crt"] = encoded);
+        Set.Cluster.Change(Namespace, "secrets", ServerSecrets, secret => secret["data"]!["tls.crt"] = encoded);
     }
 
-    /// <summary>The same, while the test's clock advances to the present.</summary>
+    /// <summary>Lets the certificate expire while the test's clock advances to the present.</summary>
     public void ExpireCertificateSlowly()
     {
         ExpireCertificate();
@@ -77,7 +77,7 @@ public sealed class HazardSet : IAsyncDisposable
         Set.Change(set =>
             set["spec"]!["template"]!["spec"]!["containers"]![0]!["env"]!.AsArray().Add(variable.DeepClone())
         );
-        Set.Cluster.Change(Space, "controllerrevisions", "consul-r1", revision =>
+        Set.Cluster.Change(Namespace, "controllerrevisions", "consul-r1", revision =>
             revision["data"]!["spec"]!["template"]!["spec"]!["containers"]![0]!["env"]!
                 .AsArray()
                 .Add(variable.DeepClone())
@@ -116,10 +116,10 @@ public sealed class HazardSet : IAsyncDisposable
         JsonNode owners = Parse(
             """{"all":[{"manager":"helm","time":"2099-01-01T00:00:00Z","fieldsV1":{"f:data":{"f:server.json":{}}}}]}"""
         )["all"]!;
-        Set.Cluster.Change(Space, "configmaps", "consul-server", map =>
+        Set.Cluster.Change(Namespace, "configmaps", "consul-server", map =>
             map["metadata"]!["managedFields"] = owners.DeepClone()
         );
-        Server.On("POST", $"/api/v1/namespaces/{Space}/pods", call =>
+        Server.On("POST", $"/api/v1/namespaces/{Namespace}/pods", call =>
         {
             const string Output =
                 @"Consul v1.21.4\nConfig validation failed: failed to parse server.json: invalid config key raft_trailing_log";
@@ -134,15 +134,15 @@ public sealed class HazardSet : IAsyncDisposable
     /// <summary>Adds the set "green", whose two servers have joined through the Service of this one.</summary>
     public void AddOtherSet()
     {
-        const string Shared =
+        const string SharedParameters =
             "-GossipKeySecret consul-server-secrets -CASecret consul-ca -ServerConfig @{ retry_join = @('consul') }";
-        Shell.Ok($"New-ConsulPetSet green @kube -Image {Image} -Replicas 2 -Force {Shared}");
+        Shell.Ok($"New-ConsulPetSet green @kube -Image {Image} -Replicas 2 -Force {SharedParameters}");
         for (int ordinal = 0; ordinal < 2; ordinal++)
         {
             (string name, string address) = ($"green-{ordinal}", $"10.244.3.{ordinal}");
-            JsonObject green = Set.Cluster.Find(Space, "statefulsets", "green")!;
-            JsonObject pod = Set.Cluster.Find(Space, "pods", Servers[0])!;
-            pod["metadata"] = Metadata(name, green);
+            JsonObject green = Set.Cluster.Find(Namespace, "statefulsets", "green")!;
+            JsonObject pod = Set.Cluster.Find(Namespace, "pods", Servers[0])!;
+            pod["metadata"] = CreateMetadata(name, green);
             pod["status"]!["podIP"] = address;
             Set.Cluster.Put("pods", pod);
             Set.Consul.Members.Add(new(name, address, FakePetSet.IdOf(name)));
@@ -202,7 +202,7 @@ public sealed class HazardSet : IAsyncDisposable
     {
         Server.FailNext(1, "PUT", ".*/v1/operator/autopilot/configuration", 403, "Permission denied");
         Shell.Run("Suspend-ConsulPetSet consul @kube -Confirm:$false -TimeoutSeconds 1");
-        Array.ForEach(Servers, server => Set.Cluster.Remove(Space, "pods", server));
+        Array.ForEach(Servers, server => Set.Cluster.Remove(Namespace, "pods", server));
         Set.Change(static set =>
         {
             JsonNode state = JsonNode.Parse((string)set["metadata"]!["annotations"]!["consulpets.io/operation"]!)!;
@@ -212,7 +212,7 @@ public sealed class HazardSet : IAsyncDisposable
     }
 
     /// <summary>
-    /// Somebody deletes the claims, or only the first ones. Kubernetes keeps them while their Pods exist.
+    /// Another client deletes the claims, or only the first ones. Kubernetes keeps them while their Pods exist.
     /// </summary>
     public void MarkClaims(int count = 3) =>
         ChangeClaims(count, static claim => claim["metadata"]!["deletionTimestamp"] = "2026-11-22T20:00:00Z");
@@ -223,12 +223,12 @@ public sealed class HazardSet : IAsyncDisposable
         );
 
     public void DeleteClaims() =>
-        Array.ForEach(Servers, server => Set.Cluster.Remove(Space, "persistentvolumeclaims", $"data-{server}"));
+        Array.ForEach(Servers, server => Set.Cluster.Remove(Namespace, "persistentvolumeclaims", $"data-{server}"));
 
     /// <summary>The claims are mounted beside the folder into which Consul writes.</summary>
     public void MoveDataOffClaims() =>
         Array.ForEach(Servers, server =>
-            Set.Cluster.Change(Space, "pods", server, static pod =>
+            Set.Cluster.Change(Namespace, "pods", server, static pod =>
                 pod["spec"]!["containers"]![0]!["volumeMounts"]![0]!["mountPath"] = "/data"
             )
         );
@@ -237,7 +237,7 @@ public sealed class HazardSet : IAsyncDisposable
     public void KeepOneServer()
     {
         Set.Change(static set => set["spec"]!["replicas"] = 1);
-        Array.ForEach(Servers[1..], server => Set.Cluster.Remove(Space, "pods", server));
+        Array.ForEach(Servers[1..], server => Set.Cluster.Remove(Namespace, "pods", server));
         Set.Consul.Members.RemoveRange(1, 2);
         Set.Consul.WanMembers.RemoveRange(1, 2);
         Set.Consul.Peers.RemoveRange(1, 2);
@@ -284,16 +284,16 @@ public sealed class HazardSet : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await fake.DisposeAsync();
-        await (expired?.DisposeAsync() ?? ValueTask.CompletedTask);
+        await (expiredServer?.DisposeAsync() ?? ValueTask.CompletedTask);
     }
 
     private static JsonObject Parse(string json) => JsonNode.Parse(json)!.AsObject();
 
-    private static JsonObject Metadata(string name, JsonObject owner) =>
+    private static JsonObject CreateMetadata(string name, JsonObject owner) =>
         new()
         {
             ["name"] = name,
-            ["namespace"] = Space,
+            ["namespace"] = Namespace,
             ["labels"] = owner["spec"]!["selector"]!["matchLabels"]!.DeepClone(),
             ["ownerReferences"] = new JsonArray(
                 new JsonObject { ["uid"] = (string?)owner["metadata"]!["uid"], ["controller"] = true }
@@ -302,13 +302,13 @@ public sealed class HazardSet : IAsyncDisposable
 
     private void ChangeClaims(int count, Action<JsonObject> change) =>
         Array.ForEach(Servers[..count], server =>
-            Set.Cluster.Change(Space, "persistentvolumeclaims", $"data-{server}", change)
+            Set.Cluster.Change(Namespace, "persistentvolumeclaims", $"data-{server}", change)
         );
 
     private void Create()
     {
         Set.RemakesPods = false;
-        Set.Cluster.Remove(Space, "statefulsets", "consul");
+        Set.Cluster.Remove(Namespace, "statefulsets", "consul");
         Shell.Ok(
             $"New-ConsulPetSet consul @kube -Image {Image} -Tls -GossipEncryption -StorageClass standard "
                 + "-Annotation @{ team = 'old' }"
@@ -319,9 +319,9 @@ public sealed class HazardSet : IAsyncDisposable
         for (int ordinal = 0; ordinal < Servers.Length; ordinal++)
         {
             Set.AddPet(ordinal);
-            Set.Cluster.Change(Space, "pods", Servers[ordinal], pod =>
+            Set.Cluster.Change(Namespace, "pods", Servers[ordinal], pod =>
             {
-                pod["metadata"]!["labels"]!["controller-revision-hash"] = $"consul-r{revisions}";
+                pod["metadata"]!["labels"]!["controller-revision-hash"] = $"consul-r{revisionCount}";
                 pod["spec"]!["containers"]![0]!["ports"]!
                     .AsArray()
                     .Add(new JsonObject { ["name"] = "https", ["containerPort"] = 8501 });
@@ -330,7 +330,7 @@ public sealed class HazardSet : IAsyncDisposable
 
         Set.Consul.Leader = FakePetSet.IdOf(Servers[0]);
         byte[] secrets = Convert.FromBase64String(
-            (string)Set.Cluster.Find(Space, "secrets", ServerSecrets)!["data"]!["secrets.json"]!
+            (string)Set.Cluster.Find(Namespace, "secrets", ServerSecrets)!["data"]!["secrets.json"]!
         );
         Set.Consul.PrimaryKey = (string)JsonNode.Parse(secrets)!["encrypt"]!;
         Set.Consul.GossipKeys[Set.Consul.PrimaryKey] = 3;
@@ -344,7 +344,7 @@ public sealed class HazardSet : IAsyncDisposable
 
     private void AddRevision()
     {
-        string name = $"consul-r{++revisions}";
+        string name = $"consul-r{++revisionCount}";
         Set.Change(set => set["status"] = new JsonObject { ["observedGeneration"] = 100, ["updateRevision"] = name });
         JsonObject workload = Set.Workload;
         var data = new JsonObject
@@ -355,8 +355,8 @@ public sealed class HazardSet : IAsyncDisposable
             "controllerrevisions",
             new()
             {
-                ["metadata"] = Metadata(name, workload),
-                ["revision"] = revisions,
+                ["metadata"] = CreateMetadata(name, workload),
+                ["revision"] = revisionCount,
                 ["data"] = data,
             }
         );

@@ -70,7 +70,7 @@ public static class HazardTable
             new Says("certificate has expired", Suspend),
             new Says("unless its new Pod gets", $"{Restart} -Force")
             {
-                Given = static set => set.Set.Change(static one => one["metadata"]!["annotations"] = null),
+                Given = static set => set.Set.Change(static workload => workload["metadata"]!["annotations"] = null),
             },
             new Unaffected(
                 "No running server is at stake. If the servers cannot connect, the error names the certificate.",
@@ -265,7 +265,7 @@ public static class HazardTable
             new RefusedAfterPrompt("PetSetIsUpdating", Protect),
             new RefusedAfterPrompt("PetSetChanged", Resize)
             {
-                Instead = static set => set.Set.Change(static one => one["spec"]!["replicas"] = 7),
+                Instead = static set => set.Set.Change(static workload => workload["spec"]!["replicas"] = 7),
             },
             new RefusedAfterPrompt("CertificateExpired", Restart, Update)
             {

@@ -12,7 +12,7 @@ public sealed class HazardTests
         var cells = new TheoryData<string, string, int>();
         foreach (Hazard hazard in HazardTable.Rows)
         {
-            foreach ((int index, Cell cell) in hazard.Cells.Index().Where(static one => one.Item is TestedCell))
+            foreach ((int index, Cell cell) in hazard.Cells.Index().Where(static entry => entry.Item is TestedCell))
             {
                 Array.ForEach(Tier.IsQuick ? cell.Commands[..1] : cell.Commands, command =>
                     cells.Add(hazard.Name, command, index)

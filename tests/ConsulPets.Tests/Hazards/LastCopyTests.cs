@@ -65,7 +65,7 @@ public sealed class LastCopyTests : IAsyncLifetime
     public void Only_server_is_protected_if_its_claim_does_not_come_from_a_template(string command)
     {
         set.KeepOneServer();
-        set.Set.Change(static one => one["spec"]!.AsObject().Remove("volumeClaimTemplates"));
+        set.Set.Change(static workload => workload["spec"]!.AsObject().Remove("volumeClaimTemplates"));
         set.MarkClaims();
         Assert.Equal("DataWouldBeLost", set.Shell.Run($"{command} @kube -WhatIf").ErrorId);
     }
@@ -75,7 +75,7 @@ public sealed class LastCopyTests : IAsyncLifetime
     {
         set.KeepOneServer();
         set.DeleteClaims();
-        set.Set.Change(static one => one["spec"]!.AsObject().Remove("volumeClaimTemplates"));
+        set.Set.Change(static workload => workload["spec"]!.AsObject().Remove("volumeClaimTemplates"));
         set.Set.Cluster.Change("default", "pods", "consul-0", static pod =>
             pod["spec"]!["volumes"] = JsonNode.Parse("""[{"name":"data","emptyDir":{}}]""")
         );

@@ -19,12 +19,12 @@ internal static class ServiceHazards
     }
 
     public static void Select(this HazardSet set, string label, string value, string service = "consul-client") =>
-        set.Change("services", service, one => one["spec"]!["selector"]![label] = value);
+        set.Change("services", service, json => json["spec"]!["selector"]![label] = value);
 
     /// <summary>Gives the servers a label that their previous revision lacks.</summary>
     public static void AddLabel(this HazardSet set, string label, string value)
     {
-        set.Change("statefulsets", "consul", one => Labels(one)[label] = value);
+        set.Change("statefulsets", "consul", workload => Labels(workload)[label] = value);
         set.Change("controllerrevisions", "consul-r1", revision => Labels(revision["data"]!).Remove(label));
         set.Change("controllerrevisions", "consul-r2", revision => Labels(revision["data"]!)[label] = value);
         foreach (string server in (string[])["consul-0", "consul-1", "consul-2"])

@@ -68,14 +68,14 @@ public sealed class EnvironmentTokenTests : FakeShellTest
     [Theory]
     [InlineData("-A", false)]
     [InlineData("-Namespace team", true)]
-    public async Task Password_for_a_proxy_is_sent_only_into_a_named_namespace(string place, bool isSent)
+    public async Task Password_for_a_proxy_is_sent_only_into_a_named_namespace(string arguments, bool isSent)
     {
         await using FakeApiServer agent = await FakeApiServer.StartAsync(new FakeApiServerOptions { PlainHttp = true });
         var other = new FakePetSet(Server, 1, "other", "team");
         agent.On("GET", "/v1/(?<path>.+)", call => other.Consul.AnswerAsync("other-0", call["path"], call));
         _ = new FakePortForward(Server, agent.Address);
         Sent(
-            $"$env:CONSUL_HTTP_AUTH = 'me:sesame'; Get-ConsulPetSet {place} @kube | "
+            $"$env:CONSUL_HTTP_AUTH = 'me:sesame'; Get-ConsulPetSet {arguments} @kube | "
                 + "Connect-ConsulPetSet -Via PortForward"
         );
         Assert.NotEmpty(agent.Requests);

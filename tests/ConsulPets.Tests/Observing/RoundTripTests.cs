@@ -57,7 +57,7 @@ public sealed class RoundTripTests : FakeShellTest
         Task<ShellResult> repeated = Task.Run(() => Shell.Ok(commands[^1]));
         await Task.WhenAll(
             first
-                .GroupBy(static one => one)
+                .GroupBy(static request => request)
                 .Select(same =>
                     Server.ReceivedAsync(
                         request => $"{request}" == same.Key,

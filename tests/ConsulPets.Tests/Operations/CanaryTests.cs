@@ -49,7 +49,7 @@ public sealed class CanaryTests : RevisionsTest
         [
             .. Shell
                 .Ok("(Test-ConsulPetSet consul @kube | Where-Object Name -in Operation, Update).Detail")
-                .Output.Select(static one => $"{one}"),
+                .Output.Select(static item => $"{item}"),
         ];
 
         Assert.Equal("Update", (string)set.Operation);

@@ -125,8 +125,8 @@ public sealed class GitOpsTests : RevisionsTest
     public void Parent_with_label_tracking_is_named()
     {
         AddApplication(SelfHeal);
-        Set.Cluster.Change("argocd", "applications", "shop", static one =>
-            one["metadata"]!["labels"] = new JsonObject { ["app.kubernetes.io/instance"] = "root" }
+        Set.Cluster.Change("argocd", "applications", "shop", static json =>
+            json["metadata"]!["labels"] = new JsonObject { ["app.kubernetes.io/instance"] = "root" }
         );
         Assert.Contains(
             "Pause the parent",
@@ -290,8 +290,8 @@ public sealed class GitOpsTests : RevisionsTest
     {
         AddRevision(New, Settings, All);
         Commit("hashicorp/consul:1.22.1");
-        Set.Cluster.Change("default", "controllerrevisions", "consul-r3", static one =>
-            one["metadata"]!["creationTimestamp"] = "2026-11-02T00:00:00Z"
+        Set.Cluster.Change("default", "controllerrevisions", "consul-r3", static json =>
+            json["metadata"]!["creationTimestamp"] = "2026-11-02T00:00:00Z"
         );
         Refused("Update-ConsulPetSet consul", "ConsulDowngrade");
 

@@ -13,7 +13,7 @@ public abstract class RevisionsTest : FakeShellTest
     protected const string Settings = """{"log_level":"info","acl":{"enabled":true,"default_policy":"deny"}}""";
     protected static readonly string[] All = ["consul-0", "consul-1", "consul-2"];
 
-    private int revisions;
+    private int revisionCount;
 
     public override async Task InitializeAsync()
     {
@@ -33,15 +33,15 @@ public abstract class RevisionsTest : FakeShellTest
     /// <summary>Gives the set a new template. A partition keeps it from the servers that are not named.</summary>
     protected void AddRevision(string image, string settings, params string[] servers)
     {
-        string name = $"consul-r{++revisions}";
-        string map = $"consul-server-{revisions:x8}";
-        Put("configmaps", map, new() { ["data"] = new JsonObject { ["server.json"] = settings } });
+        string name = $"consul-r{++revisionCount}";
+        string configMapName = $"consul-server-{revisionCount:x8}";
+        Put("configmaps", configMapName, new() { ["data"] = new JsonObject { ["server.json"] = settings } });
         Set.Change(set =>
         {
             JsonNode pod = set["spec"]!["template"]!["spec"]!;
             pod["containers"]![0]!["image"] = image;
             pod["volumes"] = JsonNode.Parse(
-                $$$"""[{"name":"config","configMap":{"name":"{{{map}}}"}},{"name":"secrets","secret":{"secretName":"consul-server-secrets"}}]"""
+                $$$"""[{"name":"config","configMap":{"name":"{{{configMapName}}}"}},{"name":"secrets","secret":{"secretName":"consul-server-secrets"}}]"""
             );
             set["spec"]!["updateStrategy"] = JsonNode.Parse(
                 $$$"""{"type":"RollingUpdate","rollingUpdate":{"partition":{{{3 - servers.Length}}}}}"""
@@ -53,7 +53,7 @@ public abstract class RevisionsTest : FakeShellTest
         {
             ["spec"] = new JsonObject { ["template"] = Set.Workload["spec"]!["template"]!.DeepClone() },
         };
-        Put("controllerrevisions", name, new() { ["revision"] = revisions, ["data"] = data });
+        Put("controllerrevisions", name, new() { ["revision"] = revisionCount, ["data"] = data });
         foreach (string server in servers)
         {
             Set.Cluster.Change("default", "pods", server, pod =>

@@ -21,11 +21,11 @@ public sealed class UpgradeInPipelineTests : RevisionsTest
             ("CI", "Undo-ConsulPetSet -SkipSnapshot", 0),
             ("CI", "Update-ConsulPetSet -Label @{ team = 'a' }", 0),
         ];
-        Assert.All(cases, one =>
+        Assert.All(cases, testCase =>
         {
-            using var variables = new EnvironmentVariables((one.Variable, "true"));
-            ShellResult result = Shell.Ok($"{one.Command} -PetSet consul @kube -WhatIf -Verbose");
-            Assert.Equal(one.Remarks, result.Verbose.Count(NamesPath));
+            using var variables = new EnvironmentVariables((testCase.Variable, "true"));
+            ShellResult result = Shell.Ok($"{testCase.Command} -PetSet consul @kube -WhatIf -Verbose");
+            Assert.Equal(testCase.Remarks, result.Verbose.Count(NamesPath));
             Assert.DoesNotContain(result.Warnings, NamesPath);
         });
 

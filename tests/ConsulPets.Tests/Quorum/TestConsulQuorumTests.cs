@@ -46,7 +46,7 @@ public sealed class TestConsulQuorumTests : FakeShellTest
             [false, true],
             Shell
                 .Ok("'a', 'b' | ForEach-Object { Test-ConsulQuorum consul -Zone $_ @kube }")
-                .Output.Select(static one => (bool)one.BaseObject)
+                .Output.Select(static item => (bool)item.BaseObject)
         );
         Assert.Equal("NodeNotFound", Shell.Run("Test-ConsulQuorum consul -Zone c @kube").ErrorId);
         dynamic spread = Shell.Ok("Test-ConsulPetSet consul @kube | Where-Object Name -eq Spread")[0];

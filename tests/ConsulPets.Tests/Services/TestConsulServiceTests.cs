@@ -402,14 +402,14 @@ public sealed class TestConsulServiceTests : FakeShellTest
         [
             .. Server
                 .Requests.Select(static request => $"{request}")
-                .Where(static one => !one.Contains("status/leader", StringComparison.Ordinal)),
+                .Where(static request => !request.Contains("status/leader", StringComparison.Ordinal)),
         ];
         var gate = new TaskCompletionSource();
         Server.Delay("GET", ".*", gate.Task);
         Task<string> repeated = Task.Run(() => Results("web -From web"));
         await Task.WhenAll(
             first
-                .CountBy(static one => one)
+                .CountBy(static request => request)
                 .Select(same => Server.ReceivedAsync(request => $"{request}" == same.Key, 2 * same.Value))
         );
         gate.SetResult();
