@@ -9,47 +9,56 @@ namespace ConsulPets.Engine.Backups;
 internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkload workload)
 {
     // The Pod ends long before its Job, whose deadline would delete the Pod with its result.
-    private const int PodDeadline = 55 * 60;
-    private const int JobDeadline = 120 * 60;
+    private const int PodDeadlineSeconds = 55 * 60;
+    private const int JobDeadlineSeconds = 120 * 60;
 
     /// <summary>The dry run, which knows how an update changes the servers.</summary>
     public BackupDryRun DryRun { get; init; } = new(cluster, workload);
 
     /// <summary>Changes a CronJob so that its Pods are admitted and end.</summary>
-    /// <param name="live">The existing CronJob, or null.</param>
-    public async Task<BackupFit> FitAsync(JsonObject cronJob, JsonElement? live, CancellationToken cancellationToken)
+    /// <param name="liveCronJob">The existing CronJob, or null.</param>
+    public async Task<BackupFit> FitAsync(
+        JsonObject cronJob,
+        JsonElement? liveCronJob,
+        CancellationToken cancellationToken
+    )
     {
         JsonNode job = cronJob["spec"]!["jobTemplate"]!["spec"]!;
         JsonObject template = job["template"]!.AsObject();
-        string? wanted = MemoryLimit(template);
+        string? desiredLimit = FindMemoryLimit(template);
 
         // Before 1.29, a native sidecar is an init container that never ends.
-        if (await cluster.Api.MinorVersionAsync(cancellationToken) is not < 29)
+        int? minorVersion = await cluster.Api.MinorVersionAsync(cancellationToken);
+        if (minorVersion is null or >= 29)
         {
             Sidecars.AskForNative(template);
         }
 
-        DryRunResult result = await FitResourcesAsync(template, live, cancellationToken);
+        DryRunResult result = await AdjustResourcesAsync(template, liveCronJob, cancellationToken);
         string[] sidecars = result.Admitted is { } pod ? BackupManifest.SidecarsOf(pod) : [];
         bool hadSidecars =
-            live is { } old && BackupManifest.Template(old).Find("spec", "activeDeadlineSeconds") is not null;
-        if (result.Admitted is null ? hadSidecars : sidecars.Length > 0)
+            liveCronJob is { } previousCronJob
+            && BackupManifest.Template(previousCronJob).Find("spec", "activeDeadlineSeconds") is not null;
+        bool expectsSidecars = result.Admitted is null ? hadSidecars : sidecars.Length > 0;
+        if (expectsSidecars)
         {
-            template["spec"]!["activeDeadlineSeconds"] = PodDeadline;
-            (job["activeDeadlineSeconds"], job["backoffLimit"]) = (JobDeadline, 0);
+            template["spec"]!["activeDeadlineSeconds"] = PodDeadlineSeconds;
+            job["activeDeadlineSeconds"] = JobDeadlineSeconds;
+            job["backoffLimit"] = 0;
         }
 
-        string? limit = MemoryLimit(template);
-        return new(result.Rejection?.Reason, Quantity.Parse(limit) == Quantity.Parse(wanted) ? null : limit, sidecars);
+        string? limit = FindMemoryLimit(template);
+        string? changedLimit = Quantity.Parse(limit) == Quantity.Parse(desiredLimit) ? null : limit;
+        return new BackupFit(result.Rejection?.Reason, changedLimit, sidecars);
     }
 
     /// <summary>
     /// Returns why the next run of a CronJob would get no Pod. Null if it would, or if that is unknown.
     /// </summary>
-    /// <param name="newest">The time of the newest backup, or null.</param>
+    /// <param name="newestBackupTime">The time of the newest backup, or null.</param>
     public async Task<BackupObstacle?> ObstacleAsync(
         JsonElement cronJob,
-        DateTimeOffset? newest,
+        DateTimeOffset? newestBackupTime,
         CancellationToken cancellationToken
     )
     {
@@ -63,19 +72,24 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
 
         if (result.Rejection is { } rejection)
         {
-            return new(
-                rejection.Reason,
-                CanFit: (await FitResourcesAsync(template, null, cancellationToken)).Rejection is null
-            );
+            DryRunResult adjustedResult = await AdjustResourcesAsync(template, null, cancellationToken);
+            return new BackupObstacle(rejection.Reason, CanFit: adjustedResult.Rejection is null);
         }
 
-        // An account that cannot create Pods learns it from the first run that has failed.
-        return
-            result.Admitted is null
-            && await RejectedRunAsync(null, cancellationToken) is { } run
-            && !(newest > run.Time)
-            ? new(run.Reason, CanFit: false)
-            : null;
+        if (result.Admitted is not null)
+        {
+            return null;
+        }
+
+        // An account that cannot create Pods gets no answer from the dry run, but can read the Event of a failed run.
+        if (await RejectedRunAsync(null, cancellationToken) is not { } run)
+        {
+            return null;
+        }
+
+        bool hasNewerBackup =
+            newestBackupTime is not null && run.Time is not null && newestBackupTime.Value > run.Time.Value;
+        return hasNewerBackup ? null : new BackupObstacle(run.Reason, CanFit: false);
     }
 
     /// <summary>
@@ -98,21 +112,30 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
                 ),
             cancellationToken
         );
-        JsonElement[] own = [.. (events ?? []).Where(IsOwn).OrderBy(static item => item.Time("lastTimestamp"))];
-        return own is [.., var last]
-            ? (AdmissionRejection.OfText(last.Text("message")).Reason, last.Time("lastTimestamp"))
-            : null;
+        JsonElement[] jobEvents =
+        [
+            .. (events ?? []).Where(IsAboutJob).OrderBy(static item => item.Time("lastTimestamp")),
+        ];
+        if (jobEvents.Length == 0)
+        {
+            return null;
+        }
 
-        bool IsOwn(JsonElement item) =>
-            item.Text("involvedObject", "name") is var name
-            && (job is null ? BackupManifest.IsJobOf(workload.Name, name) : name == job);
+        JsonElement latestEvent = jobEvents[^1];
+        return (AdmissionRejection.OfText(latestEvent.Text("message")).Reason, latestEvent.Time("lastTimestamp"));
+
+        bool IsAboutJob(JsonElement jobEvent)
+        {
+            string name = jobEvent.Text("involvedObject", "name");
+            return job is null ? BackupManifest.IsJobOf(workload.Name, name) : name == job;
+        }
     }
 
     public static JsonObject TemplateOf(JsonElement cronJob) => JsonObject.Create(BackupManifest.Template(cronJob))!;
 
-    private async Task<DryRunResult> FitResourcesAsync(
+    private async Task<DryRunResult> AdjustResourcesAsync(
         JsonObject template,
-        JsonElement? live,
+        JsonElement? liveCronJob,
         CancellationToken cancellationToken
     )
     {
@@ -123,13 +146,12 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
 
             // Other Pods can fill the quota for a moment. That is no reason for an update to take memory from the
             // backups.
-            if (
-                result.Rejection is { Quota.Count: > 0 }
-                && DryRun is { Servers: not null, ServersGrow: false }
-                && live is { } old
-            )
+            bool exceedsQuota = result.Rejection is { Quota.Count: > 0 };
+            bool isUpdateWithoutGrowth = DryRun is { Servers: not null, ServersGrow: false };
+            if (exceedsQuota && isUpdateWithoutGrowth && liveCronJob is not null)
             {
-                fit.Use(JsonObject.Create(BackupManifest.Container(old).GetProperty("resources"))!);
+                JsonElement currentResources = BackupManifest.Container(liveCronJob.Value).GetProperty("resources");
+                fit.Use(JsonObject.Create(currentResources)!);
                 return result with { Rejection = null };
             }
 
@@ -140,6 +162,6 @@ internal sealed class BackupAdmission(ClusterConnection cluster, ObservedWorkloa
         }
     }
 
-    private static string? MemoryLimit(JsonObject template) =>
+    private static string? FindMemoryLimit(JsonObject template) =>
         template["spec"]!["containers"]![0]!["resources"]?["limits"]?["memory"]?.ToString();
 }

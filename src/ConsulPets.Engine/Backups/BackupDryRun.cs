@@ -20,7 +20,7 @@ internal sealed class BackupDryRun(ClusterConnection cluster, ObservedWorkload w
     public (JsonElement Before, JsonElement After)? Servers { get; init; }
 
     /// <summary>Whether the update lets the servers ask for more of any resource.</summary>
-    public bool ServersGrow => QuotaNames.Any(name => Growth(name) > 0);
+    public bool ServersGrow => QuotaNames.Any(name => GetQuotaGrowth(name) > 0);
 
     /// <summary>
     /// Returns what happens to a Pod template at the next run: with the updated servers, and without the short-lived
@@ -29,44 +29,39 @@ internal sealed class BackupDryRun(ClusterConnection cluster, ObservedWorkload w
     public async Task<DryRunResult> TryAsync(JsonObject template, CancellationToken cancellationToken)
     {
         DryRunResult result = await TryAsync(template, withServers: false, cancellationToken);
-        if (
-            result.Rejection is null
-            && ServersGrow
-            && await TryAsync(template, withServers: true, cancellationToken)
-                is { Rejection: { Quota: [var excess, ..] } later }
-        )
+        if (result.Rejection is not null || !ServersGrow)
         {
-            return result with
-            {
-                Rejection = later with
-                {
-                    Reason = $"the servers leave too little of '{excess.Name}' in the quota of the namespace",
-                },
-            };
+            return result;
         }
 
-        return result;
+        DryRunResult resultAfterUpdate = await TryAsync(template, withServers: true, cancellationToken);
+        if (resultAfterUpdate.Rejection is not { Quota.Count: > 0 } rejection)
+        {
+            return result;
+        }
+
+        string reason = $"the servers leave too little of '{rejection.Quota[0].Name}' in the quota of the namespace";
+        return result with { Rejection = rejection with { Reason = reason } };
     }
 
-    // Only a rejection has the numbers of a quota. To get them before the servers have grown, the Pod asks for the room
-    // of all servers too.
+    // Only a rejection has the numbers of a quota. To get them before the servers have grown, the Pod requests the
+    // resources of all servers too.
     private async Task<DryRunResult> TryAsync(
         JsonObject template,
         bool withServers,
         CancellationToken cancellationToken
     )
     {
-        int servers = withServers ? workload.Replicas : 0;
+        int serverCount = withServers ? workload.Replicas : 0;
         try
         {
-            return new(
-                await cluster.Api.TryOutCreateAsync(
-                    KubernetesResource.Pods,
-                    PodOf(template, servers),
-                    cancellationToken
-                ),
-                null
+            JsonObject pod = BuildPod(template, serverCount);
+            JsonElement? admittedPod = await cluster.Api.TryOutCreateAsync(
+                KubernetesResource.Pods,
+                pod,
+                cancellationToken
             );
+            return new DryRunResult(admittedPod, Rejection: null);
         }
         catch (ConsulPetsException exception) when (!exception.EndsCommand)
         {
@@ -75,36 +70,42 @@ internal sealed class BackupDryRun(ClusterConnection cluster, ObservedWorkload w
             );
             if (AdmissionRejection.Of(exception) is not { IsCertain: true } rejection)
             {
-                return new(null, null);
+                return new DryRunResult(Admitted: null, Rejection: null);
             }
 
             if (rejection.Quota.Count == 0)
             {
-                return new(null, rejection);
+                return new DryRunResult(Admitted: null, rejection);
             }
 
-            IReadOnlyList<JsonElement> helpers = await new PodCreator(cluster, workload.Namespace).HelpersAsync(
+            IReadOnlyList<JsonElement> helperPods = await new PodCreator(cluster, workload.Namespace).HelpersAsync(
                 cancellationToken
             );
-            QuotaExcess[] left = [.. rejection.Quota.Select(AtNextRun).Where(static excess => excess.Missing > 0)];
-            return new(null, left.Length == 0 ? null : rejection with { Quota = left });
+            QuotaExcess[] remainingExcesses =
+            [
+                .. rejection.Quota.Select(PredictForNextRun).Where(static excess => excess.Missing > 0),
+            ];
+            return new DryRunResult(
+                Admitted: null,
+                remainingExcesses.Length == 0 ? null : rejection with { Quota = remainingExcesses }
+            );
 
-            QuotaExcess AtNextRun(QuotaExcess excess) =>
+            QuotaExcess PredictForNextRun(QuotaExcess excess) =>
                 excess with
                 {
                     Requested =
-                        excess.Requested - (servers * QuotaExcess.UseOf(excess.Name, Servers?.After ?? default)),
-                    Used = excess.Used + Growth(excess.Name) - helpers.Sum(excess.UseOfPod),
+                        excess.Requested - (serverCount * QuotaExcess.UseOf(excess.Name, Servers?.After ?? default)),
+                    Used = excess.Used + GetQuotaGrowth(excess.Name) - helperPods.Sum(excess.UseOfPod),
                 };
         }
     }
 
-    private decimal Growth(string name) =>
+    private decimal GetQuotaGrowth(string name) =>
         Servers is var (before, after)
             ? workload.Replicas * (QuotaExcess.UseOf(name, after) - QuotaExcess.UseOf(name, before))
             : 0;
 
-    private JsonObject PodOf(JsonObject template, int servers)
+    private JsonObject BuildPod(JsonObject template, int serverCount)
     {
         string name = $"{BackupManifest.NameOf(workload.Name)}-dry-run";
 
@@ -112,15 +113,14 @@ internal sealed class BackupDryRun(ClusterConnection cluster, ObservedWorkload w
         JsonObject owner = HelperPod.Owner(KubernetesResource.Jobs, name, workload.Uid);
         owner["controller"] = true;
         JsonObject pod = template.DeepClone().AsObject();
-        (pod["apiVersion"], pod["kind"]) = (KubernetesResource.Pods.ApiVersion, KubernetesResource.Pods.Kind);
+        pod["apiVersion"] = KubernetesResource.Pods.ApiVersion;
+        pod["kind"] = KubernetesResource.Pods.Kind;
         JsonNode metadata = pod["metadata"]!;
-        (metadata["name"], metadata["namespace"], metadata["ownerReferences"]) = (
-            name,
-            workload.Namespace,
-            new JsonArray(owner)
-        );
+        metadata["name"] = name;
+        metadata["namespace"] = workload.Namespace;
+        metadata["ownerReferences"] = new JsonArray(owner);
         JsonArray containers = pod["spec"]!["containers"]!.AsArray();
-        for (int index = 0; index < servers; index++)
+        for (int index = 0; index < serverCount; index++)
         {
             JsonNode copy = containers[0]!.DeepClone();
             copy["name"] = FormattableString.Invariant($"server-{index}");

@@ -21,7 +21,7 @@ internal static class BackupManifest
 
     private const string CredentialsFolder = "/credentials";
 
-    private const int Hour = 3600;
+    private const int SecondsPerHour = 3600;
 
     /// <summary>Selects the objects of all backups.</summary>
     public const string Selector =
@@ -50,10 +50,11 @@ internal static class BackupManifest
     public static string Variable(JsonElement container, string name) =>
         container.Items("env").FirstOrDefault(variable => variable.Text("name") == name).Text("value");
 
-    public static string NameOf(string set) => $"{set}-backup";
+    public static string NameOf(string setName) => $"{setName}-backup";
 
     /// <summary>Returns whether a Job is a run of the backups of a set. Its name ends with the time.</summary>
-    public static bool IsJobOf(string set, string job) => job.TrimEnd("0123456789".ToCharArray()) == $"{NameOf(set)}-";
+    public static bool IsJobOf(string setName, string job) =>
+        job.TrimEnd("0123456789".ToCharArray()) == $"{NameOf(setName)}-";
 
     /// <summary>
     /// Returns the names of the containers that a webhook has added to the Pod of a run, and that Kubernetes does not
@@ -67,7 +68,7 @@ internal static class BackupManifest
         ];
 
     /// <summary>Returns the volume for the specification of a Pod.</summary>
-    public static JsonObject PodVolume(string set) => HelperPod.ClaimVolume(Volume, NameOf(set));
+    public static JsonObject PodVolume(string setName) => HelperPod.ClaimVolume(Volume, NameOf(setName));
 
     public static JsonObject Claim(ObservedWorkload workload, string size, string? storageClass) =>
         Object(KubernetesResource.Claims, workload, "spec", KubernetesJson.ClaimSpec(size, storageClass));
@@ -81,52 +82,48 @@ internal static class BackupManifest
         (string Name, ConsulPort Port) service,
         BackupSchedule schedule,
         string? licensePath = null
-    ) =>
-        Object(
-            resource,
-            workload,
-            "spec",
-            new JsonObject
-            {
-                ["schedule"] = schedule.Cron,
-                ["suspend"] = schedule.IsDisabled,
-                ["concurrencyPolicy"] = "Forbid",
-
-                // Without a limit, Kubernetes 1.20 never continues after it has missed 100 runs, for example of
-                // disabled backups.
-                ["startingDeadlineSeconds"] = Hour,
-                ["successfulJobsHistoryLimit"] = 3,
-                ["failedJobsHistoryLimit"] = 3,
-                ["jobTemplate"] = new JsonObject
-                {
-                    ["spec"] = new JsonObject
-                    {
-                        // The node can be drained during the first try.
-                        ["backoffLimit"] = 1,
-                        ["activeDeadlineSeconds"] = Hour,
-                        ["template"] = new JsonObject
-                        {
-                            ["metadata"] = new JsonObject
-                            {
-                                ["labels"] = Sidecars.Labels(
-                                    template,
-                                    new(Labels(workload.Name).Concat(DestinationPod.Labels(schedule.Destination)))
-                                ),
-                                ["annotations"] = Sidecars.Annotations(template),
-                            },
-                            ["spec"] = PodSpec(workload, template, service, schedule, licensePath),
-                        },
-                    },
-                },
-            }
+    )
+    {
+        var labels = new Dictionary<string, string>(
+            BuildLabels(workload.Name).Concat(DestinationPod.Labels(schedule.Destination))
         );
+        var podTemplate = new JsonObject
+        {
+            ["metadata"] = new JsonObject
+            {
+                ["labels"] = Sidecars.Labels(template, labels),
+                ["annotations"] = Sidecars.Annotations(template),
+            },
+            ["spec"] = BuildPodSpec(workload, template, service, schedule, licensePath),
+        };
+        var jobSpec = new JsonObject
+        {
+            // The node can be drained during the first try.
+            ["backoffLimit"] = 1,
+            ["activeDeadlineSeconds"] = SecondsPerHour,
+            ["template"] = podTemplate,
+        };
+        var spec = new JsonObject
+        {
+            ["schedule"] = schedule.Cron,
+            ["suspend"] = schedule.IsDisabled,
+            ["concurrencyPolicy"] = "Forbid",
+            // Without a limit, Kubernetes 1.20 never continues after it has missed 100 runs, for example of disabled
+            // backups.
+            ["startingDeadlineSeconds"] = SecondsPerHour,
+            ["successfulJobsHistoryLimit"] = 3,
+            ["failedJobsHistoryLimit"] = 3,
+            ["jobTemplate"] = new JsonObject { ["spec"] = jobSpec },
+        };
+        return Object(resource, workload, "spec", spec);
+    }
 
     // These Pods must not match the selector of the set or of its Services.
-    private static Dictionary<string, string> Labels(string set) =>
+    private static Dictionary<string, string> BuildLabels(string setName) =>
         new(StringComparer.Ordinal)
         {
             ["app.kubernetes.io/name"] = "consul-backup",
-            ["app.kubernetes.io/instance"] = NameOf(set),
+            ["app.kubernetes.io/instance"] = NameOf(setName),
             ["app.kubernetes.io/component"] = "backup",
             [PetSetLabels.ManagedBy] = PetSetLabels.Manager,
         };
@@ -146,12 +143,12 @@ internal static class BackupManifest
             {
                 ["name"] = NameOf(workload.Name),
                 ["namespace"] = workload.Namespace,
-                ["labels"] = PetSetLabels.Json(Labels(workload.Name)),
+                ["labels"] = PetSetLabels.Json(BuildLabels(workload.Name)),
             },
             [field] = content,
         };
 
-    private static JsonObject PodSpec(
+    private static JsonObject BuildPodSpec(
         ObservedWorkload workload,
         JsonElement template,
         (string Name, ConsulPort Port) service,
@@ -160,7 +157,7 @@ internal static class BackupManifest
     )
     {
         JsonElement server = ConsulContainer.Find(template.GetProperty("spec"));
-        JsonObject[] credentials = [.. Credentials(workload.Credentials)];
+        JsonObject[] credentials = [.. BuildCredentialSources(workload.Credentials)];
         List<JsonNode> mounts = [HelperPod.Mount(Volume, Folder), HelperPod.Mount("tmp", "/tmp")];
         List<JsonNode> volumes = [PodVolume(workload.Name), HelperPod.EmptyVolume("tmp")];
         if (credentials.Length > 0)
@@ -186,7 +183,7 @@ internal static class BackupManifest
         {
             ["name"] = BackupContainer,
             ["command"] = new JsonArray("/bin/sh", "-c", ShellScript.Read("backup.sh")),
-            ["env"] = new JsonArray([.. Variables(workload, service.Port, service.Name, schedule)]),
+            ["env"] = new JsonArray([.. BuildVariables(workload, service.Port, service.Name, schedule)]),
             ["resources"] = HelperResources.OfBackup(server),
             ["securityContext"] = security,
             ["volumeMounts"] = new JsonArray([.. mounts]),
@@ -201,7 +198,7 @@ internal static class BackupManifest
         return spec;
     }
 
-    private static IEnumerable<JsonNode> Variables(
+    private static IEnumerable<JsonNode> BuildVariables(
         ObservedWorkload workload,
         ConsulPort port,
         string service,
@@ -230,16 +227,25 @@ internal static class BackupManifest
     }
 
     // A chart's Secret can be missing if ACLs are not enabled.
-    private static IEnumerable<JsonObject> Credentials(CredentialReferences references) =>
-        new[] { (Source: references.Token, File: "token"), (Source: references.CACertificate, File: "ca.crt") }
-            .Where(static item => item.Source is not null)
-            .Select(static item => new JsonObject
+    private static IEnumerable<JsonObject> BuildCredentialSources(CredentialReferences references)
+    {
+        foreach (var (source, file) in new[] { (references.Token, "token"), (references.CACertificate, "ca.crt") })
+        {
+            if (source is null)
             {
-                [item.Source!.Kind == KubernetesResource.Secrets.Kind ? "secret" : "configMap"] = new JsonObject
+                continue;
+            }
+
+            string field = source.Kind == KubernetesResource.Secrets.Kind ? "secret" : "configMap";
+            yield return new JsonObject
+            {
+                [field] = new JsonObject
                 {
-                    ["name"] = item.Source.Name,
+                    ["name"] = source.Name,
                     ["optional"] = true,
-                    ["items"] = new JsonArray(new JsonObject { ["key"] = item.Source.Key, ["path"] = item.File }),
+                    ["items"] = new JsonArray(new JsonObject { ["key"] = source.Key, ["path"] = file }),
                 },
-            });
+            };
+        }
+    }
 }

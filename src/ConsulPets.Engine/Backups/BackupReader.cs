@@ -11,12 +11,16 @@ namespace ConsulPets.Engine.Backups;
 /// </summary>
 internal sealed class BackupReader(KubernetesApi api)
 {
-    /// <param name="set">The name of the set; null for all in the namespace.</param>
+    /// <param name="setName">The name of the set; null for all in the namespace.</param>
     public async Task<IReadOnlyList<ObservedBackups>> ReadAsync(
         string namespaceName,
-        string? set,
+        string? setName,
         CancellationToken cancellationToken
-    ) => await ReadAsync(await CronJobsAsync(namespaceName, set, cancellationToken), cancellationToken);
+    )
+    {
+        IReadOnlyList<JsonElement> cronJobs = await CronJobsAsync(namespaceName, setName, cancellationToken);
+        return await ReadAsync(cronJobs, cancellationToken);
+    }
 
     /// <param name="cronJobs">The result of <see cref="CronJobsAsync"/>.</param>
     public async Task<IReadOnlyList<ObservedBackups>> ReadAsync(
@@ -24,19 +28,19 @@ internal sealed class BackupReader(KubernetesApi api)
         CancellationToken cancellationToken
     )
     {
-        if (cronJobs is not [var first, ..])
+        if (cronJobs is not [var firstCronJob, ..])
         {
             return [];
         }
 
         IReadOnlyList<JsonElement> pods = await api.ListAsync(
             KubernetesResource.Pods,
-            first.Namespace(),
+            firstCronJob.Namespace(),
             BackupManifest.Selector,
             null,
             cancellationToken
         );
-        return [.. cronJobs.Select(cronJob => Backups(cronJob, pods))];
+        return [.. cronJobs.Select(cronJob => ParseBackups(cronJob, pods))];
     }
 
     /// <summary>
@@ -44,28 +48,32 @@ internal sealed class BackupReader(KubernetesApi api)
     /// </summary>
     public async Task<BackupReport?> ResultAsync(
         string namespaceName,
-        string set,
+        string setName,
         string job,
         CancellationToken cancellationToken
     )
     {
-        (_, JsonElement cronJob) = await GetCronJobAsync(namespaceName, set, cancellationToken);
-        return Backups(
-            cronJob,
-            await api.ListAsync(KubernetesResource.Pods, namespaceName, $"job-name={job}", null, cancellationToken)
-        ).Report;
+        (_, JsonElement cronJob) = await GetCronJobAsync(namespaceName, setName, cancellationToken);
+        IReadOnlyList<JsonElement> pods = await api.ListAsync(
+            KubernetesResource.Pods,
+            namespaceName,
+            $"job-name={job}",
+            null,
+            cancellationToken
+        );
+        return ParseBackups(cronJob, pods).Report;
     }
 
-    /// <param name="set">The name of the set; null for all in the namespace.</param>
+    /// <param name="setName">The name of the set; null for all in the namespace.</param>
     public async Task<IReadOnlyList<JsonElement>> CronJobsAsync(
         string namespaceName,
-        string? set,
+        string? setName,
         CancellationToken cancellationToken
     )
     {
-        string? name = set is null ? null : $"metadata.name={BackupManifest.NameOf(set)}";
+        string? fieldSelector = setName is null ? null : $"metadata.name={BackupManifest.NameOf(setName)}";
         return await api.CronJobsAsync(cancellationToken) is { } resource
-            ? await api.ListAsync(resource, namespaceName, BackupManifest.Selector, name, cancellationToken)
+            ? await api.ListAsync(resource, namespaceName, BackupManifest.Selector, fieldSelector, cancellationToken)
             : [];
     }
 
@@ -73,43 +81,52 @@ internal sealed class BackupReader(KubernetesApi api)
     public async Task<JsonElement> TemplateAsync(JsonElement cronJob, CancellationToken cancellationToken)
     {
         JsonElement template = BackupManifest.Template(cronJob);
-        return
-            template.TextOrNull("spec", "serviceAccountName") is { } account
-            && await api.FindInListAsync(
-                KubernetesResource.ServiceAccounts,
-                cronJob.Namespace(),
-                account,
-                cancellationToken
-            )
-                is null
-            ? BackupManifest.WithoutAccount(JsonObject.Create(template)!)
-            : template;
+        string? accountName = template.TextOrNull("spec", "serviceAccountName");
+        if (accountName is null)
+        {
+            return template;
+        }
+
+        JsonElement? account = await api.FindInListAsync(
+            KubernetesResource.ServiceAccounts,
+            cronJob.Namespace(),
+            accountName,
+            cancellationToken
+        );
+        return account is null ? BackupManifest.WithoutAccount(JsonObject.Create(template)!) : template;
     }
 
     /// <exception cref="ConsulPetsException">BackupNotEnabled.</exception>
     public async Task<(KubernetesResource Resource, JsonElement CronJob)> GetCronJobAsync(
         string namespaceName,
-        string set,
+        string setName,
         CancellationToken cancellationToken
-    ) =>
-        await api.CronJobsAsync(cancellationToken) is { } resource
-        && await api.FindAsync(resource, namespaceName, BackupManifest.NameOf(set), cancellationToken) is { } cronJob
-            ? (resource, cronJob)
-            : throw BackupStopper.NotEnabled(namespaceName, set);
+    )
+    {
+        KubernetesResource resource = await api.CronJobsAsync(cancellationToken)
+            ?? throw BackupStopper.NotEnabled(namespaceName, setName);
+        JsonElement cronJob = await api.FindAsync(
+            resource,
+            namespaceName,
+            BackupManifest.NameOf(setName),
+            cancellationToken
+        ) ?? throw BackupStopper.NotEnabled(namespaceName, setName);
+        return (resource, cronJob);
+    }
 
     public static BackupSchedule Schedule(JsonElement cronJob) =>
         new(
             cronJob.Text("spec", "schedule"),
-            int.Parse(Variable(cronJob, BackupManifest.KeepVariable), CultureInfo.InvariantCulture),
+            int.Parse(GetVariable(cronJob, BackupManifest.KeepVariable), CultureInfo.InvariantCulture),
             cronJob.Is("spec", "suspend")
         )
         {
             Destination = DestinationPod.Read(cronJob),
         };
 
-    private ObservedBackups Backups(JsonElement cronJob, IReadOnlyList<JsonElement> pods)
+    private ObservedBackups ParseBackups(JsonElement cronJob, IReadOnlyList<JsonElement> pods)
     {
-        string set = Variable(cronJob, BackupManifest.SetVariable);
+        string setName = GetVariable(cronJob, BackupManifest.SetVariable);
         BackupSchedule schedule = Schedule(cronJob);
         JsonElement[] runs =
         [
@@ -118,16 +135,17 @@ internal sealed class BackupReader(KubernetesApi api)
                     Status(pod, BackupManifest.BackupContainer).Time("state", "terminated", "finishedAt")
                 ),
         ];
-        BackupReport? report = runs.Select(pod => Report(pod, set)).FirstOrDefault(static found => found is not null);
+        BackupReport? report = runs.Select(pod => FindReport(pod, setName))
+            .FirstOrDefault(static podReport => podReport is not null);
         BackupReport[] uploads =
         [
             .. runs.Where(pod => DestinationPod.PathOf(pod) == schedule.Destination?.Path)
-                .Select(pod => Report(pod, set))
+                .Select(pod => FindReport(pod, setName))
                 .OfType<BackupReport>(),
         ];
         return new ObservedBackups
         {
-            PetSet = set,
+            PetSet = setName,
             CronJob = cronJob.Name(),
             Schedule = schedule,
             NextRun = CronSchedule.Next(schedule.Cron, cronJob.TextOrNull("spec", "timeZone"), DateTimeOffset.UtcNow),
@@ -137,10 +155,15 @@ internal sealed class BackupReader(KubernetesApi api)
             IsRunning = cronJob.Items("status", "active").Any(),
             LastRun = cronJob.Time("status", "lastScheduleTime"),
             LastSuccess = cronJob.Time("status", "lastSuccessfulTime"),
-            Report = report is null ? null : report with { Backups = [.. report.Backups.Select(Completed)] },
+            Report = report is null
+                ? null
+                : report with
+                {
+                    Backups = [.. report.Backups.Select(WithLocationAndUpload)],
+                },
         };
 
-        ConsulBackup Completed(ConsulBackup backup) =>
+        ConsulBackup WithLocationAndUpload(ConsulBackup backup) =>
             Located(backup, api, cronJob.Namespace()) with
             {
                 IsUploaded = schedule.Destination is null ? false : BackupReport.IsUploaded(backup, uploads),
@@ -156,10 +179,10 @@ internal sealed class BackupReader(KubernetesApi api)
         };
 
     // An upload that still runs has no result, so the report of the previous run counts.
-    private static BackupReport? Report(JsonElement pod, string set)
+    private static BackupReport? FindReport(JsonElement pod, string setName)
     {
         JsonElement backup = Status(pod, BackupManifest.BackupContainer);
-        BackupReport? report = BackupReport.Parse(backup.Text("state", "terminated", "message"), set);
+        BackupReport? report = BackupReport.Parse(backup.Text("state", "terminated", "message"), setName);
         if (report is { Problem: not null } && backup.Text("state", "terminated", "reason") == "OOMKilled")
         {
             return report with
@@ -171,24 +194,31 @@ internal sealed class BackupReader(KubernetesApi api)
         }
 
         JsonElement upload = Status(pod, DestinationPod.UploadContainer);
-        return report is not { Problem: null } || upload.ValueKind == JsonValueKind.Undefined ? report
-            : upload.Find("state", "terminated") is { } end
-                ? report with
-                {
-                    Uploaded = BackupReport.Parse(end.Text("message"), set)?.Uploaded,
-                    Problem = BackupReport.Parse(end.Text("message"), set) is { } result
-                        ? result.Problem
-                        : $"The upload was interrupted ({end.Text("reason")}): {end.Text("message").Trim().Split('\n')[^1]}".TrimEnd(
-                            ':',
-                            ' '
-                        ),
-                }
-            : upload.TextOrNull("state", "waiting", "message") is { } reason
-                ? report with
-                {
-                    Problem = $"The upload does not start: {reason}",
-                }
-            : null;
+        if (report is null || report.Problem is not null || upload.ValueKind == JsonValueKind.Undefined)
+        {
+            return report;
+        }
+
+        if (upload.Find("state", "terminated") is { } termination)
+        {
+            return AddUploadResult(report, termination, setName);
+        }
+
+        string? reason = upload.TextOrNull("state", "waiting", "message");
+        return reason is null ? null : report with { Problem = $"The upload does not start: {reason}" };
+    }
+
+    private static BackupReport AddUploadResult(BackupReport report, JsonElement termination, string setName)
+    {
+        string message = termination.Text("message");
+        if (BackupReport.Parse(message, setName) is { } uploadReport)
+        {
+            return report with { Uploaded = uploadReport.Uploaded, Problem = uploadReport.Problem };
+        }
+
+        string lastLine = message.Trim().Split('\n')[^1];
+        string problem = $"The upload was interrupted ({termination.Text("reason")}): {lastLine}";
+        return report with { Uploaded = null, Problem = problem.TrimEnd(':', ' ') };
     }
 
     public static JsonElement Status(JsonElement pod, string container) =>
@@ -196,6 +226,6 @@ internal sealed class BackupReader(KubernetesApi api)
             .Concat(pod.Items("status", "containerStatuses"))
             .FirstOrDefault(status => status.Text("name") == container);
 
-    private static string Variable(JsonElement cronJob, string name) =>
+    private static string GetVariable(JsonElement cronJob, string name) =>
         BackupManifest.Variable(BackupManifest.Container(cronJob), name);
 }

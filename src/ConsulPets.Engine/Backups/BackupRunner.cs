@@ -18,14 +18,14 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
     /// <exception cref="ConsulPetsException">BackupRunFailed, WaitTimedOut.</exception>
     public async Task<ConsulBackup> RunAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        string job = await StartAsync(cancellationToken);
+        string jobName = await StartAsync(cancellationToken);
         IsStarted = true;
         bool succeeded = false;
         await using ClusterEvents events = new ClusterEvents(cluster, workload.Namespace)
-            .Watch(KubernetesResource.Pods, $"job-name={job}", null)
-            .Watch(KubernetesResource.Jobs, null, $"metadata.name={job}");
+            .Watch(KubernetesResource.Pods, $"job-name={jobName}", null)
+            .Watch(KubernetesResource.Jobs, null, $"metadata.name={jobName}");
         await new ClusterWaiter(cluster.Clock, timeout) { Events = events, OnWaiting = cluster.OnWaiting }.WaitAsync(
-            StateAsync,
+            FindWaitReasonAsync,
             state => new ConsulPetsException(
                 ErrorId.WaitTimedOut,
                 string.Create(
@@ -34,58 +34,58 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
                         + $"{state.TrimEnd('.')}."
                 ),
                 Advice
-                    .Run("Kubernetes continues the backup. To check it", $"kubectl describe job {job}")
+                    .Run("Kubernetes continues the backup. To check it", $"kubectl describe job {jobName}")
                     .In(workload.Scope),
                 target
             ),
             cancellationToken
         );
-        return await ResultAsync(job, succeeded, cancellationToken);
+        return await ReadNewBackupAsync(jobName, succeeded, cancellationToken);
 
-        async Task<string?> StateAsync()
+        async Task<string?> FindWaitReasonAsync()
         {
-            JsonElement found = await api.FindAsync(KubernetesResource.Jobs, workload.Namespace, job, cancellationToken)
-                ?? default;
-            if (
-                found
-                    .Items("status", "conditions")
-                    .Any(static condition => condition.Text("type") is "Complete" or "Failed")
-            )
+            JsonElement liveJob = await api.FindAsync(
+                KubernetesResource.Jobs,
+                workload.Namespace,
+                jobName,
+                cancellationToken
+            ) ?? default;
+            bool hasEnded = liveJob
+                .Items("status", "conditions")
+                .Any(static condition => condition.Text("type") is "Complete" or "Failed");
+            if (hasEnded)
             {
-                succeeded = found.Count("status", "succeeded") > 0;
+                succeeded = liveJob.Count("status", "succeeded") > 0;
                 return null;
             }
 
             IReadOnlyList<JsonElement> pods = await api.ListAsync(
                 KubernetesResource.Pods,
                 workload.Namespace,
-                $"job-name={job}",
+                $"job-name={jobName}",
                 null,
                 cancellationToken
             );
             if (pods.Count == 0)
             {
-                return
-                    await new BackupAdmission(cluster, workload).RejectedRunAsync(job, cancellationToken)
-                        is { } rejected
-                    ? $"Kubernetes rejects its Pod: {rejected.Reason}"
+                var admission = new BackupAdmission(cluster, workload);
+                return await admission.RejectedRunAsync(jobName, cancellationToken) is { } rejection
+                    ? $"Kubernetes rejects its Pod: {rejection.Reason}"
                     : "there is no Pod yet";
             }
 
             JsonElement pod = pods.MaxBy(static pod => pod.Created());
-            string last =
+            string lastContainer =
                 DestinationPod.PathOf(pod).Length > 0 ? DestinationPod.UploadContainer : BackupManifest.BackupContainer;
-            if (
-                BackupManifest.SidecarsOf(pod).Length > 0
-                && BackupReader.Status(pod, last).Number("state", "terminated", "exitCode") is { } code
-            )
+            long? exitCode = BackupReader.Status(pod, lastContainer).Number("state", "terminated", "exitCode");
+            if (BackupManifest.SidecarsOf(pod).Length > 0 && exitCode is not null)
             {
-                succeeded = code == 0;
-                await EndSidecarsAsync(found, pod, cancellationToken);
+                succeeded = exitCode == 0;
+                await EndSidecarsAsync(liveJob, pod, cancellationToken);
                 return null;
             }
 
-            return $"{pod.Name()} is {ShortPod.StateOf(WorkloadReader.Pod(pod, last))}";
+            return $"{pod.Name()} is {ShortPod.StateOf(WorkloadReader.Pod(pod, lastContainer))}";
         }
     }
 
@@ -111,7 +111,7 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
         );
 
         // A longer name would be too long for the Pods of a CronJob whose name has the maximum length.
-        string job = FormattableString.Invariant(
+        string jobName = FormattableString.Invariant(
             $"{BackupManifest.NameOf(workload.Name)}-{cluster.Clock.GetUtcNow().ToUnixTimeSeconds()}"
         );
         JsonObject owner = HelperPod.Owner(resource, cronJob);
@@ -122,7 +122,7 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
             ["kind"] = KubernetesResource.Jobs.Kind,
             ["metadata"] = new JsonObject
             {
-                ["name"] = job,
+                ["name"] = jobName,
                 ["namespace"] = workload.Namespace,
                 ["annotations"] = new JsonObject { ["cronjob.kubernetes.io/instantiate"] = "manual" },
                 ["ownerReferences"] = new JsonArray(owner),
@@ -132,24 +132,33 @@ internal sealed class BackupRunner(ClusterConnection cluster, ObservedWorkload w
             ),
         };
         await api.TryCreateAsync(KubernetesResource.Jobs, manifest, cancellationToken);
-        return job;
+        return jobName;
     }
 
-    private async Task<ConsulBackup> ResultAsync(string job, bool succeeded, CancellationToken cancellationToken)
+    private async Task<ConsulBackup> ReadNewBackupAsync(
+        string jobName,
+        bool succeeded,
+        CancellationToken cancellationToken
+    )
     {
         BackupReport? report = await new BackupReader(api).ResultAsync(
             workload.Namespace,
             workload.Name,
-            job,
+            jobName,
             cancellationToken
         );
-        return succeeded && report?.Backups.FirstOrDefault(static backup => backup.IsTested) is { } made
-            ? made
-            : throw new ConsulPetsException(
-                ErrorId.BackupRunFailed,
-                $"The backup of '{target}' failed: {report?.Problem?.TrimEnd('.') ?? "its Pod reported no reason"}.",
-                $"Fix the problem, then run: {workload.Scope.Locate($"Enable-ConsulBackup {workload.Name} -RunNow")}",
-                target
-            );
+        ConsulBackup? newBackup = report?.Backups.FirstOrDefault(static backup => backup.IsTested);
+        if (succeeded && newBackup is not null)
+        {
+            return newBackup;
+        }
+
+        string problem = report?.Problem?.TrimEnd('.') ?? "its Pod reported no reason";
+        throw new ConsulPetsException(
+            ErrorId.BackupRunFailed,
+            $"The backup of '{target}' failed: {problem}.",
+            $"Fix the problem, then run: {workload.Scope.Locate($"Enable-ConsulBackup {workload.Name} -RunNow")}",
+            target
+        );
     }
 }

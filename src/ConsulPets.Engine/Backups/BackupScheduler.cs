@@ -39,7 +39,7 @@ internal sealed record BackupPlan(
 }
 
 /// <summary>Schedules the backups of a pet set. If it is interrupted, the same command continues.</summary>
-internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkload workload)
+internal sealed partial class BackupScheduler(ClusterConnection cluster, ObservedWorkload workload)
 {
     private const string DefaultSchedule = "0 3 * * *";
     private const int DefaultKeep = 7;
@@ -53,56 +53,64 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
     /// <summary>Prepares the objects, and validates them with a dry run.</summary>
     public async Task<BackupPlan> PlanAsync(BackupSettings settings, CancellationToken cancellationToken)
     {
-        if (settings.StorageSize is { } wantedSize)
+        if (settings.StorageSize is { } desiredSize)
         {
-            Quantity.CheckVolumeSize(wantedSize);
+            Quantity.CheckVolumeSize(desiredSize);
         }
 
-        KubernetesResource resource = await ResourceAsync(cancellationToken);
-        JsonElement? live = await OwnAsync(resource, cancellationToken);
-        BackupSchedule? current = live is { } cronJob ? BackupReader.Schedule(cronJob) : null;
-        BackupDestination? before = current?.Destination is null
+        KubernetesResource resource = await GetCronJobResourceAsync(cancellationToken);
+        JsonElement? liveCronJob = await FindManagedObjectAsync(resource, cancellationToken);
+        BackupSchedule? currentSchedule = liveCronJob is { } cronJob ? BackupReader.Schedule(cronJob) : null;
+        BackupDestination? currentDestination = currentSchedule?.Destination is null
             ? null
-            : await Remote(current.Destination).WithEncryptionAsync(cancellationToken);
-        BackupDestination? after = BackupDestination.Of(settings.Destination, before);
-        var schedule = new BackupSchedule(
-            settings.Schedule ?? current?.Cron ?? DefaultSchedule,
-            settings.Keep ?? current?.Keep ?? DefaultKeep
-        )
+            : await CreateRemote(currentSchedule.Destination).WithEncryptionAsync(cancellationToken);
+        BackupDestination? newDestination = BackupDestination.Of(settings.Destination, currentDestination);
+        if (newDestination is not null)
         {
-            Destination = after is null
-                ? null
-                : after with
-                {
-                    IsEncrypted = await Remote(after).IsEncryptedAsync(cancellationToken),
-                },
-        };
-        JsonElement servers = await cluster.GetAsync(workload, cancellationToken);
-        JsonElement template = servers.GetProperty("spec").GetProperty("template");
+            bool isEncrypted = await CreateRemote(newDestination).IsEncryptedAsync(cancellationToken);
+            newDestination = newDestination with { IsEncrypted = isEncrypted };
+        }
+
+        string cron = settings.Schedule ?? currentSchedule?.Cron ?? DefaultSchedule;
+        int keepCount = settings.Keep ?? currentSchedule?.Keep ?? DefaultKeep;
+        var schedule = new BackupSchedule(cron, keepCount) { Destination = newDestination };
+        JsonElement liveWorkload = await cluster.GetAsync(workload, cancellationToken);
+        JsonElement template = liveWorkload.GetProperty("spec").GetProperty("template");
         CheckCA(template);
-        ManifestObject wanted = await CronJobAsync(resource, template, schedule, cancellationToken);
-        BackupFit fit = await new BackupAdmission(cluster, workload).FitAsync(wanted.Json, live, cancellationToken);
-        bool isSame = await TryOutAsync(wanted, live, cancellationToken);
+        ManifestObject desiredCronJob = await BuildCronJobAsync(resource, template, schedule, cancellationToken);
+        BackupFit fit = await new BackupAdmission(cluster, workload).FitAsync(
+            desiredCronJob.Json,
+            liveCronJob,
+            cancellationToken
+        );
+        bool isSame = await IsUnchangedInDryRunAsync(desiredCronJob, liveCronJob, cancellationToken);
 
         // The CronJob of an earlier version in Git has only an older script, which can stay unless it does harm.
-        bool staysInGit =
-            !isSame
-            && live is { } old
-            && schedule == current! with { Destination = before }
-            && HasImageOf(old, template)
-            && await RevertingAsync(resource, old, cancellationToken) is not null
-            && !await HarmsVaultAsync(old, cancellationToken);
+        bool hasSameSettings =
+            currentSchedule is not null && schedule == currentSchedule with { Destination = currentDestination };
+        bool staysInGit = false;
+        if (!isSame && hasSameSettings && HasSameImage(liveCronJob!.Value, template))
+        {
+            GitOpsController? controller = await FindRevertingControllerAsync(
+                resource,
+                liveCronJob.Value,
+                cancellationToken
+            );
+            staysInGit = controller is not null && !await HarmsVaultAsync(liveCronJob.Value, cancellationToken);
+        }
         isSame |= staysInGit;
-        JsonElement? claim = await OwnAsync(KubernetesResource.Claims, cancellationToken);
-        if (claim is { } found && found.IsDeleting())
+        JsonElement? claim = await FindManagedObjectAsync(KubernetesResource.Claims, cancellationToken);
+        if (claim is not null && claim.Value.IsDeleting())
         {
             claim = null;
         }
 
-        JsonObject? claimChange = claim is { } existing ? Growth(existing, settings) : NewClaim(settings);
+        JsonObject? claimChange = claim is { } existingClaim
+            ? PlanResize(existingClaim, settings)
+            : BuildClaim(settings);
         var steps = new List<ConsulPetStep>();
-        bool checks = schedule.Destination is not null && settings.Destination != new GivenDestination();
-        if (checks)
+        bool checksDestination = schedule.Destination is not null && settings.Destination != new GivenDestination();
+        if (checksDestination)
         {
             steps.Add(new("write and read a test object in", schedule.Destination!.Path, "before anything changes"));
         }
@@ -113,41 +121,48 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
             steps.Add(new(claim is null ? "create the volume" : "resize the volume", name, size));
         }
 
-        string action = current is null ? "schedule backups with the CronJob" : "update the CronJob";
+        string action = currentSchedule is null ? "schedule backups with the CronJob" : "update the CronJob";
         steps.Add(new(action, name, FormattableString.Invariant($"at '{schedule.Cron}', keeps {schedule.Keep}")));
-        if ((schedule.Destination ?? current?.Destination) is { } destination)
+        if (schedule.Destination is { } destination)
         {
-            bool stops = schedule.Destination is null;
-            steps.Add(
-                stops
-                    ? new("stop the uploads to", destination.Path, "the backups there remain")
-                    : new(
-                        "upload each backup to",
-                        destination.Path,
-                        FormattableString.Invariant($"with the manifest of the set, keeps {destination.Keep}")
-                    )
-            );
+            string detail = FormattableString.Invariant($"with the manifest of the set, keeps {destination.Keep}");
+            steps.Add(new("upload each backup to", destination.Path, detail));
+        }
+        else if (currentDestination is not null)
+        {
+            steps.Add(new("stop the uploads to", currentDestination.Path, "the backups there remain"));
         }
 
-        return new BackupPlan(wanted, claimChange, schedule, steps)
+        return new BackupPlan(desiredCronJob, claimChange, schedule, steps)
         {
             Fit = fit,
-            ChecksDestination = checks,
-            EndsEncryption =
-                schedule.Destination is { IsEncrypted: false }
-                && before is not null
-                && (before.IsEncrypted ?? before.Path != after!.Path),
+            ChecksDestination = checksDestination,
+            EndsEncryption = EndsEncryption(currentDestination, newDestination),
             StaysInGit = staysInGit,
             IsUnchanged = isSame && claimChange is null,
-            Changed = isSame ? null : live,
+            Changed = isSame ? null : liveCronJob,
         };
+    }
+
+    private static bool EndsEncryption(BackupDestination? currentDestination, BackupDestination? newDestination)
+    {
+        if (currentDestination is null || newDestination is not { IsEncrypted: false })
+        {
+            return false;
+        }
+
+        // If the current encryption is unknown, only the same path shows that nothing changes.
+        return currentDestination.IsEncrypted ?? (currentDestination.Path != newDestination.Path);
     }
 
     /// <returns>Why the uploads will not have the manifest of the set, or null.</returns>
     public async Task<string?> EnableAsync(BackupPlan plan, CancellationToken cancellationToken)
     {
         JsonElement template = BackupManifest.Template(JsonSerializer.SerializeToElement(plan.CronJob.Json));
-        if (plan.ChecksDestination && !await Remote(plan.Schedule.Destination!).CheckAsync(template, cancellationToken))
+        if (
+            plan.ChecksDestination
+            && !await CreateRemote(plan.Schedule.Destination!).CheckAsync(template, cancellationToken)
+        )
         {
             cluster.OnWarning?.Invoke(
                 $"The storage account cannot delete files in {plan.Schedule.Destination!.Path}, so all backups "
@@ -155,7 +170,8 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
             );
         }
 
-        if (await OwnAsync(KubernetesResource.Claims, cancellationToken) is { } old && old.IsDeleting())
+        JsonElement? existingClaim = await FindManagedObjectAsync(KubernetesResource.Claims, cancellationToken);
+        if (existingClaim is not null && existingClaim.Value.IsDeleting())
         {
             await new PetSetClaims(cluster, workload.Namespace, workload.Name).WaitUntilDeletedAsync(
                 [name],
@@ -166,11 +182,11 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
 
         if (plan.Claim is { } claim && !await api.TryCreateAsync(KubernetesResource.Claims, claim, cancellationToken))
         {
-            var size = new JsonObject
+            var sizePatch = new JsonObject
             {
                 ["spec"] = new JsonObject { ["resources"] = claim["spec"]!["resources"]!.DeepClone() },
             };
-            await api.TryMergeAsync(KubernetesResource.Claims, workload.Namespace, name, size, cancellationToken);
+            await api.TryMergeAsync(KubernetesResource.Claims, workload.Namespace, name, sizePatch, cancellationToken);
         }
 
         if (plan.StaysInGit)
@@ -194,10 +210,10 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
     /// Returns the CronJob for new servers' Pods. Null if there is none, if it does not change, or if a controller
     /// would revert it.
     /// </summary>
-    /// <param name="present">The Pod template that the set has.</param>
+    /// <param name="currentTemplate">The Pod template that the set has.</param>
     /// <param name="template">The new Pod template of the set.</param>
     public Task<ManifestObject?> FollowAsync(
-        JsonElement present,
+        JsonElement currentTemplate,
         JsonElement template,
         CancellationToken cancellationToken
     )
@@ -205,165 +221,132 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
         // An account without this right can update the set. Test-ConsulPetSet reports that the images differ.
         return cluster.TryAsync(
             $"{workload.FullName}: cannot check the backups",
-            ChangedAsync,
+            FindChangeAsync,
             ErrorId.KubernetesForbidden,
             ErrorId.KubernetesInvalid
         );
 
-        async Task<ManifestObject?> ChangedAsync()
+        async Task<ManifestObject?> FindChangeAsync()
         {
-            if (
-                await api.CronJobsAsync(cancellationToken) is not { } resource
-                || await api.FindAsync(resource, workload.Namespace, name, cancellationToken) is not { } live
-                || !PetSetLabels.IsOurs(live)
-            )
+            if (await api.CronJobsAsync(cancellationToken) is not { } resource)
             {
                 return null;
             }
 
-            BackupSchedule schedule = BackupReader.Schedule(live);
-            ManifestObject wanted = await CronJobAsync(resource, template, schedule, cancellationToken);
-            var updated = new BackupDryRun(cluster, workload)
+            JsonElement? cronJob = await api.FindAsync(resource, workload.Namespace, name, cancellationToken);
+            if (cronJob is not { } liveCronJob || !PetSetLabels.IsOurs(liveCronJob))
+            {
+                return null;
+            }
+
+            BackupSchedule schedule = BackupReader.Schedule(liveCronJob);
+            ManifestObject desiredCronJob = await BuildCronJobAsync(resource, template, schedule, cancellationToken);
+            var dryRunAfterUpdate = new BackupDryRun(cluster, workload)
             {
                 Servers = (
-                    ConsulContainer.Find(present.GetProperty("spec")),
+                    ConsulContainer.Find(currentTemplate.GetProperty("spec")),
                     ConsulContainer.Find(template.GetProperty("spec"))
                 ),
             };
-            BackupFit fit = await new BackupAdmission(cluster, workload) { DryRun = updated }.FitAsync(
-                wanted.Json,
-                live,
+            BackupFit fit = await new BackupAdmission(cluster, workload) { DryRun = dryRunAfterUpdate }.FitAsync(
+                desiredCronJob.Json,
+                liveCronJob,
                 cancellationToken
             );
-            bool isSame = await TryOutAsync(wanted, live, cancellationToken);
-            if (!isSame && await RevertingAsync(resource, live, cancellationToken) is { } controller)
+            bool isSame = await IsUnchangedInDryRunAsync(desiredCronJob, liveCronJob, cancellationToken);
+            if (
+                !isSame
+                && await FindRevertingControllerAsync(resource, liveCronJob, cancellationToken) is { } controller
+            )
             {
-                (HasImageOf(live, template) ? cluster.OnRemark : cluster.OnWarning)?.Invoke(
+                Action<string>? report = HasSameImage(liveCronJob, template) ? cluster.OnRemark : cluster.OnWarning;
+                report?.Invoke(
                     $"The CronJob '{name}' is not updated to match the servers, "
                         + $"because {controller.Title} applies it. Update the CronJob in Git."
                 );
-                await ReportAsync(
-                    (await updated.TryAsync(BackupAdmission.TemplateOf(live), cancellationToken)).Rejection?.Reason
+                DryRunResult result = await dryRunAfterUpdate.TryAsync(
+                    BackupAdmission.TemplateOf(liveCronJob),
+                    cancellationToken
                 );
+                await ReportRejectionAsync(result.Rejection?.Reason);
                 return null;
             }
 
-            await ReportAsync(fit.Rejection);
-            foreach (string note in isSame ? [] : fit.Notes())
+            await ReportRejectionAsync(fit.Rejection);
+            if (isSame)
+            {
+                return null;
+            }
+
+            foreach (string note in fit.Notes())
             {
                 cluster.OnRemark?.Invoke(note);
             }
 
-            return isSame ? null : wanted;
+            return desiredCronJob;
 
-            // Only an update that takes the room of working backups does harm.
-            async Task ReportAsync(string? rejection)
+            // It is only a warning if the backups work now, and the update takes the quota that they need.
+            async Task ReportRejectionAsync(string? rejection)
             {
-                if (rejection is not null && !schedule.IsDisabled)
+                if (rejection is null || schedule.IsDisabled)
                 {
-                    bool isCause =
-                        updated.ServersGrow
-                        && await new BackupDryRun(cluster, workload).TryAsync(
-                            BackupAdmission.TemplateOf(live),
-                            cancellationToken
-                        )
-                            is { Rejection: null };
-                    (isCause ? cluster.OnWarning : cluster.OnRemark)?.Invoke(BackupFit.Problem(rejection));
+                    return;
                 }
+
+                bool isCausedByUpdate = false;
+                if (dryRunAfterUpdate.ServersGrow)
+                {
+                    var dryRun = new BackupDryRun(cluster, workload);
+                    DryRunResult currentResult = await dryRun.TryAsync(
+                        BackupAdmission.TemplateOf(liveCronJob),
+                        cancellationToken
+                    );
+                    isCausedByUpdate = currentResult.Rejection is null;
+                }
+
+                Action<string>? report = isCausedByUpdate ? cluster.OnWarning : cluster.OnRemark;
+                report?.Invoke(BackupFit.Problem(rejection));
             }
         }
     }
 
-    /// <summary>
-    /// Adds whether scheduled runs can harm a Vault. It sends requests only for an enabled CronJob of an earlier
-    /// version.
-    /// </summary>
-    public async Task<ObservedBackups> WithVaultRiskAsync(
-        ObservedBackups backups,
-        PetSetObservation set,
-        CancellationToken cancellationToken
-    )
-    {
-        if (
-            backups is not { AllowsHttp: true, Schedule.IsDisabled: false }
-            || !await ReachesVaultAsync(backups.Image, set, cancellationToken)
-        )
-        {
-            return backups;
-        }
-
-        GitOpsController? controller = await cluster.ReadOptionalAsync(
-            async timeoutToken =>
-            {
-                (KubernetesResource resource, JsonElement cronJob) = await new BackupReader(api).GetCronJobAsync(
-                    workload.Namespace,
-                    workload.Name,
-                    timeoutToken
-                );
-                return await RevertingAsync(resource, cronJob, timeoutToken);
-            },
-            cancellationToken
-        );
-        return backups with { HarmsVault = true, Controller = controller?.Title };
-    }
-
-    private async Task<bool> HarmsVaultAsync(JsonElement cronJob, CancellationToken cancellationToken) =>
-        BackupManifest.AllowsHttp(cronJob)
-        && await cluster.ReadOptionalAsync(
-            timeoutToken =>
-                cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), timeoutToken),
-            cancellationToken
-        )
-            is { } set
-        && await ReachesVaultAsync(BackupManifest.Container(cronJob).Text("image"), set, cancellationToken);
-
-    // Without a leader, Consul holds the request for 7 s.
-    private async Task<bool> ReachesVaultAsync(
-        string image,
-        PetSetObservation set,
-        CancellationToken cancellationToken
-    ) =>
-        set.Consul is { HasLeader: true }
-        && VaultRisk.StartsMesh(image, set)
-        && await cluster.ReadOptionalAsync(
-            timeoutToken => cluster.Agent(set).VaultAsync(timeoutToken),
-            cancellationToken
-        )
-            is { } vault
-        && VaultRisk.CanLogIn(vault);
-
-    private async Task<GitOpsController?> RevertingAsync(
+    private async Task<GitOpsController?> FindRevertingControllerAsync(
         KubernetesResource resource,
         JsonElement cronJob,
         CancellationToken cancellationToken
-    ) =>
-        (await new GitOpsReader(api).FindAsync(resource.Kind, cronJob, cancellationToken)).Value
-            is { Mode: SyncMode.ByItself } controller
-            ? controller
-            : null;
+    )
+    {
+        var reader = new GitOpsReader(api);
+        GitOpsController? controller = (await reader.FindAsync(resource.Kind, cronJob, cancellationToken)).Value;
+        return controller is { Mode: SyncMode.ByItself } ? controller : null;
+    }
 
-    private static bool HasImageOf(JsonElement cronJob, JsonElement template) =>
+    private static bool HasSameImage(JsonElement cronJob, JsonElement template) =>
         ImageReference.AreSame(
             BackupManifest.Container(cronJob).Text("image"),
             ConsulContainer.Find(template.GetProperty("spec")).Text("image")
         );
 
     // Validates the CronJob with a dry run, and returns whether the existing one would stay the same.
-    private async Task<bool> TryOutAsync(ManifestObject wanted, JsonElement? live, CancellationToken cancellationToken)
+    private async Task<bool> IsUnchangedInDryRunAsync(
+        ManifestObject desiredCronJob,
+        JsonElement? liveCronJob,
+        CancellationToken cancellationToken
+    )
     {
-        JsonElement stored = await api.ApplyAsync(
-            wanted.Resource,
-            wanted.Json,
+        JsonElement dryRunResult = await api.ApplyAsync(
+            desiredCronJob.Resource,
+            desiredCronJob.Json,
             force: true,
             dryRun: true,
             cancellationToken
         );
-        return stored.GetProperty("spec").GetRawText() == live?.GetProperty("spec").GetRawText();
+        return dryRunResult.GetProperty("spec").GetRawText() == liveCronJob?.GetProperty("spec").GetRawText();
     }
 
-    private RemoteBackups Remote(BackupDestination destination) => new(cluster, workload.Namespace, destination);
+    private RemoteBackups CreateRemote(BackupDestination destination) => new(cluster, workload.Namespace, destination);
 
-    private async Task<KubernetesResource> ResourceAsync(CancellationToken cancellationToken) =>
+    private async Task<KubernetesResource> GetCronJobResourceAsync(CancellationToken cancellationToken) =>
         await api.CronJobsAsync(cancellationToken)
         ?? throw new ConsulPetsException(
             ErrorId.ManifestKindNotServed,
@@ -372,7 +355,7 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
             "CronJob"
         );
 
-    private async Task<ManifestObject> CronJobAsync(
+    private async Task<ManifestObject> BuildCronJobAsync(
         KubernetesResource resource,
         JsonElement template,
         BackupSchedule schedule,
@@ -415,59 +398,23 @@ internal sealed class BackupScheduler(ClusterConnection cluster, ObservedWorkloa
     }
 
     // The name is a likely one for a user's own CronJob or volume.
-    private async Task<JsonElement?> OwnAsync(KubernetesResource resource, CancellationToken cancellationToken)
+    private async Task<JsonElement?> FindManagedObjectAsync(
+        KubernetesResource resource,
+        CancellationToken cancellationToken
+    )
     {
-        JsonElement? found = await api.FindInListAsync(resource, workload.Namespace, name, cancellationToken);
-        return found is not { } item || PetSetLabels.IsOurs(item)
-            ? found
-            : throw new ConsulPetsException(
-                ErrorId.BackupNotManaged,
-                $"The {resource.Kind} '{workload.Namespace}/{name}' exists, and ConsulPets did not create it.",
-                Advice
-                    .Run("Rename or delete it, then retry. To show it", $"kubectl describe {resource.Plural} {name}")
-                    .In(workload.Scope),
-                $"{workload.Namespace}/{name}"
-            );
-    }
-
-    private JsonObject NewClaim(BackupSettings settings) =>
-        BackupManifest.Claim(workload, settings.StorageSize ?? DefaultSize, settings.StorageClass);
-
-    private JsonObject? Growth(JsonElement claim, BackupSettings settings)
-    {
-        if (settings.StorageClass is { } wanted && wanted != claim.Text("spec", "storageClassName"))
+        JsonElement? liveObject = await api.FindInListAsync(resource, workload.Namespace, name, cancellationToken);
+        if (liveObject is null || PetSetLabels.IsOurs(liveObject.Value))
         {
-            string purge = workload.Scope.Locate($"Disable-ConsulBackup {workload.Name} -PurgeVolumes");
-            throw new ConsulPetsException(
-                ErrorId.InvalidArgument,
-                $"The volume '{name}' has the StorageClass '{claim.Text("spec", "storageClassName")}', "
-                    + "which cannot be changed.",
-                $"Omit -StorageClass. To delete the volume with all its backups, run: {purge}",
-                name
-            );
+            return liveObject;
         }
-
-        if (
-            settings.StorageSize is null
-            || Quantity.Parse(settings.StorageSize)
-                == Quantity.Parse(claim.Text("spec", "resources", "requests", "storage"))
-        )
-        {
-            return null;
-        }
-
-        return claim.Text("status", "phase") != "Pending"
-            ? NewClaim(settings)
-            : throw new ConsulPetsException(
-                ErrorId.InvalidArgument,
-                $"The volume '{name}' is not bound yet, so Kubernetes cannot resize it.",
-                Advice
-                    .Run(
-                        "Omit -StorageSize, or retry after the first backup. To check the volume",
-                        $"kubectl describe pvc {name}"
-                    )
-                    .In(workload.Scope),
-                name
-            );
+        throw new ConsulPetsException(
+            ErrorId.BackupNotManaged,
+            $"The {resource.Kind} '{workload.Namespace}/{name}' exists, and ConsulPets did not create it.",
+            Advice
+                .Run("Rename or delete it, then retry. To show it", $"kubectl describe {resource.Plural} {name}")
+                .In(workload.Scope),
+            $"{workload.Namespace}/{name}"
+        );
     }
 }

@@ -8,20 +8,29 @@ namespace ConsulPets.Engine.Backups;
 /// Stops the scheduled backups of a set, which need not exist anymore. The CronJob stays with the volume, because its
 /// Pods list the stored backups.
 /// </summary>
-internal sealed class BackupStopper(ClusterConnection cluster, string namespaceName, string set)
+internal sealed class BackupStopper(ClusterConnection cluster, string namespaceName, string setName)
 {
     private readonly KubernetesApi api = cluster.Api;
 
     private static readonly TimeSpan DeletionTimeout = TimeSpan.FromMinutes(2);
 
-    private readonly string name = BackupManifest.NameOf(set);
+    private readonly string name = BackupManifest.NameOf(setName);
 
     /// <summary>Returns the CronJob; null if backups are not enabled.</summary>
-    public async Task<(RemovalTarget CronJob, bool IsDisabled)?> FindAsync(CancellationToken cancellationToken) =>
-        await api.CronJobsAsync(cancellationToken) is { } resource
-        && await FindAsync(resource, cancellationToken) is { } cronJob
-            ? (new RemovalTarget(resource, name, cronJob.Uid()), cronJob.Is("spec", "suspend"))
-            : null;
+    public async Task<(RemovalTarget CronJob, bool IsDisabled)?> FindAsync(CancellationToken cancellationToken)
+    {
+        if (await api.CronJobsAsync(cancellationToken) is not { } resource)
+        {
+            return null;
+        }
+
+        if (await FindAsync(resource, cancellationToken) is not { } cronJob)
+        {
+            return null;
+        }
+
+        return (new RemovalTarget(resource, name, cronJob.Uid()), cronJob.Is("spec", "suspend"));
+    }
 
     /// <summary>Returns the steps, and the CronJob if it exists. Without steps, there is nothing to do.</summary>
     /// <param name="purgesVolume">Whether to delete the stored backups too.</param>
@@ -36,12 +45,13 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
         JsonElement? claim = await FindAsync(KubernetesResource.Claims, cancellationToken);
         if (cronJob is null && claim is null)
         {
-            throw NotEnabled(namespaceName, set);
+            throw NotEnabled(namespaceName, setName);
         }
 
         if (!purgesVolume)
         {
-            return (cronJob?.Is("spec", "suspend") == false ? [Pause] : [], cronJob);
+            bool isEnabled = cronJob is not null && !cronJob.Value.Is("spec", "suspend");
+            return (isEnabled ? [Pause] : [], cronJob);
         }
 
         var steps = new List<ConsulPetStep>();
@@ -66,20 +76,25 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
         JsonElement? cronJob = await api.CronJobsAsync(cancellationToken) is { } resource
             ? await FindAsync(resource, cancellationToken)
             : null;
-        string? volume = await FindAsync(KubernetesResource.Claims, cancellationToken) is null
-            ? null
-            : $"the volume {name}";
-        return
-        [
-            .. new[] { volume, cronJob is null ? null : DestinationPod.Read(cronJob.Value)?.Path }.OfType<string>(),
-        ];
+        var locations = new List<string>();
+        if (await FindAsync(KubernetesResource.Claims, cancellationToken) is not null)
+        {
+            locations.Add($"the volume {name}");
+        }
+
+        if (cronJob is not null && DestinationPod.Read(cronJob.Value) is { } destination)
+        {
+            locations.Add(destination.Path);
+        }
+
+        return locations;
     }
 
     public ConsulPetStep Pause =>
         new(
             "pause the CronJob",
             name,
-            $"the stored backups remain until you run Disable-ConsulBackup {set} -PurgeVolumes"
+            $"the stored backups remain until you run Disable-ConsulBackup {setName} -PurgeVolumes"
         );
 
     /// <param name="deletesAccount">
@@ -130,7 +145,7 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
         {
             // Kubernetes keeps the claim until it has deleted the Pods of earlier runs.
             await api.DeleteAsync(KubernetesResource.Claims, namespaceName, name, claim.Uid(), cancellationToken);
-            await new PetSetClaims(cluster, namespaceName, set).WaitUntilDeletedAsync(
+            await new PetSetClaims(cluster, namespaceName, setName).WaitUntilDeletedAsync(
                 [name],
                 DeletionTimeout,
                 cancellationToken
@@ -138,27 +153,27 @@ internal sealed class BackupStopper(ClusterConnection cluster, string namespaceN
         }
     }
 
-    public static ConsulPetsException NotEnabled(string namespaceName, string set) =>
+    public static ConsulPetsException NotEnabled(string namespaceName, string setName) =>
         new(
             ErrorId.BackupNotEnabled,
-            $"The pet set '{namespaceName}/{set}' has no scheduled backups.",
+            $"The pet set '{namespaceName}/{setName}' has no scheduled backups.",
             Advice.Run(
                 "To list the backups that a lost cluster has uploaded, use Get-ConsulBackup with -Destination. "
                     + "To enable backups",
-                $"Enable-ConsulBackup {set}"
+                $"Enable-ConsulBackup {setName}"
             ),
-            $"{namespaceName}/{set}"
+            $"{namespaceName}/{setName}"
         );
 
     private async Task<JsonElement?> FindAsync(KubernetesResource resource, CancellationToken cancellationToken)
     {
-        IReadOnlyList<JsonElement> found = await api.ListAsync(
+        IReadOnlyList<JsonElement> matches = await api.ListAsync(
             resource,
             namespaceName,
             BackupManifest.Selector,
             $"metadata.name={name}",
             cancellationToken
         );
-        return found is [{ } item] ? item : null;
+        return matches is [{ } item] ? item : null;
     }
 }

@@ -8,10 +8,10 @@ namespace ConsulPets.Engine.Backups;
 /// <summary>
 /// Reads the volume with the backups of a set through a temporary Pod. The set need not exist anymore.
 /// </summary>
-internal sealed class BackupVolume(ClusterConnection cluster, string namespaceName, string set)
+internal sealed class BackupVolume(ClusterConnection cluster, string namespaceName, string setName)
 {
     // The argument is the destination. The script destination.sh keeps the lists of its uploads on the volume.
-    private const string List = $"""
+    private const string ListScript = $"""
         cd {BackupManifest.Folder}; for file in *.snap; do [ ! -f "$file" ] || echo "$file $(wc -c <"$file")"; done
         echo uploaded: $(cat .upload-$(echo "$1" | md5sum | cut -c 1-8)-* 2>/dev/null)
         """;
@@ -29,14 +29,14 @@ internal sealed class BackupVolume(ClusterConnection cluster, string namespaceNa
     {
         using var output = new MemoryStream();
         await RunAsync(
-            ["sh", "-c", List.ReplaceLineEndings("\n"), "sh", destination?.Path ?? "none"],
+            ["sh", "-c", ListScript.ReplaceLineEndings("\n"), "sh", destination?.Path ?? "none"],
             output,
             cancellationToken
         );
         string files = Encoding
             .UTF8.GetString(output.ToArray())
-            .Replace($"{set}-", string.Empty, StringComparison.Ordinal);
-        BackupReport report = BackupReport.Parse($"{files}done", set)!;
+            .Replace($"{setName}-", string.Empty, StringComparison.Ordinal);
+        BackupReport report = BackupReport.Parse($"{files}done", setName)!;
         return
         [
             .. report.Backups.Select(backup =>
@@ -57,31 +57,27 @@ internal sealed class BackupVolume(ClusterConnection cluster, string namespaceNa
     public Task CopyToAsync(string file, Stream output, CancellationToken cancellationToken) =>
         RunAsync(["cat", $"{BackupManifest.Folder}/{file}"], output, cancellationToken);
 
-    private async Task RunAsync(string[] command, Stream output, CancellationToken cancellationToken) =>
-        await ReadingPod.RunAsync(
-            cluster,
-            await PodAsync(cancellationToken),
-            command,
-            output,
-            NotStarted,
-            cancellationToken
-        );
+    private async Task RunAsync(string[] command, Stream output, CancellationToken cancellationToken)
+    {
+        JsonObject pod = await BuildPodAsync(cancellationToken);
+        await ReadingPod.RunAsync(cluster, pod, command, output, CreateNotStartedError, cancellationToken);
+    }
 
-    private ConsulPetsException NotStarted(string state) =>
+    private ConsulPetsException CreateNotStartedError(string state) =>
         new(
             ErrorId.WaitTimedOut,
-            $"Cannot read the backups of '{set}', because the Pod that mounts their volume does not start: "
+            $"Cannot read the backups of '{setName}', because the Pod that mounts their volume does not start: "
                 + $"{state.TrimEnd('.')}.",
             "If a backup is running, wait until it has finished. Otherwise, fix the reported problem. Then retry.",
-            $"{namespaceName}/{set}"
+            $"{namespaceName}/{setName}"
         );
 
-    private async Task<JsonObject> PodAsync(CancellationToken cancellationToken)
+    private async Task<JsonObject> BuildPodAsync(CancellationToken cancellationToken)
     {
         var reader = new BackupReader(api);
         (KubernetesResource resource, JsonElement cronJob) = await reader.GetCronJobAsync(
             namespaceName,
-            set,
+            setName,
             cancellationToken
         );
         JsonElement template = await reader.TemplateAsync(cronJob, cancellationToken);
@@ -96,10 +92,10 @@ internal sealed class BackupVolume(ClusterConnection cluster, string namespaceNa
             template,
             BackupManifest.Container(cronJob),
             container,
-            BackupManifest.PodVolume(set)
+            BackupManifest.PodVolume(setName)
         );
         JsonObject owner = HelperPod.Owner(resource, cronJob);
-        string name = $"{BackupManifest.NameOf(set)}-{Guid.NewGuid().ToString("n")[..8]}";
+        string name = $"{BackupManifest.NameOf(setName)}-{Guid.NewGuid().ToString("n")[..8]}";
         return Sidecars.Refuse(HelperPod.Build(name, namespaceName, owner, template, spec));
     }
 }

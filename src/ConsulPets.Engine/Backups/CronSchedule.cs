@@ -16,13 +16,26 @@ internal static class CronSchedule
             return null;
         }
 
-        // If a schedule has days of the month and of the week, Kubernetes needs one of them to match, and Cronos both.
-        string[] alternatives = schedule.Split(' ', StringSplitOptions.RemoveEmptyEntries)
-            is [var minute, var hour, not ("*" or "?") and var day, var month, not ("*" or "?") and var weekday]
-            ? [$"{minute} {hour} {day} {month} *", $"{minute} {hour} * {month} {weekday}"]
-            : [schedule];
-        return alternatives.Min(text =>
-            CronExpression.TryParse(text, out CronExpression? cron) ? cron.GetNextOccurrence(now, zone) : null
-        );
+        return SplitDayFields(schedule)
+            .Min(text =>
+                CronExpression.TryParse(text, out CronExpression? cron) ? cron.GetNextOccurrence(now, zone) : null
+            );
+    }
+
+    // If a schedule has days of the month and of the week, Kubernetes needs one of them to match, and Cronos both.
+    private static string[] SplitDayFields(string schedule)
+    {
+        string[] fields = schedule.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        if (fields is not [var minute, var hour, var day, var month, var weekday])
+        {
+            return [schedule];
+        }
+
+        if (day is "*" or "?" || weekday is "*" or "?")
+        {
+            return [schedule];
+        }
+
+        return [$"{minute} {hour} {day} {month} *", $"{minute} {hour} * {month} {weekday}"];
     }
 }

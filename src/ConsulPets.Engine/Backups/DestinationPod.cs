@@ -48,8 +48,9 @@ internal static class DestinationPod
                 HelperPod.Mount(ManifestVolume, "/manifest")
             ),
         };
-        (spec["initContainers"], spec["containers"]) = (new JsonArray(backup), new JsonArray(upload));
-        Connect(spec, destination, workload.Namespace);
+        spec["initContainers"] = new JsonArray(backup);
+        spec["containers"] = new JsonArray(upload);
+        ConfigureRclone(spec, destination, workload.Namespace);
         upload["env"]!.AsArray().Add(HelperPod.Variable(BackupManifest.SetVariable, workload.Name));
         if (destination.IsEncrypted is { } isEncrypted)
         {
@@ -82,7 +83,7 @@ internal static class DestinationPod
             template,
             new(Labels(destination)) { [PetSetLabels.ManagedBy] = PetSetLabels.Manager }
         );
-        Connect(pod["spec"]!.AsObject(), destination, secret.Namespace());
+        ConfigureRclone(pod["spec"]!.AsObject(), destination, secret.Namespace());
         JsonNode container = pod["spec"]!["containers"]![0]!;
         container["resources"] = HelperResources.OfProgram(template.Items("spec", "containers").First());
         container["env"]!.AsArray().Add(HelperPod.Variable(ScriptVariable, ShellScript.Read("destination.sh")));
@@ -90,31 +91,42 @@ internal static class DestinationPod
     }
 
     /// <summary>Returns the destination of a CronJob. Null if it has none.</summary>
-    public static BackupDestination? Read(JsonElement cronJob) =>
-        BackupManifest.Container(cronJob, UploadContainer) is { ValueKind: JsonValueKind.Object } upload
-        && BackupManifest.Variable(upload, PathVariable) is { Length: > 0 } path
-            ? new(path, upload.Items("envFrom").FirstOrDefault().Text("secretRef", "name"))
-            {
-                Image = upload.Text("image"),
-                ServiceAccount = BackupManifest.Variable(upload, AccountVariable) is { Length: > 0 } account
-                    ? account
-                    : null,
-                Keep = int.Parse(BackupManifest.Variable(upload, KeepVariable), CultureInfo.InvariantCulture),
-                IsEncrypted = bool.TryParse(BackupManifest.Variable(upload, EncryptedVariable), out bool isEncrypted)
-                    ? isEncrypted
-                    : null,
-            }
-            : null;
+    public static BackupDestination? Read(JsonElement cronJob)
+    {
+        JsonElement upload = BackupManifest.Container(cronJob, UploadContainer);
+        if (upload.ValueKind != JsonValueKind.Object)
+        {
+            return null;
+        }
+
+        string path = BackupManifest.Variable(upload, PathVariable);
+        if (path.Length == 0)
+        {
+            return null;
+        }
+
+        string secretName = upload.Items("envFrom").FirstOrDefault().Text("secretRef", "name");
+        string account = BackupManifest.Variable(upload, AccountVariable);
+        string encryptionFlag = BackupManifest.Variable(upload, EncryptedVariable);
+        return new BackupDestination(path, secretName)
+        {
+            Image = upload.Text("image"),
+            ServiceAccount = account.Length > 0 ? account : null,
+            Keep = int.Parse(BackupManifest.Variable(upload, KeepVariable), CultureInfo.InvariantCulture),
+            IsEncrypted = bool.TryParse(encryptionFlag, out bool isEncrypted) ? isEncrypted : null,
+        };
+    }
 
     /// <summary>Returns the path to which the Pod of a run uploads. Empty if there is none.</summary>
     public static string PathOf(JsonElement pod) =>
         BackupManifest.Variable(
-            pod.Items("spec", "containers").FirstOrDefault(static one => one.Text("name") == UploadContainer),
+            pod.Items("spec", "containers")
+                .FirstOrDefault(static container => container.Text("name") == UploadContainer),
             PathVariable
         );
 
     // The account is a variable too, because Remove-ConsulPetSet removes it from the paused CronJob.
-    private static void Connect(JsonObject spec, BackupDestination destination, string namespaceName)
+    private static void ConfigureRclone(JsonObject spec, BackupDestination destination, string namespaceName)
     {
         JsonObject container = spec["containers"]![0]!.AsObject();
         container.Remove("imagePullPolicy");
@@ -130,7 +142,8 @@ internal static class DestinationPod
         if (destination.ServiceAccount is { } account)
         {
             // Kubernetes fills in the deprecated field. Unless an apply owns it too, it brings a removed account back.
-            (spec["serviceAccountName"], spec["serviceAccount"]) = (account, account);
+            spec["serviceAccountName"] = account;
+            spec["serviceAccount"] = account;
             container["env"]!.AsArray().Add(HelperPod.Variable(AccountVariable, account));
         }
     }

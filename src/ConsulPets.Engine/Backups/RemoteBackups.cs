@@ -15,21 +15,24 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
 {
     /// <summary>Returns whether rclone encrypts what it uploads.</summary>
     /// <exception cref="ConsulPetsException">DestinationNotUsable.</exception>
-    public async Task<bool> IsEncryptedAsync(CancellationToken cancellationToken) =>
-        SettingsOf(await SecretAsync(cancellationToken)).Encrypts(destination.Path);
+    public async Task<bool> IsEncryptedAsync(CancellationToken cancellationToken)
+    {
+        JsonElement secret = await ReadSecretAsync(cancellationToken);
+        return ParseSettings(secret).Encrypts(destination.Path);
+    }
 
     /// <summary>
     /// Returns the destination with what its Secret says about encryption, if the CronJob does not say it and the
     /// account can read it.
     /// </summary>
-    public async Task<BackupDestination> WithEncryptionAsync(CancellationToken cancellationToken) =>
-        destination with
-        {
-            IsEncrypted = destination.IsEncrypted
-                ?? await cluster.TryAsync<bool?>("cannot check whether backups are encrypted", async () =>
-                    await IsEncryptedAsync(cancellationToken)
-                ),
-        };
+    public async Task<BackupDestination> WithEncryptionAsync(CancellationToken cancellationToken)
+    {
+        bool? isEncrypted = destination.IsEncrypted;
+        isEncrypted ??= await cluster.TryAsync<bool?>("cannot check whether backups are encrypted", async () =>
+            await IsEncryptedAsync(cancellationToken)
+        );
+        return destination with { IsEncrypted = isEncrypted };
+    }
 
     /// <summary>Writes a small object in one Pod, and reads, lists, and deletes it in another one.</summary>
     /// <param name="template">The template of the Pods that will upload.</param>
@@ -37,10 +40,11 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
     /// <exception cref="ConsulPetsException">DestinationNotUsable.</exception>
     public async Task<bool> CheckAsync(JsonElement template, CancellationToken cancellationToken)
     {
-        JsonElement secret = await SecretAsync(cancellationToken);
+        JsonElement secret = await ReadSecretAsync(cancellationToken);
         string name = $"{namespaceName}/check-{Guid.NewGuid().ToString("n")[..8]}";
         await RunInPodAsync("write");
-        return (await RunInPodAsync("confirm")).Length == 0;
+        string deletionProblem = await RunInPodAsync("confirm");
+        return deletionProblem.Length == 0;
 
         async Task<string> RunInPodAsync(string task)
         {
@@ -48,7 +52,7 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
             ShortPodResult result = await new ShortPod(cluster).RunAsync(pod, cancellationToken);
             if (result.LacksImage)
             {
-                throw NotUsable(
+                throw CreateNotUsableError(
                     $"No node can get the image '{destination.Image}': {result.Output}",
                     "Specify an image of rclone with -UploadImage."
                 );
@@ -56,7 +60,7 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
 
             if (result.ExitCode is null)
             {
-                throw NotUsable(
+                throw CreateNotUsableError(
                     $"Cannot check {destination.Path}, because {result.Output}",
                     result.HasStarted ? null : "Fix the reported problem of the Pod, then retry."
                 );
@@ -64,7 +68,10 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
 
             return result.ExitCode == 0
                 ? result.Output
-                : throw Failed(secret, result.Output.Replace("failed: ", string.Empty, StringComparison.Ordinal));
+                : throw CreateRcloneError(
+                    secret,
+                    result.Output.Replace("failed: ", string.Empty, StringComparison.Ordinal)
+                );
         }
     }
 
@@ -91,48 +98,47 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
         );
 
     /// <summary>
-    /// Returns where and as whom a Pod can run: as the uploads, as other backups without their account, or as a new
+    /// Returns a template with the scheduling and the user for a temporary Pod. It comes from the CronJob that uploads
+    /// to this destination, from another backup CronJob (without its service account), or from the defaults of a
     /// server.
     /// </summary>
     public async Task<JsonElement> TemplateAsync(CancellationToken cancellationToken)
     {
         var reader = new BackupReader(cluster.Api);
         IReadOnlyList<JsonElement> cronJobs = await reader.CronJobsAsync(namespaceName, null, cancellationToken);
-        if (
-            cronJobs
-                .Where(cronJob =>
-                    DestinationPod.Read(cronJob) is { } scheduled
-                    && scheduled with { IsEncrypted = destination.IsEncrypted } == destination
-                )
-                .ToArray()
-            is [var uploads, ..]
-        )
+        JsonElement[] uploaders = [.. cronJobs.Where(HasSameDestination)];
+        if (uploaders.Length > 0)
         {
-            return await reader.TemplateAsync(uploads, cancellationToken);
+            return await reader.TemplateAsync(uploaders[0], cancellationToken);
         }
 
-        var set = new PetSetSpecification { Name = "consul", Namespace = namespaceName };
-        return BackupManifest.WithoutAccount(
-            cronJobs is [var other, ..]
-                ? JsonObject.Create(BackupManifest.Template(other))!
-                : PodTemplate.Build(
-                    set with
-                    {
-                        HasAssignedUser = await UserRange.IsAssignedAsync(cluster, namespaceName, cancellationToken),
-                    }
-                )
-        );
+        if (cronJobs.Count > 0)
+        {
+            return BackupManifest.WithoutAccount(JsonObject.Create(BackupManifest.Template(cronJobs[0]))!);
+        }
+
+        bool hasAssignedUser = await UserRange.IsAssignedAsync(cluster, namespaceName, cancellationToken);
+        var set = new PetSetSpecification
+        {
+            Name = "consul",
+            Namespace = namespaceName,
+            HasAssignedUser = hasAssignedUser,
+        };
+        return BackupManifest.WithoutAccount(PodTemplate.Build(set));
+    }
+
+    private bool HasSameDestination(JsonElement cronJob)
+    {
+        BackupDestination? jobDestination = DestinationPod.Read(cronJob);
+        return jobDestination is not null
+            && jobDestination with { IsEncrypted = destination.IsEncrypted } == destination;
     }
 
     private async Task RunAsync(string[] task, Stream output, string? action, CancellationToken cancellationToken)
     {
-        JsonElement secret = await SecretAsync(cancellationToken);
-        JsonObject pod = DestinationPod.Build(
-            destination,
-            secret,
-            await TemplateAsync(cancellationToken),
-            ReadingPod.Life
-        );
+        JsonElement secret = await ReadSecretAsync(cancellationToken);
+        JsonElement template = await TemplateAsync(cancellationToken);
+        JsonObject pod = DestinationPod.Build(destination, secret, template, ReadingPod.Life);
         try
         {
             await ReadingPod.RunAsync(
@@ -140,40 +146,44 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
                 pod,
                 DestinationPod.Command(task),
                 output,
-                NotStarted,
+                CreateNotStartedError,
                 cancellationToken
             );
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.PodCommandFailed)
         {
-            throw Failed(secret, exception.Answer ?? exception.Message, action);
+            throw CreateRcloneError(secret, exception.Answer ?? exception.Message, action);
         }
 
-        ConsulPetsException NotStarted(string state) =>
-            NotUsable(
+        ConsulPetsException CreateNotStartedError(string state) =>
+            CreateNotUsableError(
                 $"The Pod that reads {destination.Path} does not start: {state}",
                 "Fix the reported problem. If the nodes cannot get the image of rclone, use -UploadImage."
             );
     }
 
-    private async Task<JsonElement> SecretAsync(CancellationToken cancellationToken)
+    private async Task<JsonElement> ReadSecretAsync(CancellationToken cancellationToken)
     {
-        JsonElement? found = await cluster.Api.FindAsync(
+        JsonElement? liveSecret = await cluster.Api.FindAsync(
             KubernetesResource.Secrets,
             namespaceName,
             destination.Secret,
             cancellationToken
         );
-        string? problem = found is { } secret ? SettingsOf(secret).Undefined(destination.Path) : "does not exist";
-        return problem is null
-            ? found!.Value
-            : throw NotUsable(
-                $"The Secret '{namespaceName}/{destination.Secret}' {problem}",
-                "Create a Secret that defines the remote. The help of Enable-ConsulBackup has examples."
-            );
+        string? problem = liveSecret is { } secret
+            ? ParseSettings(secret).Undefined(destination.Path)
+            : "does not exist";
+        if (problem is null)
+        {
+            return liveSecret!.Value;
+        }
+        throw CreateNotUsableError(
+            $"The Secret '{namespaceName}/{destination.Secret}' {problem}",
+            "Create a Secret that defines the remote. The help of Enable-ConsulBackup has examples."
+        );
     }
 
-    private static RemoteSettings SettingsOf(JsonElement secret) =>
+    private static RemoteSettings ParseSettings(JsonElement secret) =>
         new(
             secret
                 .Map("data")
@@ -184,12 +194,18 @@ internal sealed class RemoteBackups(ClusterConnection cluster, string namespaceN
                 )
         );
 
-    private ConsulPetsException Failed(JsonElement secret, string problem, string? action = null) =>
-        string.Join(' ', SettingsOf(secret).Flaws()) is { Length: > 0 } flaws
-            ? NotUsable($"{flaws} {problem}", $"Correct the Secret '{destination.Secret}', then retry.")
-            : NotUsable(problem, action);
+    private ConsulPetsException CreateRcloneError(JsonElement secret, string problem, string? action = null)
+    {
+        string flaws = string.Join(' ', ParseSettings(secret).Flaws());
+        if (flaws.Length == 0)
+        {
+            return CreateNotUsableError(problem, action);
+        }
 
-    private ConsulPetsException NotUsable(string problem, string? action = null) =>
+        return CreateNotUsableError($"{flaws} {problem}", $"Correct the Secret '{destination.Secret}', then retry.");
+    }
+
+    private ConsulPetsException CreateNotUsableError(string problem, string? action = null) =>
         new(
             ErrorId.DestinationNotUsable,
             Phrases.Sentence(problem),

@@ -10,10 +10,10 @@ internal sealed class StoredBackup(ClusterConnection cluster, ConsulBackup backu
     /// <summary>Saves the backup to a file that only the current user can read.</summary>
     public async Task<ConsulSnapshot> SaveAsync(string path, bool overwrites, CancellationToken cancellationToken)
     {
-        ConsulSnapshot saved;
+        ConsulSnapshot snapshot;
         try
         {
-            saved = await SnapshotFile.SaveAsync(path, overwrites, ReceiveAsync, cancellationToken);
+            snapshot = await SnapshotFile.SaveAsync(path, overwrites, ReceiveAsync, cancellationToken);
         }
         catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.SnapshotInvalid)
         {
@@ -26,7 +26,7 @@ internal sealed class StoredBackup(ClusterConnection cluster, ConsulBackup backu
             );
         }
 
-        return saved with
+        return snapshot with
         {
             Namespace = backup.Namespace,
             Context = backup.Context,
@@ -36,20 +36,16 @@ internal sealed class StoredBackup(ClusterConnection cluster, ConsulBackup backu
 
         async Task<long?> ReceiveAsync(Stream file)
         {
-            await (
-                backup.Remote is { } destination
-                    ? new RemoteBackups(cluster, backup.Namespace!, destination).CopyToAsync(
-                        backup.Series!,
-                        backup.Name,
-                        file,
-                        cancellationToken
-                    )
-                    : new BackupVolume(cluster, backup.Namespace!, backup.PetSet).CopyToAsync(
-                        backup.Name,
-                        file,
-                        cancellationToken
-                    )
-            );
+            if (backup.Remote is { } destination)
+            {
+                var remoteBackups = new RemoteBackups(cluster, backup.Namespace!, destination);
+                await remoteBackups.CopyToAsync(backup.Series!, backup.Name, file, cancellationToken);
+            }
+            else
+            {
+                var volume = new BackupVolume(cluster, backup.Namespace!, backup.PetSet);
+                await volume.CopyToAsync(backup.Name, file, cancellationToken);
+            }
             return null;
         }
     }

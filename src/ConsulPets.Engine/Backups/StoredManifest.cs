@@ -10,11 +10,11 @@ namespace ConsulPets.Engine.Backups;
 /// </summary>
 internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload workload)
 {
-    private const string File = "manifest.yaml";
+    private const string FileName = "manifest.yaml";
 
     private readonly string name = NameOf(workload.Name);
 
-    public static string NameOf(string set) => $"{BackupManifest.NameOf(set)}-manifest";
+    public static string NameOf(string setName) => $"{BackupManifest.NameOf(setName)}-manifest";
 
     /// <summary>Creates or updates the ConfigMap. Kubernetes deletes it with the CronJob.</summary>
     /// <returns>Why there is no manifest, or null.</returns>
@@ -26,17 +26,18 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
     {
         try
         {
-            JsonObject map = BackupManifest.Object(
+            string text = await ExportAsync(cancellationToken);
+            JsonObject configMap = BackupManifest.Object(
                 KubernetesResource.ConfigMaps,
                 workload,
                 "data",
-                new() { [File] = await TextAsync(cancellationToken) }
+                new JsonObject { [FileName] = text }
             );
-            map["metadata"]!["name"] = name;
-            map["metadata"]!["ownerReferences"] = new JsonArray(HelperPod.Owner(resource, cronJob));
+            configMap["metadata"]!["name"] = name;
+            configMap["metadata"]!["ownerReferences"] = new JsonArray(HelperPod.Owner(resource, cronJob));
             await cluster.Api.ApplyAsync(
                 KubernetesResource.ConfigMaps,
-                map,
+                configMap,
                 force: true,
                 dryRun: false,
                 cancellationToken
@@ -57,94 +58,112 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
         cluster.ReadOptionalAsync<object?>(
             async timeoutToken =>
             {
-                if (
-                    await cluster.Api.FindAsync(KubernetesResource.ConfigMaps, workload.Namespace, name, timeoutToken)
-                    is not { } stored
-                )
-                {
-                    return null;
-                }
-
-                // Nobody wants to rebuild a suspended set, or half of an update.
-                if (
-                    await cluster.Observer.ReadAgainAsync(workload, timeoutToken)
-                        is { Replicas: > 0, HasOperation: false }
-                    && await TextAsync(timeoutToken) is var text
-                    && text != stored.Text("data", File)
-                )
-                {
-                    var patch = new JsonObject { ["data"] = new JsonObject { [File] = text } };
-                    await cluster.Api.TryMergeAsync(
-                        KubernetesResource.ConfigMaps,
-                        workload.Namespace,
-                        name,
-                        patch,
-                        timeoutToken
-                    );
-                }
-
+                await UpdateIfChangedAsync(timeoutToken);
                 return null;
             },
             cancellationToken
         );
 
+    private async Task UpdateIfChangedAsync(CancellationToken cancellationToken)
+    {
+        JsonElement? configMap = await cluster.Api.FindAsync(
+            KubernetesResource.ConfigMaps,
+            workload.Namespace,
+            name,
+            cancellationToken
+        );
+        if (configMap is null)
+        {
+            return;
+        }
+
+        // The manifest of a suspended or partly updated set is useless for rebuilding the set.
+        ObservedWorkload currentWorkload = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
+        if (currentWorkload is not { Replicas: > 0, HasOperation: false })
+        {
+            return;
+        }
+
+        string text = await ExportAsync(cancellationToken);
+        if (text != configMap.Value.Text("data", FileName))
+        {
+            var patch = new JsonObject { ["data"] = new JsonObject { [FileName] = text } };
+            await cluster.Api.TryMergeAsync(
+                KubernetesResource.ConfigMaps,
+                workload.Namespace,
+                name,
+                patch,
+                cancellationToken
+            );
+        }
+    }
+
     /// <summary>
     /// Returns whether the set has changed without this module since the manifest was stored. False if that is unknown.
     /// </summary>
-    public async Task<bool> IsOutdatedAsync(CancellationToken cancellationToken) =>
-        workload is { Replicas: > 0, HasOperation: false }
-        && await cluster.ReadOptionalAsync<object>(
-            async timeoutToken =>
-            {
-                Task<JsonElement?> found = cluster.Api.FindAsync(
-                    KubernetesResource.ConfigMaps,
-                    workload.Namespace,
-                    name,
-                    timeoutToken
-                );
-                PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(
-                    workload,
-                    withSecrets: false,
-                    timeoutToken
-                );
-
-                // Only a Secret says whether gossip is encrypted, and the account need not be able to read it.
-                string? stored = (await found)?.Text("data", File);
-                return stored is not null
-                    && stored != Text(workload, objects, encrypts: true)
-                    && stored != Text(workload, objects, encrypts: false);
-            },
-            cancellationToken
-        )
-            is true;
-
-    private async Task<string> TextAsync(CancellationToken cancellationToken)
+    public async Task<bool> IsOutdatedAsync(CancellationToken cancellationToken)
     {
-        ObservedWorkload current = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
+        if (workload is not { Replicas: > 0, HasOperation: false })
+        {
+            return false;
+        }
+
+        object? isOutdated = await cluster.ReadOptionalAsync<object>(
+            async timeoutToken => await HasChangedAsync(timeoutToken),
+            cancellationToken
+        );
+        return isOutdated is true;
+    }
+
+    private async Task<bool> HasChangedAsync(CancellationToken cancellationToken)
+    {
+        Task<JsonElement?> configMapTask = cluster.Api.FindAsync(
+            KubernetesResource.ConfigMaps,
+            workload.Namespace,
+            name,
+            cancellationToken
+        );
         PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(
-            current,
+            workload,
             withSecrets: false,
             cancellationToken
         );
-        JsonElement? secret = HasOwnSecrets(current, objects)
+
+        // Only a Secret says whether gossip is encrypted, and the account need not be able to read it.
+        string? storedText = (await configMapTask)?.Text("data", FileName);
+        return storedText is not null
+            && storedText != Render(workload, objects, encryptsGossip: true)
+            && storedText != Render(workload, objects, encryptsGossip: false);
+    }
+
+    private async Task<string> ExportAsync(CancellationToken cancellationToken)
+    {
+        ObservedWorkload currentWorkload = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
+        PetSetObjects objects = await new PetSetObjectReader(cluster).ReadAsync(
+            currentWorkload,
+            withSecrets: false,
+            cancellationToken
+        );
+        JsonElement? secret = HasGeneratedSecrets(currentWorkload, objects)
             ? await cluster.Api.FindAsync(
                 KubernetesResource.Secrets,
-                current.Namespace,
-                SecretNames.ServerSecrets(current.Name),
+                currentWorkload.Namespace,
+                SecretNames.ServerSecrets(currentWorkload.Name),
                 cancellationToken
             )
             : null;
-        return Text(current, objects, secret is null || SecretData.Configuration(secret.Value)["encrypt"] is not null);
+        bool encryptsGossip = secret is null || SecretData.Configuration(secret.Value)["encrypt"] is not null;
+        return Render(currentWorkload, objects, encryptsGossip);
     }
 
-    private static string Text(ObservedWorkload current, PetSetObjects objects, bool encrypts)
+    private static string Render(ObservedWorkload currentWorkload, PetSetObjects objects, bool encryptsGossip)
     {
         var export = PetSetExport.Of(objects, withSecrets: false);
-        if (HasOwnSecrets(current, objects))
+        if (HasGeneratedSecrets(currentWorkload, objects))
         {
             export = export.WithNewSecrets(
-                current,
-                new(encrypts, current.CAConfigMap is not null, current.TokenSecret is not null)
+                currentWorkload,
+                new(encryptsGossip, currentWorkload.CAConfigMap is not null, currentWorkload.TokenSecret is not null)
             );
         }
 
@@ -152,8 +171,8 @@ internal sealed class StoredManifest(ClusterConnection cluster, ObservedWorkload
     }
 
     // A secondary datacenter needs the keys of its primary, so its manifest only names the Secrets.
-    private static bool HasOwnSecrets(ObservedWorkload current, PetSetObjects objects) =>
-        ExpectedObjects.IsFromParameters(current)
-        && objects.Secrets.Contains(SecretNames.ServerSecrets(current.Name))
-        && NewServerConfiguration.OtherPrimary(ExpectedObjects.SpecificationOf(current, objects)) is null;
+    private static bool HasGeneratedSecrets(ObservedWorkload currentWorkload, PetSetObjects objects) =>
+        ExpectedObjects.IsFromParameters(currentWorkload)
+        && objects.Secrets.Contains(SecretNames.ServerSecrets(currentWorkload.Name))
+        && NewServerConfiguration.OtherPrimary(ExpectedObjects.SpecificationOf(currentWorkload, objects)) is null;
 }
