@@ -15,11 +15,11 @@ namespace ConsulPets.Engine.Snapshots;
 /// </remarks>
 internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
 {
-    private const int LongestRejection = 400;
+    private const int MaxRejectionLength = 400;
 
     private readonly List<EntryItem> items = [];
     private readonly List<EntryWrite> writes = [];
-    private readonly List<EntryWrite> written = [];
+    private readonly List<EntryWrite> completedWrites = [];
     private IReadOnlyList<MeshResource>? resources;
     private bool lacksMesh;
 
@@ -28,10 +28,10 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
     public KeyTally Intentions { get; } = new("intention", "intentions");
 
     public IEnumerable<string> Notes =>
-        writes.Select(static write => write.Note).OfType<string>().Concat(ResourceNotes(writes));
+        writes.Select(static write => write.Note).OfType<string>().Concat(GetResourceNotes(writes));
 
     /// <summary>What the user must do so that the written entries last.</summary>
-    public IEnumerable<string> ResultNotes => ResourceNotes(written);
+    public IEnumerable<string> ResultNotes => GetResourceNotes(completedWrites);
 
     public IEnumerable<ConsulPetsException> Errors => EntryRestoreRules.Errors(items, target.Workload.FullName);
 
@@ -44,18 +44,20 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         }
 
         target.Cluster.OnWaiting?.Invoke("comparing config entries and intentions");
-        (string? own, string? primary) = await target.SendAsync(
+        (string? datacenter, string? primaryDatacenter) = await target.SendAsync(
             (consul, _) => consul.DatacentersAsync(cancellationToken),
             cancellationToken
         );
-        EntryRestoreRules.Refusal(target.Workload.Name, own, primary)?.Throw(target.Workload.FullName);
-        EntryPlan[] plans = [.. (await CompareAsync(entries.Selected, cancellationToken)).Values];
+        EntryRestoreRules.Refusal(target.Workload.Name, datacenter, primaryDatacenter)?.Throw(target.Workload.FullName);
+        Dictionary<SavedEntry, EntryPlan> plansByEntry = await CompareAsync(entries.Selected, cancellationToken);
+        EntryPlan[] plans = [.. plansByEntry.Values];
         writes.AddRange(plans.SelectMany(static plan => plan.Writes));
-        Dictionary<EntryWrite, string> withheld = (await ReadRuleAsync(cancellationToken)).NeverSafe(writes);
-        writes.RemoveAll(withheld.ContainsKey);
-        var skipped = withheld.Keys.SelectMany(static write => write.Items).ToHashSet();
-        Report(plans.SelectMany(static plan => plan.Items).Where(item => !skipped.Contains(item)));
-        Report(withheld);
+        TrafficRule rule = await ReadRuleAsync(cancellationToken);
+        Dictionary<EntryWrite, string> unsafeWrites = rule.NeverSafe(writes);
+        writes.RemoveAll(unsafeWrites.ContainsKey);
+        var skippedItems = unsafeWrites.Keys.SelectMany(static write => write.Items).ToHashSet();
+        Report(plans.SelectMany(static plan => plan.Items).Where(item => !skippedItems.Contains(item)));
+        Report(unsafeWrites);
         ResourceKind[] kinds = [.. writes.Select(static write => write.Owned?.Kind).OfType<ResourceKind>().Distinct()];
         if (kinds.Length > 0)
         {
@@ -68,42 +70,45 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         // A client can have deleted an intention that denies while the prompt was open.
         TrafficRule rule = await ReadRuleAsync(cancellationToken);
         MeshAccess access = rule.Before;
-        List<EntryWrite> waiting = [];
-        Dictionary<EntryWrite, string> withheld = [];
-        Dictionary<EntryWrite, string?> failed = [];
+        List<EntryWrite> pendingWrites = [];
+        Dictionary<EntryWrite, string> unsafeWrites = [];
+        Dictionary<EntryWrite, string?> failedWrites = [];
         foreach (EntryWrite[] stage in EntryRestoreRules.Stages(writes).Where(static stage => stage.Length > 0))
         {
             target.Cluster.OnWaiting?.Invoke("writing config entries and intentions");
-            waiting.AddRange(stage);
-            for (int before = int.MaxValue; waiting.Count < before; )
+            pendingWrites.AddRange(stage);
+            int previousCount;
+            do
             {
-                before = waiting.Count;
-                waiting = await TryAsync(waiting);
-            }
+                previousCount = pendingWrites.Count;
+                pendingWrites = await WriteAndCollectRetriesAsync(pendingWrites);
+            } while (pendingWrites.Count < previousCount);
         }
 
-        Dictionary<SavedEntry, EntryPlan> now = await CompareAsync(
-            failed.Keys.Select(static write => write.Saved).Distinct(),
+        Dictionary<SavedEntry, EntryPlan> currentPlans = await CompareAsync(
+            failedWrites.Keys.Select(static write => write.Saved).Distinct(),
             cancellationToken
         );
-        foreach ((EntryWrite write, string? rejection) in failed)
+        foreach ((EntryWrite write, string? rejection) in failedWrites)
         {
-            Report(write.Items.Select(item => EntryRestoreRules.AfterFailure(item, now[write.Saved], rejection)));
+            Report(
+                write.Items.Select(item => EntryRestoreRules.AfterFailure(item, currentPlans[write.Saved], rejection))
+            );
         }
 
-        Report(withheld);
+        Report(unsafeWrites);
 
-        async Task<List<EntryWrite>> TryAsync(List<EntryWrite> pass)
+        async Task<List<EntryWrite>> WriteAndCollectRetriesAsync(List<EntryWrite> batch)
         {
-            List<EntryWrite> again = [];
-            foreach (EntryWrite write in pass)
+            List<EntryWrite> retries = [];
+            foreach (EntryWrite write in batch)
             {
-                failed.Remove(write);
-                withheld.Remove(write);
+                failedWrites.Remove(write);
+                unsafeWrites.Remove(write);
                 if (rule.OpenedBy(write, access) is { } traffic)
                 {
-                    withheld[write] = traffic;
-                    again.Add(write);
+                    unsafeWrites[write] = traffic;
+                    retries.Add(write);
                     continue;
                 }
 
@@ -114,17 +119,21 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
                 if (answer.IsWritten)
                 {
                     access = access.After(write);
-                    written.Add(write);
+                    completedWrites.Add(write);
                     Report(write.Items.Select(static item => item with { State = KeyState.Restored }));
+                }
+                else if (answer.Rejection is null)
+                {
+                    failedWrites[write] = null;
                 }
                 else
                 {
-                    failed[write] = answer.Rejection is { } text ? OneLine(EntryJson.Redact(text, write.Body)) : null;
-                    again.AddRange(answer.Rejection is null ? [] : [write]);
+                    failedWrites[write] = ShortenToOneLine(EntryJson.Redact(answer.Rejection, write.Body));
+                    retries.Add(write);
                 }
             }
 
-            return again;
+            return retries;
         }
     }
 
@@ -144,46 +153,51 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
                 : answer;
         }
 
-        if (write.Replaced is not { } replaced)
+        if (write.Replaced is not { } previousIntention)
         {
             return await consul.WriteIntentionAsync(write.Body, id: null, cancellationToken);
         }
 
         // This API has no check-and-set. A read just before the write is the closest to it.
-        string id = IntentionJson.IdOf(replaced);
-        return
-            await consul.IntentionAsync(id, cancellationToken) is { } record
-            && IntentionJson.IsUnchanged(record, replaced, write.Saved.Name)
-            ? await consul.WriteIntentionAsync(write.Body, id, cancellationToken)
-            : new(IsWritten: false);
+        string id = IntentionJson.IdOf(previousIntention);
+        JsonObject? record = await consul.IntentionAsync(id, cancellationToken);
+        if (record is null || !IntentionJson.IsUnchanged(record, previousIntention, write.Saved.Name))
+        {
+            return new EntryAnswer(IsWritten: false);
+        }
+
+        return await consul.WriteIntentionAsync(write.Body, id, cancellationToken);
     }
 
     private async Task<Dictionary<SavedEntry, EntryPlan>> CompareAsync(
-        IEnumerable<SavedEntry> saved,
+        IEnumerable<SavedEntry> savedEntries,
         CancellationToken cancellationToken
     )
     {
         Dictionary<SavedEntry, EntryPlan> plans = [];
-        foreach (IGrouping<string, SavedEntry> kind in saved.GroupBy(static entry => entry.Kind))
+        foreach (IGrouping<string, SavedEntry> kind in savedEntries.GroupBy(static entry => entry.Kind))
         {
-            (IEnumerable<JsonObject> found, bool isKnown) = await ListAsync(
+            (IEnumerable<JsonObject> liveEntries, bool isKindKnown) = await ListAsync(
                 kind.Key,
                 allNamespaces: false,
                 cancellationToken
             );
 
             // Consul stores one entry for names that differ only in case.
-            ILookup<string, JsonObject> current = found.ToLookup(
+            ILookup<string, JsonObject> entriesByName = liveEntries.ToLookup(
                 static entry => entry.Text("Name"),
                 StringComparer.OrdinalIgnoreCase
             );
             foreach (SavedEntry entry in kind)
             {
-                JsonObject? stored = current[entry.Name].FirstOrDefault();
-                EntryPlan plan = EntryRestoreRules.Plan(entry, stored, isKnown);
+                JsonObject? liveEntry = entriesByName[entry.Name].FirstOrDefault();
+                EntryPlan plan = EntryRestoreRules.Plan(entry, liveEntry, isKindKnown);
                 plans[entry] = plan with
                 {
-                    Writes = [.. plan.Writes.Select(write => write with { Owned = OwnedEntries.After(write, stored) })],
+                    Writes =
+                    [
+                        .. plan.Writes.Select(write => write with { Owned = OwnedEntries.After(write, liveEntry) }),
+                    ],
                 };
             }
         }
@@ -193,22 +207,23 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
 
     private async Task<TrafficRule> ReadRuleAsync(CancellationToken cancellationToken)
     {
-        MeshAccess current = MeshAccess.Empty;
+        MeshAccess currentAccess = MeshAccess.Empty;
         if (!writes.Any(TrafficRule.AppliesTo))
         {
-            return new(entries.Access, current, AllowsByDefault: false);
+            return new TrafficRule(entries.Access, currentAccess, AllowsByDefault: false);
         }
 
         foreach (string kind in MeshAccess.Kinds)
         {
-            current = current.With((await ListAsync(kind, allNamespaces: true, cancellationToken)).Entries);
+            (IEnumerable<JsonObject> liveEntries, _) = await ListAsync(kind, allNamespaces: true, cancellationToken);
+            currentAccess = currentAccess.With(liveEntries);
         }
 
-        return new(
-            entries.Access,
-            current,
-            await target.SendAsync((consul, _) => consul.AllowsByDefaultAsync(cancellationToken), cancellationToken)
+        var allowsByDefault = await target.SendAsync(
+            (consul, _) => consul.AllowsByDefaultAsync(cancellationToken),
+            cancellationToken
         );
+        return new TrafficRule(entries.Access, currentAccess, allowsByDefault);
     }
 
     private async Task<(IEnumerable<JsonObject> Entries, bool IsKindKnown)> ListAsync(
@@ -217,7 +232,7 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         CancellationToken cancellationToken
     )
     {
-        (JsonObject[]? found, _) = await target.ReadAsync(
+        (JsonObject[]? liveEntries, _) = await target.ReadAsync(
             static sizes => sizes.Entries,
             (consul, scope) =>
                 consul.ConfigEntriesAsync(
@@ -228,9 +243,9 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
                 ),
             cancellationToken
         );
-        if (found is not null || kind != IntentionJson.Kind)
+        if (liveEntries is not null || kind != IntentionJson.Kind)
         {
-            return (found ?? [], found is not null);
+            return (liveEntries ?? [], liveEntries is not null);
         }
 
         JsonObject[] records = await target.ReadAsync(
@@ -252,10 +267,10 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         ClusterConnection cluster = target.Cluster;
         MeshView? view = await cluster.ReadOptionalAsync(
             async timeoutToken =>
-                await new MeshReader(
-                    cluster,
-                    await cluster.Observer.ObserveAsync(target.Workload, default, timeoutToken)
-                ).ReadPodsAsync(timeoutToken),
+            {
+                PetSetObservation set = await cluster.Observer.ObserveAsync(target.Workload, default, timeoutToken);
+                return await new MeshReader(cluster, set).ReadPodsAsync(timeoutToken);
+            },
             cancellationToken
         );
         lacksMesh = view is { HasAllPods: true, Pods.Count: 0 };
@@ -265,36 +280,37 @@ internal sealed class EntryRestorer(RestoreTarget target, SavedEntries entries)
         );
     }
 
-    private IEnumerable<string> ResourceNotes(List<EntryWrite> selected) =>
+    private IEnumerable<string> GetResourceNotes(List<EntryWrite> entryWrites) =>
         lacksMesh
             ? []
-            : selected
+            : entryWrites
                 .Select(static write => write.Owned)
                 .OfType<MeshEntry>()
                 .SelectMany(entry => OwnedEntries.Notes(entry, resources, target.Workload));
 
-    private void Report(Dictionary<EntryWrite, string> withheld) =>
+    private void Report(Dictionary<EntryWrite, string> unsafeWrites) =>
         Report(
-            withheld.SelectMany(
+            unsafeWrites.SelectMany(
                 static write => write.Key.Items,
                 static (write, item) => TrafficRule.Withheld(item, write.Value)
             )
         );
 
-    private void Report(IEnumerable<EntryItem> reported)
+    private void Report(IEnumerable<EntryItem> newItems)
     {
-        foreach (EntryItem item in reported)
+        foreach (EntryItem item in newItems)
         {
             items.Add(item);
             var name = new KeyEntry(item.Name, []);
-            (item.Kind == SnapshotItem.Intention ? Intentions : Entries).Add(item.State, name);
+            KeyTally tally = item.Kind == SnapshotItem.Intention ? Intentions : Entries;
+            tally.Add(item.State, name);
             target.Cluster.OnDetail?.Invoke($"{item.State}: {name}");
         }
     }
 
-    private static string OneLine(string text)
+    private static string ShortenToOneLine(string text)
     {
         string line = string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)).TrimEnd('.');
-        return line.Length > LongestRejection ? line[..LongestRejection] : line;
+        return line.Length > MaxRejectionLength ? line[..MaxRejectionLength] : line;
     }
 }

@@ -22,15 +22,15 @@ internal sealed class KeyRestorer(RestoreTarget target, SnapshotKeys keys)
         await keys.ForEachBatchAsync(
             async batch =>
             {
-                Dictionary<string, KeyEntry> found = await ReadAsync(
+                Dictionary<string, KeyEntry> liveKeys = await ReadAsync(
                     [.. batch.DistinctBy(static key => key.Name)],
                     cancellationToken
                 );
                 foreach (KeyEntry key in batch)
                 {
-                    KeyEntry? current = found.GetValueOrDefault(key.Name);
-                    KeyState state = KeyRestoreRules.Compare(key, current);
-                    plan.Enqueue((current?.Index ?? 0, HashOf(key), state));
+                    KeyEntry? liveKey = liveKeys.GetValueOrDefault(key.Name);
+                    KeyState state = KeyRestoreRules.Compare(key, liveKey);
+                    plan.Enqueue((liveKey?.Index ?? 0, ComputeHash(key), state));
                     Report(state, key);
                 }
             },
@@ -42,25 +42,30 @@ internal sealed class KeyRestorer(RestoreTarget target, SnapshotKeys keys)
     {
         target.Cluster.OnWaiting?.Invoke("writing keys");
         return keys.ForEachBatchAsync(
-            batch => WriteAsync([.. Confirmed(batch, creates, overwrites)], cancellationToken),
+            batch => WriteAsync([.. SelectConfirmedKeys(batch, creates, overwrites)], cancellationToken),
             cancellationToken
         );
     }
 
-    private IEnumerable<KeyEntry> Confirmed(IReadOnlyList<KeyEntry> batch, bool creates, bool overwrites)
+    private IEnumerable<KeyEntry> SelectConfirmedKeys(IReadOnlyList<KeyEntry> batch, bool creates, bool overwrites)
     {
         foreach (KeyEntry key in batch)
         {
-            if (!plan.TryDequeue(out (long Index, int Hash, KeyState State) planned) || planned.Hash != HashOf(key))
+            if (
+                !plan.TryDequeue(out (long Index, int Hash, KeyState State) plannedKey)
+                || plannedKey.Hash != ComputeHash(key)
+            )
             {
                 throw keys.Invalid("it was changed while the command ran");
             }
 
-            if ((creates && planned.State == KeyState.New) || (overwrites && planned.State == KeyState.Changed))
+            bool shouldCreate = creates && plannedKey.State == KeyState.New;
+            bool shouldOverwrite = overwrites && plannedKey.State == KeyState.Changed;
+            if (shouldCreate || shouldOverwrite)
             {
                 yield return key with
                 {
-                    Index = planned.Index,
+                    Index = plannedKey.Index,
                 };
             }
         }
@@ -68,15 +73,22 @@ internal sealed class KeyRestorer(RestoreTarget target, SnapshotKeys keys)
 
     private async Task WriteAsync(List<KeyEntry> writes, CancellationToken cancellationToken)
     {
-        Task<bool?> write(ConsulClient consul, KeyScope? place) =>
-            consul.WriteKeysAsync(writes, place, cancellationToken);
+        // False means that a check-and-set has failed, and null that Consul has rejected the whole transaction.
         bool? isWritten = true;
-        while (writes.Count > 0 && (isWritten = await target.SendAsync(write, cancellationToken)) == false)
+        while (writes.Count > 0)
         {
-            Dictionary<string, KeyEntry> found = await ReadAsync([.. writes], cancellationToken);
+            isWritten = await target.SendAsync(
+                (consul, scope) => consul.WriteKeysAsync(writes, scope, cancellationToken),
+                cancellationToken
+            );
+            if (isWritten is true or null)
+            {
+                break;
+            }
+            Dictionary<string, KeyEntry> liveKeys = await ReadAsync([.. writes], cancellationToken);
             foreach (KeyEntry key in writes.ToArray())
             {
-                if (KeyRestoreRules.AfterRejection(key, found.GetValueOrDefault(key.Name)) is { } state)
+                if (KeyRestoreRules.AfterRejection(key, liveKeys.GetValueOrDefault(key.Name)) is { } state)
                 {
                     Report(state, key);
                     writes.Remove(key);
@@ -97,27 +109,37 @@ internal sealed class KeyRestorer(RestoreTarget target, SnapshotKeys keys)
     // One name can fail a whole transaction, and the rules differ between versions. Halving the keys finds it.
     private async Task<Dictionary<string, KeyEntry>> ReadAsync(KeyEntry[] batch, CancellationToken cancellationToken)
     {
-        if (
-            await target.ReadAsync(_ => batch.Sum(static key => key.EncodedSize), TryAsync, cancellationToken) is
-            { } found
-        )
+        Dictionary<string, KeyEntry>? liveKeys = await target.ReadAsync(
+            _ => batch.Sum(static key => key.EncodedSize),
+            TryReadAsync,
+            cancellationToken
+        );
+        if (liveKeys is not null)
         {
-            return found;
+            return liveKeys;
         }
 
-        return batch.Length == 1
-            ? new() { [batch[0].Name] = batch[0] with { IsRejected = true } }
-            : new([
-                .. await ReadAsync(batch[..(batch.Length / 2)], cancellationToken),
-                .. await ReadAsync(batch[(batch.Length / 2)..], cancellationToken),
-            ]);
+        if (batch.Length == 1)
+        {
+            return new Dictionary<string, KeyEntry> { [batch[0].Name] = batch[0] with { IsRejected = true } };
+        }
+
+        int middle = batch.Length / 2;
+        Dictionary<string, KeyEntry> firstHalf = await ReadAsync(batch[..middle], cancellationToken);
+        Dictionary<string, KeyEntry> secondHalf = await ReadAsync(batch[middle..], cancellationToken);
+        return new Dictionary<string, KeyEntry>([.. firstHalf, .. secondHalf]);
 
         // The values can have grown since the snapshot. So the keys are also halved until the largest usual values
         // would fit into the leader's memory.
-        async Task<Dictionary<string, KeyEntry>?> TryAsync(ConsulClient consul, KeyScope? place) =>
-            batch.Length > 1 && ReadSize.OfKeys(batch.Length, KeyEntry.TransactionBytes).Memory > target.Spare
-                ? null
-                : await consul.ReadKeysAsync(batch.Select(static key => key.Name), place, cancellationToken);
+        async Task<Dictionary<string, KeyEntry>?> TryReadAsync(ConsulClient consul, KeyScope? scope)
+        {
+            if (batch.Length > 1 && ReadSize.OfKeys(batch.Length, KeyEntry.TransactionBytes).Memory > target.Spare)
+            {
+                return null;
+            }
+
+            return await consul.ReadKeysAsync(batch.Select(static key => key.Name), scope, cancellationToken);
+        }
     }
 
     private void Report(KeyState state, KeyEntry key)
@@ -126,7 +148,7 @@ internal sealed class KeyRestorer(RestoreTarget target, SnapshotKeys keys)
         target.Cluster.OnDetail?.Invoke($"{state}: {key}");
     }
 
-    private static int HashOf(KeyEntry key)
+    private static int ComputeHash(KeyEntry key)
     {
         var value = default(HashCode);
         value.AddBytes(key.Value);

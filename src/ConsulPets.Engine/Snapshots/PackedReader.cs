@@ -12,27 +12,27 @@ namespace ConsulPets.Engine.Snapshots;
 /// </summary>
 internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationToken cancellationToken)
 {
-    private const int DeepestFingerprint = 64;
-    private const int DeepestJson = 60;
-    private const int LongestJsonText = 8 * 1024 * 1024;
+    private const int MaxFingerprintDepth = 64;
+    private const int MaxJsonDepth = 60;
+    private const int MaxJsonTextBytes = 8 * 1024 * 1024;
 
     private readonly byte[] buffer = new byte[bufferBytes];
-    private int next;
-    private int end;
-    private long before;
+    private int bufferPosition;
+    private int bufferLength;
+    private long bytesBeforeBuffer;
 
     /// <summary>The number of bytes that have been consumed.</summary>
-    public long Position => before + next;
+    public long Position => bytesBeforeBuffer + bufferPosition;
 
-    public bool HasMore => next < end || Fill();
+    public bool HasMore => bufferPosition < bufferLength || TryFillBuffer();
 
     /// <summary>Returns a byte that is not part of a value.</summary>
-    public byte Byte() => HasMore ? buffer[next++] : throw new EndOfStreamException();
+    public byte Byte() => HasMore ? buffer[bufferPosition++] : throw new EndOfStreamException();
 
-    public void Skip() => Finish(Start(), []);
+    public void Skip() => ConsumeBody(ReadHeader(), []);
 
     /// <summary>Returns a number that is not negative.</summary>
-    public long Number() => Finish(Start(), []).Number;
+    public long Number() => ConsumeBody(ReadHeader(), []).Value;
 
     /// <summary>Returns a name or another short text, up to 1 KiB.</summary>
     public string Text() => Encoding.UTF8.GetString(Bytes(limit: 1024));
@@ -40,9 +40,9 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     /// <summary>Returns the start of a text or of binary data.</summary>
     public byte[] Bytes(int limit)
     {
-        Header header = Start();
-        byte[] bytes = new byte[Math.Min(header.Bytes, limit)];
-        Finish(header, bytes);
+        Header header = ReadHeader();
+        byte[] bytes = new byte[Math.Min(header.ByteCount, limit)];
+        ConsumeBody(header, bytes);
         return bytes;
     }
 
@@ -58,9 +58,14 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     /// </summary>
     public PackedReader Fields(Func<string, object?> read)
     {
-        Header header = Start();
-        Finish(header.IsMap ? default : header, []);
-        for (long items = header.IsMap ? header.Items : 0; items > 0; items -= 2)
+        Header header = ReadHeader();
+        if (!header.IsMap)
+        {
+            ConsumeBody(header, []);
+            return this;
+        }
+
+        for (long items = header.ItemCount; items > 0; items -= 2)
         {
             if (read(Text()) is null)
             {
@@ -74,9 +79,15 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     /// <summary>Calls a function for each item of a list, which reads the item.</summary>
     public PackedReader Items(Action read)
     {
-        Header header = Start();
-        Finish(header.IsMap ? header : header with { Items = 0 }, []);
-        for (long items = header.IsMap ? 0 : header.Items; items > 0; items--)
+        Header header = ReadHeader();
+        if (header.IsMap)
+        {
+            ConsumeBody(header, []);
+            return this;
+        }
+
+        Advance(header.ByteCount, []);
+        for (long items = header.ItemCount; items > 0; items--)
         {
             read();
         }
@@ -90,20 +101,20 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     /// </summary>
     public ulong Fingerprint(int depth = 0)
     {
-        Header header = Start();
-        if (depth == DeepestFingerprint)
+        Header header = ReadHeader();
+        if (depth == MaxFingerprintDepth)
         {
-            Finish(header, []);
+            ConsumeBody(header, []);
             return 0;
         }
 
-        ulong result = (ulong)header.Number + (ulong)header.Constant;
-        for (long bytes = header.Bytes; bytes > 0; bytes--)
+        ulong result = (ulong)header.Value + (ulong)header.Constant;
+        for (long bytes = header.ByteCount; bytes > 0; bytes--)
         {
             result = Mix(result, Byte());
         }
 
-        for (long items = header.Items; items > 0; items -= header.IsMap ? 2 : 1)
+        for (long items = header.ItemCount; items > 0; items -= header.IsMap ? 2 : 1)
         {
             ulong item = Fingerprint(depth + 1);
             result = header.IsMap ? result + OfField(item, Fingerprint(depth + 1)) : Mix(result, item);
@@ -119,24 +130,29 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     /// <exception cref="InvalidDataException">The value is nested too deeply.</exception>
     public JsonNode? Json(int depth = 0)
     {
-        byte code =
-            depth < DeepestJson ? Peek() : throw new InvalidDataException("a config entry is nested too deeply");
+        if (depth >= MaxJsonDepth)
+        {
+            throw new InvalidDataException("a config entry is nested too deeply");
+        }
+
+        byte code = Peek();
         if (IsBytes(code))
         {
-            byte[] bytes = Bytes(LongestJsonText);
+            byte[] bytes = Bytes(MaxJsonTextBytes);
             return Utf8.IsValid(bytes)
                 ? Encoding.UTF8.GetString(bytes)
                 : new JsonArray([.. bytes.Select(static number => (JsonNode)number)]);
         }
 
-        if (code is < 0x80 or (>= 0xC0 and < 0xDC) or >= 0xE0)
+        bool isScalar = code is < 0x80 or (>= 0xC0 and < 0xDC) or >= 0xE0;
+        if (isScalar)
         {
-            return Scalar(code);
+            return ReadScalar(code);
         }
 
-        Header header = Start();
+        Header header = ReadHeader();
         JsonNode result = header.IsMap ? new JsonObject() : new JsonArray();
-        for (long items = header.Items; items > 0; items -= header.IsMap ? 2 : 1)
+        for (long items = header.ItemCount; items > 0; items -= header.IsMap ? 2 : 1)
         {
             JsonNode? item = Json(depth + 1);
             if (header.IsMap)
@@ -166,18 +182,20 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
     private static bool IsBytes(byte code) =>
         code is (>= 0xA0 and < 0xC0) or (>= 0xC4 and < 0xC7) or (>= 0xD9 and < 0xDC);
 
-    private byte Peek() => HasMore ? buffer[next] : throw new EndOfStreamException();
+    private byte Peek() => HasMore ? buffer[bufferPosition] : throw new EndOfStreamException();
 
-    private JsonNode? Scalar(byte code)
+    private JsonNode? ReadScalar(byte code)
     {
         Span<byte> bytes = stackalloc byte[sizeof(double)];
-        long number = Finish(Start(), bytes).Number;
+        long number = ConsumeBody(ReadHeader(), bytes).Value;
         return code switch
         {
             < 0x80 or (>= 0xCC and < 0xD0) => (ulong)number,
             0xC2 or 0xC3 => code == 0xC3,
-            0xCA when BinaryPrimitives.ReadSingleBigEndian(bytes) is var single && float.IsFinite(single) => single,
-            0xCB when BinaryPrimitives.ReadDoubleBigEndian(bytes) is var wide && double.IsFinite(wide) => wide,
+            0xCA when BinaryPrimitives.ReadSingleBigEndian(bytes) is var floatValue && float.IsFinite(floatValue) =>
+                floatValue,
+            0xCB when BinaryPrimitives.ReadDoubleBigEndian(bytes) is var doubleValue && double.IsFinite(doubleValue) =>
+                doubleValue,
             0xD0 => (sbyte)number,
             0xD1 => (short)number,
             0xD2 => (int)number,
@@ -187,66 +205,75 @@ internal sealed class PackedReader(Stream stream, int bufferBytes, CancellationT
         };
     }
 
-    private Header Start() =>
+    private Header ReadHeader() =>
         Byte() switch
         {
-            < 0x80 and var code => new(Number: code),
-            < 0x90 and var code => new(Items: 2 * (code - 0x80), IsMap: true),
-            < 0xA0 and var code => new(Items: code - 0x90),
-            < 0xC0 and var code => new(Bytes: code - 0xA0),
+            < 0x80 and var code => new(Value: code),
+            < 0x90 and var code => new(ItemCount: 2 * (code - 0x80), IsMap: true),
+            < 0xA0 and var code => new(ItemCount: code - 0x90),
+            < 0xC0 and var code => new(ByteCount: code - 0xA0),
             0xC1 => throw new InvalidDataException("a record is not valid MessagePack"),
             < 0xC3 => default, // Null or false.
             (0xC3 or >= 0xE0) and var code => new(Constant: code), // True, or a small negative number.
-            < 0xC7 and var code => new(Bytes: Unsigned(1 << (code - 0xC4))),
-            < 0xCA and var code => new(Bytes: Unsigned(1 << (code - 0xC7)) + 1), // An extension with its type.
-            < 0xCC and var code => new(Bytes: 4 << (code - 0xCA)), // A floating-point number.
-            < 0xD4 and var code => new(Number: Unsigned(1 << (code % 4))),
-            < 0xD9 and var code => new(Bytes: (1 << (code - 0xD4)) + 1), // An extension with its type.
-            < 0xDC and var code => new(Bytes: Unsigned(1 << (code - 0xD9))),
-            < 0xDE and var code => new(Items: Unsigned(2 << (code - 0xDC))),
-            var code => new(Items: 2 * Unsigned(2 << (code - 0xDE)), IsMap: true),
+            < 0xC7 and var code => new(ByteCount: ReadUnsigned(1 << (code - 0xC4))),
+            < 0xCA and var code => new(ByteCount: ReadUnsigned(1 << (code - 0xC7)) + 1), // An extension with its type.
+            < 0xCC and var code => new(ByteCount: 4 << (code - 0xCA)), // A floating-point number.
+            < 0xD4 and var code => new(Value: ReadUnsigned(1 << (code % 4))),
+            < 0xD9 and var code => new(ByteCount: (1 << (code - 0xD4)) + 1), // An extension with its type.
+            < 0xDC and var code => new(ByteCount: ReadUnsigned(1 << (code - 0xD9))),
+            < 0xDE and var code => new(ItemCount: ReadUnsigned(2 << (code - 0xDC))),
+            var code => new(ItemCount: 2 * ReadUnsigned(2 << (code - 0xDE)), IsMap: true),
         };
 
     // Nested values need no stack, because only their number matters.
-    private Header Finish(Header header, Span<byte> copy)
+    private Header ConsumeBody(Header header, Span<byte> destination)
     {
-        Advance(header.Bytes, copy);
-        for (long items = header.Items; items > 0; items--)
+        Advance(header.ByteCount, destination);
+        for (long items = header.ItemCount; items > 0; items--)
         {
-            Header item = Start();
-            Advance(item.Bytes, []);
-            items += item.Items;
+            Header item = ReadHeader();
+            Advance(item.ByteCount, []);
+            items += item.ItemCount;
         }
 
         return header;
     }
 
-    private void Advance(long bytes, Span<byte> copy)
+    private void Advance(long bytes, Span<byte> destination)
     {
         while (bytes > 0)
         {
-            int count = HasMore ? (int)Math.Min(bytes, end - next) : throw new EndOfStreamException();
-            int copied = Math.Min(count, copy.Length);
-            buffer.AsSpan(next, copied).CopyTo(copy);
-            copy = copy[copied..];
-            (next, bytes) = (next + count, bytes - count);
+            if (!HasMore)
+            {
+                throw new EndOfStreamException();
+            }
+
+            int count = (int)Math.Min(bytes, bufferLength - bufferPosition);
+            int copyCount = Math.Min(count, destination.Length);
+            buffer.AsSpan(bufferPosition, copyCount).CopyTo(destination);
+            destination = destination[copyCount..];
+            bufferPosition += count;
+            bytes -= count;
         }
     }
 
-    private long Unsigned(int bytes) => bytes == 0 ? 0 : (Unsigned(bytes - 1) << 8) | Byte();
+    private long ReadUnsigned(int bytes) => bytes == 0 ? 0 : (ReadUnsigned(bytes - 1) << 8) | Byte();
 
-    private bool Fill()
+    private bool TryFillBuffer()
     {
         cancellationToken.ThrowIfCancellationRequested();
-        (before, next, end) = (before + end, 0, stream.Read(buffer));
-        return end > 0;
+        int count = stream.Read(buffer);
+        bytesBeforeBuffer += bufferLength;
+        bufferPosition = 0;
+        bufferLength = count;
+        return bufferLength > 0;
     }
 
     /// <summary>The start of a value: the number of bytes or nested values that follow, or the value itself.</summary>
     private readonly record struct Header(
-        long Bytes = 0,
-        long Items = 0,
-        long Number = 0,
+        long ByteCount = 0,
+        long ItemCount = 0,
+        long Value = 0,
         bool IsMap = false,
         byte Constant = 0
     );

@@ -13,8 +13,8 @@ internal sealed class RestoreTarget(
 )
 {
     private readonly StepRunner runner = new(cluster, workload, "The restore into");
-    private PetSetObservation? set;
-    private (LargeReader Reader, ObservedPod Leader) reading;
+    private PetSetObservation? cachedObservation;
+    private (LargeReader Reader, ObservedPod Leader) leaderAccess;
 
     public ClusterConnection Cluster => cluster;
 
@@ -24,28 +24,29 @@ internal sealed class RestoreTarget(
     public ConsulSnapshot? Previous { get; private set; }
 
     /// <summary>The memory that the leader has for a request of <see cref="ReadAsync"/>.</summary>
-    public long Spare => reading.Reader.SpareOf(reading.Leader);
+    public long Spare => leaderAccess.Reader.SpareOf(leaderAccess.Leader);
 
     /// <summary>Checks that the set accepts the restore.</summary>
-    public async Task CheckAsync(CancellationToken cancellationToken) => set = await ObserveAsync(cancellationToken);
+    public async Task CheckAsync(CancellationToken cancellationToken) =>
+        cachedObservation = await ObserveAsync(cancellationToken);
 
     /// <summary>Runs the writes under the set's Lease.</summary>
     /// <param name="overwrites">Whether to save the current data first.</param>
     public Task RunAsync(bool overwrites, Func<CancellationToken, Task> write, CancellationToken cancellationToken) =>
         runner.RunAsync(
-            async running =>
+            async leaseToken =>
             {
-                set = null;
+                cachedObservation = null;
                 if (overwrites)
                 {
                     var saver = new SnapshotSaver(cluster, workload, stale: false);
                     Previous = await SendAsync(
-                        (_, _) => saver.SaveAsync(request.PreviousPath, overwrites: false, running),
-                        running
+                        (_, _) => saver.SaveAsync(request.PreviousPath, overwrites: false, leaseToken),
+                        leaseToken
                     );
                 }
 
-                await write(running);
+                await write(leaseToken);
             },
             cancellationToken
         );
@@ -55,17 +56,22 @@ internal sealed class RestoreTarget(
     /// write safe.
     /// </summary>
     public Task<T> SendAsync<T>(Func<ConsulClient, KeyScope?, Task<T>> send, CancellationToken cancellationToken) =>
-        RepeatAsync((used, place) => send(cluster.Agent(used), place), cancellationToken);
+        RepeatAsync((observation, requestScope) => send(cluster.Agent(observation), requestScope), cancellationToken);
 
-    /// <summary>Sends a read that grows with the data to the leader, while the leader has room.</summary>
+    /// <summary>Sends a read that grows with the data to the leader, while the leader has enough free memory.</summary>
     public Task<T> ReadAsync<T>(
-        Func<DataSizes, long> bytes,
+        Func<DataSizes, long> estimateBytes,
         Func<ConsulClient, KeyScope?, Task<T>> read,
         CancellationToken cancellationToken
     ) =>
         RepeatAsync(
-            (_, place) =>
-                reading.Reader.ReadAsync(reading.Leader, bytes, consul => read(consul, place), cancellationToken),
+            (_, requestScope) =>
+                leaderAccess.Reader.ReadAsync(
+                    leaderAccess.Leader,
+                    estimateBytes,
+                    consul => read(consul, requestScope),
+                    cancellationToken
+                ),
             cancellationToken
         );
 
@@ -76,12 +82,12 @@ internal sealed class RestoreTarget(
     {
         T result = default!;
         await runner.RepeatAsync(
-            async running =>
+            async leaseToken =>
             {
-                PetSetObservation used = set ?? await ObserveAsync(running);
-                set = null;
-                result = await send(used, KeyRestoreRules.IsEnterprise(used) ? scope : null);
-                set = used;
+                PetSetObservation observation = cachedObservation ?? await ObserveAsync(leaseToken);
+                cachedObservation = null;
+                result = await send(observation, KeyRestoreRules.IsEnterprise(observation) ? scope : null);
+                cachedObservation = observation;
                 return StepResult.Done;
             },
             timeout,
@@ -93,14 +99,14 @@ internal sealed class RestoreTarget(
 
     private async Task<PetSetObservation> ObserveAsync(CancellationToken cancellationToken)
     {
-        ObservedWorkload current = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
-        PetSetObservation observed = await cluster.Observer.RepeatAsync(
-            () => cluster.Observer.ObserveAsync(current, default, cancellationToken),
-            static found => WaitRules.CanPassSoon(ConsulPreconditions.Refusal(found), found),
+        ObservedWorkload currentWorkload = await cluster.Observer.ReadAgainAsync(workload, cancellationToken);
+        PetSetObservation observation = await cluster.Observer.RepeatAsync(
+            () => cluster.Observer.ObserveAsync(currentWorkload, default, cancellationToken),
+            static attempt => WaitRules.CanPassSoon(ConsulPreconditions.Refusal(attempt), attempt),
             cancellationToken
         );
-        KeyRestoreRules.Refusal(request, scope, observed)?.Throw(workload.FullName);
-        reading = (new(cluster, observed) { Waits = true }, ReadOrder.Leader(observed));
-        return observed;
+        KeyRestoreRules.Refusal(request, scope, observation)?.Throw(workload.FullName);
+        leaderAccess = (new LargeReader(cluster, observation) { Waits = true }, ReadOrder.Leader(observation));
+        return observation;
     }
 }

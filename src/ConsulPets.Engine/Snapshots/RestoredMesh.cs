@@ -14,41 +14,46 @@ namespace ConsulPets.Engine.Snapshots;
 /// </summary>
 internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation set)
 {
-    private const string Unknown =
+    private const string UnknownEffectNote =
         "The effect on a service mesh is unknown. After the restore, Test-ConsulPetSet -Deep shows it.";
 
-    private static readonly TimeSpan LongestDelay = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(1);
 
-    private string[]? unlisted;
+    private string[]? unlistedNotes;
 
     /// <summary>Returns the notes for the plan.</summary>
     public Task<IReadOnlyList<string>> PlanAsync(RestoreRequest request, CancellationToken cancellationToken) =>
-        WithLimitAsync(timeoutToken => ReadPlanAsync(request, timeoutToken), cancellationToken);
+        ReadWithTimeoutAsync(timeoutToken => ReadPlanAsync(request, timeoutToken), cancellationToken);
 
     /// <summary>Returns the lines for the result.</summary>
-    /// <param name="restored">The set after the restore.</param>
-    public Task<IReadOnlyList<string>> ResultAsync(PetSetObservation restored, CancellationToken cancellationToken) =>
-        WithLimitAsync(timeoutToken => ReadResultAsync(restored, timeoutToken), cancellationToken);
+    /// <param name="restoredSet">The set after the restore.</param>
+    public Task<IReadOnlyList<string>> ResultAsync(
+        PetSetObservation restoredSet,
+        CancellationToken cancellationToken
+    ) => ReadWithTimeoutAsync(timeoutToken => ReadResultAsync(restoredSet, timeoutToken), cancellationToken);
 
-    private static async Task<IReadOnlyList<string>> WithLimitAsync(
+    private static async Task<IReadOnlyList<string>> ReadWithTimeoutAsync(
         Func<CancellationToken, Task<IReadOnlyList<string>>> read,
         CancellationToken cancellationToken
-    ) =>
-        (
-            await ClusterConnection.ReadAsync<IReadOnlyList<string>>(
-                async timeoutToken => await read(timeoutToken),
-                LongestDelay,
-                cancellationToken
-            )
-        ).Value
-        ?? [Unknown];
+    )
+    {
+        var notes = await ClusterConnection.ReadAsync<IReadOnlyList<string>>(
+            async timeoutToken => await read(timeoutToken),
+            ReadTimeout,
+            cancellationToken
+        );
+        return notes.Value ?? [UnknownEffectNote];
+    }
 
-    private string[] WithoutPods(MeshView view) =>
-        set.Workload.IsOfChart && view.Unread.Any(static one => one.Failure is { IsDenied: false }) ? [Unknown] : [];
+    private string[] GetNotesWithoutPods(MeshView view)
+    {
+        bool hasFailedRead = view.Unread.Any(static read => read.Failure is { IsDenied: false });
+        return set.Workload.IsOfChart && hasFailedRead ? [UnknownEffectNote] : [];
+    }
 
     private async Task<IReadOnlyList<string>> ReadPlanAsync(RestoreRequest request, CancellationToken cancellationToken)
     {
-        MeshView now = await new MeshReader(cluster, set).ReadAsync(cancellationToken);
+        MeshView currentMesh = await new MeshReader(cluster, set).ReadAsync(cancellationToken);
 
         // A set of this module gets its token back from its configuration.
         string? token = set.Workload.IsOurs
@@ -57,53 +62,75 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
                 timeoutToken => cluster.Agent(set).OwnSecretAsync(timeoutToken),
                 cancellationToken
             );
-        if (now.Pods.Count == 0 && token is null)
+        if (currentMesh.Pods.Count == 0 && token is null)
         {
-            return WithoutPods(now);
+            return GetNotesWithoutPods(currentMesh);
         }
 
-        DateTimeOffset? time = request.Snapshot.Time;
-        var saved = new SavedMesh(token, time);
-        bool isRead = request.Snapshot.Checksum is not null && await saved.ReadAsync(request.Path, cancellationToken);
-        bool losesToken = token is not null && (isRead ? !saved.HasToken : time < set.Workload.Created);
+        DateTimeOffset? snapshotTime = request.Snapshot.Time;
+        var savedMesh = new SavedMesh(token, snapshotTime);
+        bool isRead =
+            request.Snapshot.Checksum is not null && await savedMesh.ReadAsync(request.Path, cancellationToken);
+        DateTimeOffset? creationTime = set.Workload.Created;
+        bool isOlderThanSet =
+            snapshotTime is not null && creationTime is not null && snapshotTime.Value < creationTime.Value;
+        bool snapshotLacksToken = isRead ? !savedMesh.HasToken : isOlderThanSet;
+        bool losesToken = token is not null && snapshotLacksToken;
         string[] notes = losesToken ? [MeshRestoreRules.LostToken(isRead)] : [];
-        if (now.Pods.Count == 0)
+        if (currentMesh.Pods.Count == 0)
         {
-            return [.. notes, .. WithoutPods(now)];
+            return [.. notes, .. GetNotesWithoutPods(currentMesh)];
         }
 
-        MeshView after = isRead
-            ? now with
+        MeshView predictedMesh;
+        if (isRead)
+        {
+            var brokenLogins = await AuthMethods.BrokenAsync(
+                cluster,
+                currentMesh,
+                savedMesh.Methods,
+                cancellationToken
+            );
+            predictedMesh = currentMesh with
             {
-                Tokens = saved.Tokens,
-                Registered = [.. saved.Registered],
-                Entries = saved.Entries,
-                BrokenLogins = await AuthMethods.BrokenAsync(cluster, now, saved.Methods, cancellationToken),
-            }
-            : MeshRestoreRules.Predict(now, time);
-        unlisted = [.. MeshRestoreRules.Unlisted(now, after)];
-        return [.. notes, .. MeshRestoreRules.Plan(after), .. unlisted];
+                Tokens = savedMesh.Tokens,
+                Registered = [.. savedMesh.Registered],
+                Entries = savedMesh.Entries,
+                BrokenLogins = brokenLogins,
+            };
+        }
+        else
+        {
+            predictedMesh = MeshRestoreRules.Predict(currentMesh, snapshotTime);
+        }
+        unlistedNotes = [.. MeshRestoreRules.Unlisted(currentMesh, predictedMesh)];
+        return [.. notes, .. MeshRestoreRules.Plan(predictedMesh), .. unlistedNotes];
     }
 
     private async Task<IReadOnlyList<string>> ReadResultAsync(
-        PetSetObservation restored,
+        PetSetObservation restoredSet,
         CancellationToken cancellationToken
     )
     {
-        MeshView view = await new MeshReader(cluster, restored) { FollowsRestore = true }.ReadAsync(cancellationToken);
-        return view.Pods.Count == 0
-            ? WithoutPods(view)
-            :
-            [
-                .. MeshRestoreRules.Result(MeshFaults.Of(view), set.Workload),
-                .. unlisted ?? MeshRestoreRules.Unlisted(view, view),
-            ];
+        MeshView view = await new MeshReader(cluster, restoredSet) { FollowsRestore = true }.ReadAsync(
+            cancellationToken
+        );
+        if (view.Pods.Count == 0)
+        {
+            return GetNotesWithoutPods(view);
+        }
+
+        return
+        [
+            .. MeshRestoreRules.Result(MeshFaults.Of(view), set.Workload),
+            .. unlistedNotes ?? MeshRestoreRules.Unlisted(view, view),
+        ];
     }
 
     /// <summary>What a snapshot has for the mesh.</summary>
     /// <param name="token">The secret to look for.</param>
-    /// <param name="time">The time of the snapshot. No token in it is younger.</param>
-    private sealed class SavedMesh(string? token, DateTimeOffset? time)
+    /// <param name="snapshotTime">The time of the snapshot. No token in it is younger.</param>
+    private sealed class SavedMesh(string? token, DateTimeOffset? snapshotTime)
     {
         public bool HasToken { get; private set; }
 
@@ -126,31 +153,36 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
             switch (type)
             {
                 case SnapshotRecordType.Token:
-                    JsonElement saved = Fields(reader, "AccessorID", "SecretID", "Description");
-                    HasToken |= saved.Text("SecretID") == token;
+                    JsonElement tokenRecord = ReadFields(reader, "AccessorID", "SecretID", "Description");
+                    HasToken |= tokenRecord.Text("SecretID") == token;
                     var entry = new TokenEntry(
-                        saved.Text("AccessorID"),
-                        saved.Text("Description"),
+                        tokenRecord.Text("AccessorID"),
+                        tokenRecord.Text("Description"),
                         Local: true,
-                        time ?? DateTimeOffset.MaxValue
+                        snapshotTime ?? DateTimeOffset.MaxValue
                     );
-                    Tokens.AddRange(CatalogEntries.Login(entry, entry.CreateTime) is { } login ? [login] : []);
+                    if (CatalogEntries.Login(entry, entry.CreateTime) is { } login)
+                    {
+                        Tokens.Add(login);
+                    }
                     break;
                 case SnapshotRecordType.Register:
                     JsonElement service = default;
-                    reader.Fields(name => name == "Service" ? service = Fields(reader, "Meta") : null);
-                    Registered.UnionWith(CatalogEntries.Instance(service).Pod is { } pod ? [pod] : []);
+                    reader.Fields(name => name == "Service" ? service = ReadFields(reader, "Meta") : null);
+                    if (CatalogEntries.Instance(service).Pod is { } pod)
+                    {
+                        Registered.Add(pod);
+                    }
                     break;
                 case SnapshotRecordType.ConfigEntry:
                     JsonObject json = SnapshotEntries.Decode(reader.Bytes(RecordFields.LargestEntry));
-                    Entries.AddRange(
-                        ResourceKind.OfEntry(json.Text("Kind")) is { } kind
-                            ? [new MeshEntry(kind, EntryJson.Compact(json))]
-                            : []
-                    );
+                    if (ResourceKind.OfEntry(json.Text("Kind")) is { } kind)
+                    {
+                        Entries.Add(new MeshEntry(kind, EntryJson.Compact(json)));
+                    }
                     break;
                 case SnapshotRecordType.AuthMethod:
-                    Methods.Add(Fields(reader, "Name", "Config"));
+                    Methods.Add(ReadFields(reader, "Name", "Config"));
                     break;
                 default:
                     reader.Skip();
@@ -158,10 +190,19 @@ internal sealed class RestoredMesh(ClusterConnection cluster, PetSetObservation 
             }
         }
 
-        private static JsonElement Fields(PackedReader reader, params string[] names)
+        private static JsonElement ReadFields(PackedReader reader, params string[] names)
         {
             var fields = new JsonObject();
-            reader.Fields(name => names.Contains(name) ? fields[name] = reader.Json() ?? new JsonObject() : null);
+            reader.Fields(name =>
+            {
+                if (!names.Contains(name))
+                {
+                    return null;
+                }
+
+                fields[name] = reader.Json() ?? new JsonObject();
+                return fields;
+            });
             return JsonSerializer.SerializeToElement(fields);
         }
     }

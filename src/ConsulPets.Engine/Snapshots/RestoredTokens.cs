@@ -6,11 +6,11 @@ namespace ConsulPets.Engine.Snapshots;
 /// </summary>
 internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload workload)
 {
-    private string[] before = [];
+    private string[] previousAccessors = [];
 
     /// <summary>Remembers the management tokens of the previous data.</summary>
     public async Task ReadBeforeAsync(ConsulClient leader, CancellationToken cancellationToken) =>
-        before = await ManagementAsync(leader, cancellationToken);
+        previousAccessors = await ListManagementAccessorsAsync(leader, cancellationToken);
 
     /// <summary>
     /// Returns lines about the management tokens that have come back, and about a Secret whose token is no longer
@@ -18,22 +18,25 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
     /// </summary>
     public async Task<IReadOnlyList<string>> NotesAsync(ConsulClient leader, CancellationToken cancellationToken)
     {
-        if (await ManagementAsync(leader, cancellationToken) is not [_, ..] after)
+        string[] currentAccessors = await ListManagementAccessorsAsync(leader, cancellationToken);
+        if (currentAccessors.Length == 0)
         {
             return [];
         }
 
         var notes = new List<string>();
-        string? own = await cluster.TryAsync("cannot read the token", () => leader.OwnAccessorAsync(cancellationToken));
+        string? callerAccessor = await cluster.TryAsync("cannot read the token", () =>
+            leader.OwnAccessorAsync(cancellationToken)
+        );
         string? secret = await cluster.TryAsync("cannot read the Secret", () =>
             new PetSetCredentials(cluster.Api, workload).TokenAsync(cancellationToken)
         );
-        string? stored = secret is null
+        string? secretAccessor = secret is null
             ? null
             : await cluster.TryAsync("cannot check the Secret", () =>
                 leader.AccessorOfAsync(secret, cancellationToken)
             );
-        if (stored is "" && workload.Credentials.Token is { } reference)
+        if (secretAccessor is "" && workload.Credentials.Token is { } reference)
         {
             string patch = $$$"""{"stringData":{"{{{reference.Key}}}":"TOKEN"}}""";
             notes.Add(
@@ -46,27 +49,34 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
 
         // A run that finishes a restore does not know the previous tokens. The servers themselves can use the token of
         // the Secret.
-        bool isKnown =
-            before.Length > 0 && own is not null && (stored is not null || workload.Credentials.Token is null);
-        string[] returned = [.. after.Except([.. before, own ?? string.Empty, stored ?? string.Empty])];
-        if (returned.Length > 0 && !isKnown)
+        bool isSecretChecked = secretAccessor is not null || workload.Credentials.Token is null;
+        bool knowsPreviousTokens = previousAccessors.Length > 0 && callerAccessor is not null && isSecretChecked;
+        string[] restoredAccessors =
+        [
+            .. currentAccessors.Except([
+                .. previousAccessors,
+                callerAccessor ?? string.Empty,
+                secretAccessor ?? string.Empty,
+            ]),
+        ];
+        if (restoredAccessors.Length > 0 && !knowsPreviousTokens)
         {
-            string list = workload.Scope.Locate($"Invoke-ConsulApi acl/tokens {workload.Name}");
+            string listCommand = workload.Scope.Locate($"Invoke-ConsulApi acl/tokens {workload.Name}");
             notes.Add(
                 "All management tokens in the snapshot are valid, including the tokens of a lost cluster. "
-                    + $"To review the tokens, run: {list}"
+                    + $"To review the tokens, run: {listCommand}"
             );
         }
-        else if (returned.Length > 0)
+        else if (restoredAccessors.Length > 0)
         {
+            string pronoun = restoredAccessors.Length == 1 ? "it" : "them";
             notes.Add(
-                $"The snapshot has brought back {Phrases.Count(returned.Length, "management token")} with all "
+                $"The snapshot has brought back {Phrases.Count(restoredAccessors.Length, "management token")} with all "
                     + "permissions, for example the token of a lost cluster. "
-                    + $"To delete {(returned.Length == 1 ? "it" : "them")} when nothing needs "
-                    + $"{(returned.Length == 1 ? "it" : "them")} anymore, run:"
+                    + $"To delete {pronoun} when nothing needs {pronoun} anymore, run:"
             );
             notes.AddRange(
-                returned.Select(id =>
+                restoredAccessors.Select(id =>
                     workload.Scope.Locate($"Invoke-ConsulApi acl/token/{id} {workload.Name} -Method Delete")
                 )
             );
@@ -76,10 +86,11 @@ internal sealed class RestoredTokens(ClusterConnection cluster, ObservedWorkload
     }
 
     // Without ACLs, the request fails.
-    private async Task<string[]> ManagementAsync(ConsulClient leader, CancellationToken cancellationToken) =>
-        [
-            .. await cluster.TryAsync("cannot list the management tokens", () =>
-                leader.ManagementAccessorsAsync(cancellationToken)
-            ) ?? [],
-        ];
+    private async Task<string[]> ListManagementAccessorsAsync(ConsulClient leader, CancellationToken cancellationToken)
+    {
+        IEnumerable<string>? accessors = await cluster.TryAsync("cannot list the management tokens", () =>
+            leader.ManagementAccessorsAsync(cancellationToken)
+        );
+        return accessors is null ? [] : [.. accessors];
+    }
 }

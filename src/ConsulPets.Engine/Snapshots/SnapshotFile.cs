@@ -16,11 +16,13 @@ internal static class SnapshotFile
         }
         catch (Exception exception) when (UserFile.IsProblem(exception))
         {
-            string? backups = Path.HasExtension(path) ? null : " For the backups of a pet set, use Get-ConsulBackup.";
+            string? backupHint = Path.HasExtension(path)
+                ? null
+                : " For the backups of a pet set, use Get-ConsulBackup.";
             throw UserFile.Unreadable(
                 ErrorId.SnapshotUnreadable,
                 path,
-                $"Specify a snapshot file that you can read.{backups}",
+                $"Specify a snapshot file that you can read.{backupHint}",
                 exception
             );
         }
@@ -44,8 +46,8 @@ internal static class SnapshotFile
     public static string Beside(string path, DateTime utc)
     {
         string time = utc.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
-        string other = $"{Path.ChangeExtension(path, null)}-{time}{Path.GetExtension(path)}";
-        return File.Exists(other) ? Beside(path, utc.AddSeconds(1)) : other;
+        string candidatePath = $"{Path.ChangeExtension(path, null)}-{time}{Path.GetExtension(path)}";
+        return File.Exists(candidatePath) ? Beside(path, utc.AddSeconds(1)) : candidatePath;
     }
 
     /// <summary>
@@ -77,27 +79,31 @@ internal static class SnapshotFile
         return await UserFile.WriteAsync(
             path,
             overwrites,
-            async temporary =>
+            async temporaryPath =>
             {
-                using FileStream file = UserFile.CreateSecret(temporary);
-                long? index = await receive(file);
+                using FileStream file = UserFile.CreateSecret(temporaryPath);
+                long? expectedIndex = await receive(file);
                 file.Flush(flushToDisk: true);
                 file.Position = 0;
                 SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken);
-                string? problem = content.Problem
-                    ?? (
-                        index is null || index == content.Index
-                            ? null
-                            : "its index differs from the one that the server reported"
-                    );
-                return problem is null ? content.ToSnapshot(path, file.Length) : throw Invalid(problem, path);
+                if (content.Problem is not null)
+                {
+                    throw CreateInvalidError(content.Problem, path);
+                }
+
+                if (expectedIndex is not null && expectedIndex != content.Index)
+                {
+                    throw CreateInvalidError("its index differs from the one that the server reported", path);
+                }
+
+                return content.ToSnapshot(path, file.Length);
             },
             ErrorId.SnapshotUnwritable,
             "Specify a file in an existing folder that you can write to and that has enough space."
         );
     }
 
-    private static ConsulPetsException Invalid(string problem, string path) =>
+    private static ConsulPetsException CreateInvalidError(string problem, string path) =>
         new(
             ErrorId.SnapshotInvalid,
             $"The snapshot that arrived cannot be used: {problem}.",

@@ -12,15 +12,15 @@ namespace ConsulPets.Engine.Snapshots;
 internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string> selection, KeyScope? scope = null)
 {
     // By default, Consul accepts 512 KiB for a value, and 1 MiB for a request with a name.
-    private const int LongestName = 4 * 1024 * 1024;
-    private const int LargestValue = 64 * 1024 * 1024;
+    private const int MaxNameBytes = 4 * 1024 * 1024;
+    private const int MaxValueBytes = 64 * 1024 * 1024;
 
     private readonly KeyPattern[] patterns = [.. selection.Select(static text => new KeyPattern(text))];
-    private readonly IReadOnlyList<KeyEntry>? loaded;
+    private readonly IReadOnlyList<KeyEntry>? loadedKeys;
 
     /// <summary>Creates a selection of keys that were already read from a verified file.</summary>
     public SnapshotKeys(string name, IReadOnlyList<KeyEntry> keys)
-        : this(Stream.Null, name, []) => loaded = keys;
+        : this(Stream.Null, name, []) => loadedKeys = keys;
 
     /// <summary>Exact names that are selected too. There can be far more of them than of patterns.</summary>
     public HashSet<string> Names { get; init; } = [];
@@ -34,14 +34,16 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
         CancellationToken cancellationToken
     )
     {
-        List<KeyPattern> unmatched = [.. patterns];
-        return (
-            await ReadAsync(
-                key => Task.FromResult(unmatched.RemoveAll(pattern => pattern.Matches(key.Name))),
-                cancellationToken
-            ),
-            unmatched
+        List<KeyPattern> unmatchedPatterns = [.. patterns];
+        SnapshotContent content = await ReadAsync(
+            key =>
+            {
+                unmatchedPatterns.RemoveAll(pattern => pattern.Matches(key.Name));
+                return Task.CompletedTask;
+            },
+            cancellationToken
         );
+        return (content, unmatchedPatterns);
     }
 
     /// <summary>Passes the keys in groups that fit into a transaction. A larger key is a group of its own.</summary>
@@ -49,23 +51,27 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
     {
         List<KeyEntry> batch = [];
         int size = 0;
-        foreach (KeyEntry key in loaded ?? [])
+        if (loadedKeys is null)
         {
-            await AddAsync(key);
+            await ReadAsync(AddAsync, cancellationToken);
         }
-
-        await (loaded is null ? ReadAsync(AddAsync, cancellationToken) : Task.CompletedTask);
+        else
+        {
+            foreach (KeyEntry key in loadedKeys)
+            {
+                await AddAsync(key);
+            }
+        }
         await work(batch);
 
         async Task AddAsync(KeyEntry key)
         {
-            if (
-                batch.Count == KeyEntry.TransactionOperations
-                || (batch.Count > 0 && size + key.EncodedSize > KeyEntry.TransactionBytes)
-            )
+            bool exceedsSize = batch.Count > 0 && size + key.EncodedSize > KeyEntry.TransactionBytes;
+            if (batch.Count == KeyEntry.TransactionOperations || exceedsSize)
             {
                 await work(batch);
-                (batch, size) = ([], 0);
+                batch = [];
+                size = 0;
             }
 
             batch.Add(key);
@@ -88,24 +94,35 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
     {
         file.Position = 0;
         SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken, record =>
-            Parse(record) is var key && Selects(key) ? onKey(WithinLimits(key)) : Task.CompletedTask
-        );
+        {
+            KeyEntry key = Parse(record);
+            if (!IsSelected(key))
+            {
+                return Task.CompletedTask;
+            }
+
+            CheckLimits(key);
+            return onKey(key);
+        });
         return content.Problem is { } problem ? throw Invalid(problem) : content;
     }
 
-    private bool Selects(KeyEntry key) =>
+    private bool IsSelected(KeyEntry key) =>
         (scope is null || key.Scope == scope)
         && (Names.Contains(key.Name) || patterns.Any(pattern => pattern.Matches(key.Name)));
 
-    private KeyEntry WithinLimits(KeyEntry key) =>
-        key.Value.Length <= LargestValue && Encoding.UTF8.GetByteCount(key.Name) <= LongestName
-            ? key
-            : throw new ConsulPetsException(
+    private void CheckLimits(KeyEntry key)
+    {
+        if (key.Value.Length > MaxValueBytes || Encoding.UTF8.GetByteCount(key.Name) > MaxNameBytes)
+        {
+            throw new ConsulPetsException(
                 ErrorId.SnapshotInvalid,
                 $"A key in '{name}' exceeds the limit of 4 MiB for its name or 64 MiB for its value.",
                 "Use -Key to select other keys, or restore the whole snapshot.",
                 name
             );
+        }
+    }
 
     // The record is a DirEntry (hashicorp/consul, agent/structs/structs.go). One more byte shows that a field exceeds
     // its limit.
@@ -113,32 +130,43 @@ internal sealed class SnapshotKeys(Stream file, string name, IEnumerable<string>
     {
         var key = new KeyEntry(string.Empty, []);
         reader.Fields(field =>
-            field switch
-            {
-                "Key" when reader.Bytes(LongestName + 1) is var text => key = key with
-                {
-                    Name = StoredName.Decode(text),
-                    HasBinaryName = !Utf8.IsValid(text),
-                },
-                "Value" => key = key with { Value = reader.Bytes(LargestValue + 1) },
-                "Flags" => key = key with { Flags = (ulong)reader.Number() },
-                "ModifyIndex" => key = key with { Index = reader.Number() },
-                "Session" => key = key with { IsLocked = reader.Text().Length > 0 },
-                "Namespace" => key = reader.Text() is [_, ..] text
-                    ? key with
-                    {
-                        Scope = key.Scope with { Namespace = text },
-                    }
-                    : key,
-                "Partition" => key = reader.Text() is [_, ..] text
-                    ? key with
-                    {
-                        Scope = key.Scope with { Partition = text },
-                    }
-                    : key,
-                _ => null,
-            }
-        );
+        {
+            KeyEntry? updatedKey = TryReadField(reader, field, key);
+            key = updatedKey ?? key;
+            return updatedKey;
+        });
         return key;
+    }
+
+    // Returns the key with the value of the field, or null if the field is not needed.
+    private static KeyEntry? TryReadField(PackedReader reader, string field, KeyEntry key)
+    {
+        switch (field)
+        {
+            case "Key":
+                byte[] nameBytes = reader.Bytes(MaxNameBytes + 1);
+                return key with { Name = StoredName.Decode(nameBytes), HasBinaryName = !Utf8.IsValid(nameBytes) };
+            case "Value":
+                return key with { Value = reader.Bytes(MaxValueBytes + 1) };
+            case "Flags":
+                return key with { Flags = (ulong)reader.Number() };
+            case "ModifyIndex":
+                return key with { Index = reader.Number() };
+            case "Session":
+                return key with { IsLocked = reader.Text().Length > 0 };
+            case "Namespace":
+                string namespaceName = reader.Text();
+                return namespaceName.Length == 0
+                    ? key
+                    : key with
+                    {
+                        Scope = key.Scope with { Namespace = namespaceName },
+                    };
+            case "Partition":
+                string partition = reader.Text();
+                return partition.Length == 0 ? key : key with { Scope = key.Scope with { Partition = partition } };
+            default:
+                return null;
+        }
     }
 }

@@ -20,25 +20,25 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
 
     // A tar archive consists of such blocks. The last two are empty, and TarReader stops after the first of them.
     // From 8 GiB, Consul uses the format Pax, which adds two blocks to the header of a file.
-    private const int Block = 512;
+    private const int BlockBytes = 512;
 
     // Far above anything that Consul writes.
     private const int SmallFileBytes = 1024 * 1024;
-    private const int MostNames = 1000;
-    private const long LatestTime = 250_000_000_000_000; // The year 9892 in milliseconds.
+    private const int MaxNames = 1000;
+    private const long MaxTimestamp = 250_000_000_000_000; // The year 9892 in milliseconds.
 
     private readonly Dictionary<string, string> checksums = new(StringComparer.Ordinal);
-    private readonly Dictionary<byte, int> records = [];
+    private readonly Dictionary<byte, int> recordCounts = [];
     private readonly HashSet<string> servers = new(StringComparer.Ordinal);
     private readonly HashSet<string> entryKinds = new(StringComparer.Ordinal);
     private (long Index, long Term, long? Size, string Id) metadata = (0, 0, null, string.Empty);
     private long stateSize;
     private string? expectedChecksums;
-    private long archiveSize = 2 * Block;
+    private long archiveSize = 2 * BlockBytes;
     private string? datacenter;
-    private string? provider;
-    private Version? version;
-    private int services;
+    private string? caProvider;
+    private Version? newestVersion;
+    private int serviceCount;
 
     /// <param name="snapshot">The file.</param>
     /// <param name="onKey">Reads the record of each key, before the checksums are verified.</param>
@@ -74,11 +74,13 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
                     : $"it is damaged ({exception.Message.TrimEnd('.')})";
         }
 
-        FileKind? other = reader.checksums.Count == 0 ? OtherKind(snapshot) : null;
-        return reader.ToContent(other is null ? problem : $"it is {other.Name}. {other.Action.TrimEnd('.')}");
+        FileKind? otherKind = reader.checksums.Count == 0 ? DetectOtherFileKind(snapshot) : null;
+        return reader.ToContent(
+            otherKind is null ? problem : $"it is {otherKind.Name}. {otherKind.Action.TrimEnd('.')}"
+        );
     }
 
-    private static FileKind? OtherKind(Stream file, bool unpacks = false)
+    private static FileKind? DetectOtherFileKind(Stream file, bool unpacks = false)
     {
         try
         {
@@ -88,11 +90,16 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
                 Encoding.Latin1,
                 leaveOpen: true
             );
-            char[] start = new char[Block];
-            FileKind? kind = FileKind.Of(new string(start, 0, reader.ReadBlock(start)));
-            return unpacks ? (kind is null || kind == FileKind.Tar ? null : FileKind.Archive)
-                : kind == FileKind.Gzip ? OtherKind(file, unpacks: true)
-                : kind;
+            char[] start = new char[BlockBytes];
+            int length = reader.ReadBlock(start);
+            FileKind? kind = FileKind.Of(new string(start, 0, length));
+            if (unpacks)
+            {
+                bool canBeSnapshot = kind is null || kind == FileKind.Tar;
+                return canBeSnapshot ? null : FileKind.Archive;
+            }
+
+            return kind == FileKind.Gzip ? DetectOtherFileKind(file, unpacks: true) : kind;
         }
         catch (Exception exception) when (exception is InvalidDataException or NotSupportedException)
         {
@@ -147,13 +154,20 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
 
             await data.CopyToAsync(Stream.Null, cancellationToken);
             checksums[entry.Name] = Convert.ToHexString(hash.Hash!);
-            archiveSize +=
-                (entry.Format == TarEntryFormat.Pax ? 3 * Block : Block) + ((entry.Length + Block - 1) / Block * Block);
+            int headerBlocks = entry.Format == TarEntryFormat.Pax ? 3 : 1;
+            long dataBlocks = (entry.Length + BlockBytes - 1) / BlockBytes;
+            archiveSize += (headerBlocks + dataBlocks) * BlockBytes;
         }
 
         // Consul refuses an archive that an ordinary tar program has padded: "512 unread uncompressed bytes remain".
-        byte[] rest = new byte[Block + 1];
-        if (await archive.ReadAtLeastAsync(rest, rest.Length, throwOnEndOfStream: false, cancellationToken) > Block)
+        byte[] trailer = new byte[BlockBytes + 1];
+        int trailerLength = await archive.ReadAtLeastAsync(
+            trailer,
+            trailer.Length,
+            throwOnEndOfStream: false,
+            cancellationToken
+        );
+        if (trailerLength > BlockBytes)
         {
             throw new InvalidDataException("it was repacked with another program");
         }
@@ -197,9 +211,11 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
         reader.Skip();
         while (reader.HasMore)
         {
-            byte type = reader.Byte() is < 128 and var known
-                ? known
-                : throw new InvalidDataException("a record has no type");
+            byte type = reader.Byte();
+            if (type >= 128)
+            {
+                throw new InvalidDataException("a record has no type");
+            }
             if (onRecord is not null)
             {
                 onRecord(type, reader);
@@ -214,53 +230,72 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
             }
             else if (type == SnapshotRecordType.MeshCAConfiguration)
             {
-                reader.Fields(name => name == "Provider" ? provider = reader.Text() : null);
+                reader.Fields(name => name == "Provider" ? caProvider = reader.Text() : null);
             }
-            else if (type != SnapshotRecordType.ConfigEntry)
+            else if (type == SnapshotRecordType.ConfigEntry)
+            {
+                AddEntryKind(reader, cancellationToken);
+            }
+            else
             {
                 reader.Skip();
             }
-            else if (reader.Bytes(Block) is [_, ..] entry && entryKinds.Count < MostNames)
-            {
-                // The value is encoded twice, and starts with the kind.
-                entryKinds.Add(new PackedReader(new MemoryStream(entry), Block, cancellationToken).Text());
-            }
 
-            records[type] = records.GetValueOrDefault(type) + 1;
+            recordCounts[type] = recordCounts.GetValueOrDefault(type) + 1;
+        }
+    }
+
+    private void AddEntryKind(PackedReader reader, CancellationToken cancellationToken)
+    {
+        // The value is encoded twice, and starts with the kind.
+        byte[] entryStart = reader.Bytes(BlockBytes);
+        if (entryStart.Length > 0 && entryKinds.Count < MaxNames)
+        {
+            var entryReader = new PackedReader(new MemoryStream(entryStart), BlockBytes, cancellationToken);
+            entryKinds.Add(entryReader.Text());
         }
     }
 
     private void AddRegistration(PackedReader reader)
     {
         Dictionary<string, string> fields = [];
-        Read(string.Empty);
-        if (Field("/PeerName") is not null)
+        ReadField(string.Empty);
+        if (FindField("/PeerName") is not null)
         {
             // Another cluster shares this service, and its datacenter can have another name.
             return;
         }
 
-        datacenter ??= Field("/Datacenter");
-        services += fields.ContainsKey("/Service/Service") ? 1 : 0;
-        if (Field("/Service/Service") == "consul" && servers.Count < MostNames)
+        datacenter ??= FindField("/Datacenter");
+        serviceCount += fields.ContainsKey("/Service/Service") ? 1 : 0;
+        if (FindField("/Service/Service") == "consul" && servers.Count < MaxNames)
         {
-            servers.Add(Field("/Node") ?? string.Empty);
+            servers.Add(FindField("/Node") ?? string.Empty);
+            string? versionText = FindField("/Service/Meta/version")?.Split('-', '+')[0];
             if (
-                Version.TryParse(Field("/Service/Meta/version")?.Split('-', '+')[0], out Version? found)
-                && !(found <= version)
+                Version.TryParse(versionText, out Version? serverVersion)
+                && (newestVersion is null || serverVersion > newestVersion)
             )
             {
-                version = found;
+                newestVersion = serverVersion;
             }
         }
 
-        string? Field(string path) => fields.GetValueOrDefault(path) is [_, ..] text ? text : null;
+        string? FindField(string path) => fields.GetValueOrDefault(path) is [_, ..] text ? text : null;
 
-        object? Read(string path) =>
-            path is "" or "/Service" or "/Service/Meta" ? reader.Fields(name => Read($"{path}/{name}"))
-            : path is "/PeerName" or "/Datacenter" or "/Node" or "/Service/Service" or "/Service/Meta/version"
-                ? fields[path] = reader.Text()
-            : null;
+        object? ReadField(string path)
+        {
+            switch (path)
+            {
+                case "" or "/Service" or "/Service/Meta":
+                    return reader.Fields(name => ReadField($"{path}/{name}"));
+                case "/PeerName" or "/Datacenter" or "/Node" or "/Service/Service" or "/Service/Meta/version":
+                    fields[path] = reader.Text();
+                    return fields;
+                default:
+                    return null;
+            }
+        }
     }
 
     private string? FindProblem()
@@ -287,17 +322,17 @@ internal sealed class SnapshotReader(Func<PackedReader, Task>? onKey, Action<byt
             Index = metadata.Index,
             Term = metadata.Term,
             Time =
-                long.TryParse(metadata.Id.Split('-')[^1], out long time) && time < LatestTime
+                long.TryParse(metadata.Id.Split('-')[^1], out long time) && time < MaxTimestamp
                     ? DateTimeOffset.FromUnixTimeMilliseconds(time)
                     : null,
             Checksum = checksums.GetValueOrDefault(StateFile),
             Datacenter = datacenter,
-            ConsulVersion = version,
+            ConsulVersion = newestVersion,
             Servers = servers,
-            Records = records,
+            Records = recordCounts,
             EntryKinds = entryKinds,
-            Services = services,
-            CAProvider = provider,
+            Services = serviceCount,
+            CAProvider = caProvider,
             Problem = problem,
         };
 }

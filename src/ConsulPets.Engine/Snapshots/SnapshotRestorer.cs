@@ -8,7 +8,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     : PlannedChange<RestoreStep, RestoreObservation>(cluster, workload, "The restore of")
 {
     private readonly RestoredTokens tokens = new(cluster, workload);
-    private RestoreProgress progress = new() { Known = StateOf(workload) };
+    private RestoreProgress progress = new() { Known = FindRestoreState(workload) };
 
     /// <summary>Receives the records that are missing after the restore.</summary>
     public Action<string>? OnMissing { get; init; }
@@ -31,16 +31,16 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     /// <exception cref="ConsulPetsException">The refusals of the planner.</exception>
     public async Task<(PetSetObservation Set, RestoreState? Unfinished)> PlanAsync(CancellationToken cancellationToken)
     {
-        (RestoreObservation observation, Decision<RestoreStep> first) = await Cluster.Observer.RepeatAsync(
+        (RestoreObservation observation, Decision<RestoreStep> firstDecision) = await Cluster.Observer.RepeatAsync(
             async () =>
             {
                 RestoreObservation observation = await ObserveAsync(cancellationToken);
-                return (observation, first: Decide(observation));
+                return (observation, decision: Decide(observation));
             },
-            static found => WaitRules.CanPassSoon(found.first.Refusal, found.observation.Set),
+            static attempt => WaitRules.CanPassSoon(attempt.decision.Refusal, attempt.observation.Set),
             cancellationToken
         );
-        first.Refusal?.Throw(Workload.FullName);
+        firstDecision.Refusal?.Throw(Workload.FullName);
         if (await new WorkloadWriter(Cluster, Workload).PreviewAsync(cancellationToken) is { } mutation)
         {
             Cluster.OnRemark?.Invoke(mutation.Note);
@@ -51,10 +51,10 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
 
     protected override async Task<RestoreObservation> ObserveAsync(CancellationToken cancellationToken)
     {
-        ObservedWorkload current = await Cluster.Observer.ReadAgainAsync(Workload, cancellationToken);
-        RestoreState? state = StateOf(current);
+        ObservedWorkload currentWorkload = await Cluster.Observer.ReadAgainAsync(Workload, cancellationToken);
+        RestoreState? state = FindRestoreState(currentWorkload);
         PetSetObservation set = await Cluster.Observer.ObserveAsync(
-            current,
+            currentWorkload,
             new ConsulQuestions(ToleratesRefusal: state is not null),
             cancellationToken
         );
@@ -64,7 +64,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
             return observation;
         }
 
-        ConsulClient leader = Leader(set);
+        ConsulClient leader = GetLeaderClient(set);
         return observation with
         {
             Marker = await leader.FindKeyAsync(RestoreState.Marker, cancellationToken),
@@ -104,7 +104,7 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     private async Task WriteAsync(RestoreStep step, RestoreObservation observation, CancellationToken cancellationToken)
     {
         PetSetObservation set = observation.Set;
-        ConsulClient leader = Leader(set);
+        ConsulClient leader = GetLeaderClient(set);
         switch (step)
         {
             case RestoreStep.Test:
@@ -141,9 +141,9 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
                 break;
             case RestoreStep.Compare:
                 SnapshotContent data = await SnapshotTester.ReadAsync(leader, cancellationToken);
-                if (RestoreRules.Missing(request.Snapshot, data) is { Count: > 0 } missing)
+                if (RestoreRules.Missing(request.Snapshot, data) is { Count: > 0 } missingRecords)
                 {
-                    OnMissing?.Invoke(string.Join(", ", missing));
+                    OnMissing?.Invoke(string.Join(", ", missingRecords));
                 }
 
                 break;
@@ -228,13 +228,14 @@ internal sealed class SnapshotRestorer(ClusterConnection cluster, ObservedWorklo
     }
 
     // A follower would forward the requests, and can lose a part of a snapshot.
-    private ConsulClient Leader(PetSetObservation set) =>
-        set.Consul?.Members.FirstOrDefault(member => member.NodeId == set.Consul.Leader?.Id) is { } leader
-        && new ServerMatcher(set).Pod(leader) is { } pod
-            ? Cluster.Agent(set.Workload, pod)
-            : Cluster.Agent(set);
+    private ConsulClient GetLeaderClient(PetSetObservation set)
+    {
+        ObservedMember? leader = set.Consul?.Members.FirstOrDefault(member => member.NodeId == set.Consul.Leader?.Id);
+        ObservedPod? pod = leader is null ? null : new ServerMatcher(set).Pod(leader);
+        return pod is null ? Cluster.Agent(set) : Cluster.Agent(set.Workload, pod);
+    }
 
-    private static RestoreState? StateOf(ObservedWorkload workload) =>
+    private static RestoreState? FindRestoreState(ObservedWorkload workload) =>
         OperationAnnotation.Read<RestoreState>(
             UnfinishedOperation.RestoreAnnotation,
             workload.Restore,

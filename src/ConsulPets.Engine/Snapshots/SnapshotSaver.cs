@@ -6,7 +6,7 @@ namespace ConsulPets.Engine.Snapshots;
 /// <param name="stale">Whether to save the data of one server, which also works without a leader.</param>
 internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload workload, bool stale)
 {
-    private const int LeastAttempts = 3;
+    private const int MinAttempts = 3;
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ConsulWriteTimeout = TimeSpan.FromMinutes(15);
 
@@ -16,26 +16,26 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
     /// <param name="path">The full path of the file.</param>
     public async Task<ConsulSnapshot> SaveAsync(string path, bool overwrites, CancellationToken cancellationToken)
     {
-        Task<ConsulClient[]> asking = ServersAsync(cancellationToken);
-        await Task.WhenAll(
-            asking,
-            stale ? Task.CompletedTask : new MergeReader(cluster).RefuseAsync(workload, cancellationToken)
-        );
-        ConsulClient[] servers = await asking;
-        int attempts = Math.Max(LeastAttempts, servers.Length);
+        Task<ConsulClient[]> serversTask = ListServersAsync(cancellationToken);
+        Task mergeCheck = stale
+            ? Task.CompletedTask
+            : new MergeReader(cluster).RefuseAsync(workload, cancellationToken);
+        await Task.WhenAll(serversTask, mergeCheck);
+        ConsulClient[] servers = await serversTask;
+        int attempts = Math.Max(MinAttempts, servers.Length);
         for (int attempt = 1; ; attempt++)
         {
             ConsulClient server = servers[(attempt - 1) % servers.Length];
-            long started = cluster.Clock.GetTimestamp();
+            long startTime = cluster.Clock.GetTimestamp();
             try
             {
-                ConsulSnapshot saved = await SnapshotFile.SaveAsync(
+                ConsulSnapshot snapshot = await SnapshotFile.SaveAsync(
                     path,
                     overwrites,
                     file => ReceiveAsync(server, file, cancellationToken),
                     cancellationToken
                 );
-                return saved with
+                return snapshot with
                 {
                     Namespace = workload.Namespace,
                     Context = cluster.Api.Connection.Context,
@@ -44,7 +44,7 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
                 };
             }
             catch (ConsulPetsException exception)
-                when (CanPass(exception) && cluster.Clock.GetElapsedTime(started) >= ConsulWriteTimeout)
+                when (IsTransient(exception) && cluster.Clock.GetElapsedTime(startTime) >= ConsulWriteTimeout)
             {
                 // Another attempt would take as long.
                 throw new ConsulPetsException(
@@ -57,24 +57,22 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
                     exception
                 );
             }
-            catch (ConsulPetsException exception) when (attempt < attempts && CanPass(exception))
+            catch (ConsulPetsException exception) when (attempt < attempts && IsTransient(exception))
             {
                 cluster.OnDetail?.Invoke($"{server.Name}: {exception.Message}");
-                if (!stale && await WaitForLeaderAsync(cancellationToken) is { Consul: not { HasLeader: true } } set)
+                if (!stale)
                 {
-                    throw set is { Consul: null, ConsulRefusal: null }
-                        ? ConsulPreconditions.Refusal(set)!.ToException(workload.Name)
-                        : NoLeader(exception);
+                    await RequireLeaderAsync(exception, cancellationToken);
                 }
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.NoConsulLeader && !stale)
             {
-                throw NoLeader(exception);
+                throw CreateNoLeaderError(exception);
             }
         }
     }
 
-    private static bool CanPass(ConsulPetsException exception) =>
+    private static bool IsTransient(ConsulPetsException exception) =>
         !exception.EndsCommand
         && exception.ErrorId
             is ErrorId.SnapshotInvalid
@@ -82,7 +80,7 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
                 or ErrorId.ConsulRequestFailed
                 or ErrorId.NoConsulLeader;
 
-    private ConsulPetsException NoLeader(ConsulPetsException cause) =>
+    private ConsulPetsException CreateNoLeaderError(ConsulPetsException cause) =>
         new(
             ErrorId.NoConsulLeader,
             $"'{workload.Name}' has no leader, so its newest data is unknown.",
@@ -92,28 +90,41 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
         );
 
     // If the leader is lost, the other servers cannot return a snapshot before they have elected a new one.
-    private Task<PetSetObservation> WaitForLeaderAsync(CancellationToken cancellationToken) =>
-        cluster.Observer.RepeatAsync(
+    private async Task RequireLeaderAsync(ConsulPetsException cause, CancellationToken cancellationToken)
+    {
+        PetSetObservation set = await cluster.Observer.RepeatAsync(
             () =>
                 cluster.Observer.ObserveAsync(workload, new ConsulQuestions(ToleratesRefusal: true), cancellationToken),
-            static set => set.Consul?.HasLeader != true && !LeaderDiagnosis.HasLasted(set),
+            static attempt => attempt.Consul is not { HasLeader: true } && !LeaderDiagnosis.HasLasted(attempt),
             cancellationToken
         );
+        if (set.Consul is { HasLeader: true })
+        {
+            return;
+        }
+
+        if (set.Consul is null && set.ConsulRefusal is null)
+        {
+            throw ConsulPreconditions.Refusal(set)!.ToException(workload.Name);
+        }
+
+        throw CreateNoLeaderError(cause);
+    }
 
     private async Task<long?> ReceiveAsync(ConsulClient server, Stream file, CancellationToken cancellationToken)
     {
         cluster.OnWaiting?.Invoke($"{server.Name} is preparing the snapshot, and sends it only when it is complete");
-        long reported = Stopwatch.GetTimestamp();
+        long lastReportTime = Stopwatch.GetTimestamp();
         long? index = await server.SaveSnapshotAsync(
             stale,
             file,
-            received =>
+            receivedBytes =>
             {
-                if (Stopwatch.GetElapsedTime(reported) >= ReportInterval)
+                if (Stopwatch.GetElapsedTime(lastReportTime) >= ReportInterval)
                 {
-                    reported = Stopwatch.GetTimestamp();
+                    lastReportTime = Stopwatch.GetTimestamp();
                     cluster.OnWaiting?.Invoke(
-                        FormattableString.Invariant($"{received / 1e6:0.0} MB received from {server.Name}")
+                        FormattableString.Invariant($"{receivedBytes / 1e6:0.0} MB received from {server.Name}")
                     );
                 }
             },
@@ -124,32 +135,37 @@ internal sealed class SnapshotSaver(ClusterConnection cluster, ObservedWorkload 
     }
 
     /// <summary>Returns the running servers. The leader is first, then the server with the newest data.</summary>
-    private async Task<ConsulClient[]> ServersAsync(CancellationToken cancellationToken)
+    private async Task<ConsulClient[]> ListServersAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
-        (ConsulClient Server, (bool IsLeader, long Index) State)[] running = await Task.WhenAll(
-            PetSetObserver.AskingOrder(pods).Select(pod => AskAsync(cluster.Agent(workload, pod)))
-        );
-        return running.Length > 0
-            ? [.. running.OrderByDescending(static server => server.State).Select(static server => server.Server)]
-            : throw ConsulPreconditions
-                .Refusal(
-                    new PetSetObservation
-                    {
-                        Taken = default,
-                        Workload = workload,
-                        Pods = pods,
-                    }
-                )!
-                .ToException(workload.Name);
+        IEnumerable<ConsulClient> clients = PetSetObserver
+            .AskingOrder(pods)
+            .Select(pod => cluster.Agent(workload, pod));
+        (ConsulClient Server, bool IsLeader, long Index)[] states = await Task.WhenAll(clients.Select(ReadStateAsync));
+        if (states.Length == 0)
+        {
+            var observation = new PetSetObservation
+            {
+                Taken = default,
+                Workload = workload,
+                Pods = pods,
+            };
+            throw ConsulPreconditions.Refusal(observation)!.ToException(workload.Name);
+        }
 
-        // Without an answer, the server is the last choice.
-        async Task<(ConsulClient, (bool, long))> AskAsync(ConsulClient server) =>
-            (
-                server,
-                await cluster.TryAsync(server.Name, async () =>
-                    ((bool, long)?)await server.RaftStateAsync(cancellationToken)
-                ) ?? (false, -1)
+        var newestFirst = states.OrderByDescending(static state => state.Index).ToList();
+        var leaders = newestFirst.Where(static state => state.IsLeader);
+        var followers = newestFirst.Where(static state => !state.IsLeader);
+        return [.. leaders.Concat(followers).Select(static state => state.Server)];
+
+        async Task<(ConsulClient, bool, long)> ReadStateAsync(ConsulClient server)
+        {
+            (bool IsLeader, long Index)? state = await cluster.TryAsync<(bool, long)?>(server.Name, async () =>
+                await server.RaftStateAsync(cancellationToken)
             );
+
+            // Without an answer, the server is the last choice.
+            return state is null ? (server, false, -1) : (server, state.Value.IsLeader, state.Value.Index);
+        }
     }
 }

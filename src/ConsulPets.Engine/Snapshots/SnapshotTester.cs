@@ -24,9 +24,12 @@ internal sealed class SnapshotTester(ClusterConnection cluster, ObservedWorkload
             try
             {
                 using FileStream file = SnapshotFile.Open(path);
-                long started = cluster.Clock.GetTimestamp();
+                long startTime = cluster.Clock.GetTimestamp();
                 await agent.RestoreSnapshotAsync(file, cancellationToken);
-                await (OnRestored?.Invoke(agent, cluster.Clock.GetElapsedTime(started)) ?? Task.CompletedTask);
+                if (OnRestored is not null)
+                {
+                    await OnRestored(agent, cluster.Clock.GetElapsedTime(startTime));
+                }
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.ConsulRequestFailed)
             {
@@ -34,16 +37,18 @@ internal sealed class SnapshotTester(ClusterConnection cluster, ObservedWorkload
             }
             catch (ConsulPetsException exception) when (exception.ErrorId == ErrorId.PodUnreachable)
             {
-                string end = await Server.GetEndAsync(exception, cancellationToken);
-                return new SnapshotTest(null, $"the server crashed: {end.TrimEnd('.')}");
+                string exitReason = await Server.GetEndAsync(exception, cancellationToken);
+                return new SnapshotTest(null, $"the server crashed: {exitReason.TrimEnd('.')}");
             }
 
             cluster.OnWaiting?.Invoke("comparing the restored data with the snapshot");
-            SnapshotContent restored = await ReadAsync(agent, cancellationToken);
-            IReadOnlyList<string> missing = RestoreRules.Missing(snapshot, restored);
+            SnapshotContent restoredContent = await ReadAsync(agent, cancellationToken);
+            IReadOnlyList<string> missingRecords = RestoreRules.Missing(snapshot, restoredContent);
             return new SnapshotTest(
-                restored,
-                missing.Count == 0 ? null : $"records are missing after the restore: {string.Join(", ", missing)}"
+                restoredContent,
+                missingRecords.Count == 0
+                    ? null
+                    : $"records are missing after the restore: {string.Join(", ", missingRecords)}"
             );
         }
     }
@@ -59,13 +64,15 @@ internal sealed class SnapshotTester(ClusterConnection cluster, ObservedWorkload
         await server.SaveSnapshotAsync(stale, file, onReceived: null, cancellationToken);
         file.Position = 0;
         SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken);
-        return content.Problem is null
-            ? content
-            : throw new ConsulPetsException(
-                ErrorId.ConsulRequestFailed,
-                $"The snapshot from '{server.Name}' cannot be used: {content.Problem}.",
-                "Retry. If the error persists, check the server's log.",
-                server.Name
-            );
+        if (content.Problem is null)
+        {
+            return content;
+        }
+        throw new ConsulPetsException(
+            ErrorId.ConsulRequestFailed,
+            $"The snapshot from '{server.Name}' cannot be used: {content.Problem}.",
+            "Retry. If the error persists, check the server's log.",
+            server.Name
+        );
     }
 }

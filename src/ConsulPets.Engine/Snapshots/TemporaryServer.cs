@@ -7,11 +7,11 @@ namespace ConsulPets.Engine.Snapshots;
 /// </summary>
 internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkload workload)
 {
-    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
     // Go starts the last message of a crash with it.
-    private const string Panic = "panic: ";
+    private const string PanicPrefix = "panic: ";
 
     /// <summary>Null for the image of the set.</summary>
     public string? Image { get; init; }
@@ -34,7 +34,7 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
         );
         var port = new ConsulPort(Uri.UriSchemeHttp, TemporaryServerPod.HttpPort);
         var pod = new PodPort(
-            stop => KubernetesConnection.OpenAsync(cluster.Api.Connection.Choice, stop),
+            connectToken => KubernetesConnection.OpenAsync(cluster.Api.Connection.Choice, connectToken),
             workload.Namespace,
             Name,
             port.Number
@@ -60,58 +60,78 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
     {
         // Kubernetes notices the end of a container after a moment.
         JsonElement? pod = null;
-        await new ClusterWaiter(cluster.Clock, EndTimeout) { Pause = static () => Interval }.WaitAsync(
-            async () => EndOf(pod = await FindAsync(cancellationToken)) is null ? failure.Message : null,
+        await new ClusterWaiter(cluster.Clock, ExitTimeout) { Pause = static () => Interval }.WaitAsync(
+            async () =>
+            {
+                pod = await FindPodAsync(cancellationToken);
+                return FindExitReason(pod) is null ? failure.Message : null;
+            },
             _ => failure,
             cancellationToken
         );
-        return await LacksMemoryAsync(pod, cancellationToken) is { } limit ? throw TooSmall(limit) : EndOf(pod)!;
+        string? reducedLimit = await FindReducedLimitAfterOomAsync(pod, cancellationToken);
+        if (reducedLimit is not null)
+        {
+            throw CreateMemoryError(reducedLimit);
+        }
+
+        return FindExitReason(pod)!;
     }
 
     // The rules of the namespace can have lowered the limit. The end of the server then says nothing about the
     // snapshot.
-    private async Task<string?> LacksMemoryAsync(JsonElement? pod, CancellationToken cancellationToken)
+    private async Task<string?> FindReducedLimitAfterOomAsync(JsonElement? pod, CancellationToken cancellationToken)
     {
-        if (
-            pod is not { } found
-            || Own(found.Items("status", "containerStatuses")).Text("state", "terminated", "reason") != "OOMKilled"
-        )
+        if (pod is not { } livePod)
         {
             return null;
         }
 
-        string? limit = Own(found.Items("spec", "containers")).TextOrNull("resources", "limits", "memory");
-        JsonElement server = ConsulContainer.Find((await cluster.GetAsync(workload, cancellationToken)).PodSpec());
-        return Quantity.Parse(limit) < Quantity.Parse(server.TextOrNull("resources", "limits", "memory"))
-            ? limit
-            : null;
+        JsonElement status = GetConsulContainer(livePod.Items("status", "containerStatuses"));
+        if (status.Text("state", "terminated", "reason") != "OOMKilled")
+        {
+            return null;
+        }
+
+        string? limit = GetConsulContainer(livePod.Items("spec", "containers"))
+            .TextOrNull("resources", "limits", "memory");
+        JsonElement set = await cluster.GetAsync(workload, cancellationToken);
+        JsonElement server = ConsulContainer.Find(set.PodSpec());
+        decimal? limitBytes = Quantity.Parse(limit);
+        decimal? serverLimitBytes = Quantity.Parse(server.TextOrNull("resources", "limits", "memory"));
+        if (limitBytes is null || serverLimitBytes is null)
+        {
+            return null;
+        }
+
+        return limitBytes.Value < serverLimitBytes.Value ? limit : null;
     }
 
-    private static JsonElement Own(IEnumerable<JsonElement> containers) =>
-        containers.FirstOrDefault(static one => one.Text("name") == TemporaryServerPod.Container);
+    private static JsonElement GetConsulContainer(IEnumerable<JsonElement> containers) =>
+        containers.FirstOrDefault(static container => container.Text("name") == TemporaryServerPod.Container);
 
     private Task WaitUntilReadyAsync(ConsulClient agent, CancellationToken cancellationToken) =>
         new ClusterWaiter(cluster.Clock, ShortPod.StartTimeout)
         {
-            OnWaiting = missing => cluster.OnWaiting?.Invoke($"starting a temporary server: {missing}"),
+            OnWaiting = reason => cluster.OnWaiting?.Invoke($"starting a temporary server: {reason}"),
             Pause = static () => Interval,
         }.WaitAsync(
             async () =>
             {
-                JsonElement? pod = await FindAsync(cancellationToken);
-                return EndOf(pod) is { } end
-                    ? throw Failed(end)
-                    : await FindMissingAsync(
-                        agent,
-                        WorkloadReader.Pod(pod!.Value, TemporaryServerPod.Container),
-                        cancellationToken
-                    );
+                JsonElement? pod = await FindPodAsync(cancellationToken);
+                if (FindExitReason(pod) is { } exitReason)
+                {
+                    throw CreateStartError(exitReason);
+                }
+
+                ObservedPod observedPod = WorkloadReader.Pod(pod!.Value, TemporaryServerPod.Container);
+                return await FindWaitReasonAsync(agent, observedPod, cancellationToken);
             },
-            Failed,
+            CreateStartError,
             cancellationToken
         );
 
-    private static async Task<string?> FindMissingAsync(
+    private static async Task<string?> FindWaitReasonAsync(
         ConsulClient agent,
         ObservedPod pod,
         CancellationToken cancellationToken
@@ -125,11 +145,9 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
         try
         {
             // A leader registers itself after it has started its work. Before that, it refuses a snapshot.
-            return
-                await agent.LeaderAddressAsync(cancellationToken) is not null
-                && (await agent.CatalogNodesAsync(cancellationToken)).Count > 0
-                ? null
-                : "it has no leader yet";
+            bool hasLeader = await agent.LeaderAddressAsync(cancellationToken) is not null;
+            bool isRegistered = hasLeader && (await agent.CatalogNodesAsync(cancellationToken)).Count > 0;
+            return isRegistered ? null : "it has no leader yet";
         }
         catch (ConsulPetsException exception)
             when (exception.Kind is ErrorKind.ConnectionError or ErrorKind.ResourceUnavailable)
@@ -138,32 +156,40 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
         }
     }
 
-    private Task<JsonElement?> FindAsync(CancellationToken cancellationToken) =>
+    private Task<JsonElement?> FindPodAsync(CancellationToken cancellationToken) =>
         cluster.Api.FindInListAsync(KubernetesResource.Pods, workload.Namespace, Name, cancellationToken);
 
-    private static string? EndOf(JsonElement? pod)
+    private static string? FindExitReason(JsonElement? pod)
     {
-        if (pod is not { } found)
+        if (pod is not { } livePod)
         {
             return "its Pod was deleted";
         }
 
-        JsonElement end = Own(found.Items("status", "containerStatuses")).Find("state", "terminated") ?? default;
-        if (end.ValueKind == JsonValueKind.Object)
+        JsonElement termination = GetConsulContainer(livePod.Items("status", "containerStatuses"))
+            .Find("state", "terminated")
+            ?? default;
+        if (termination.ValueKind == JsonValueKind.Object)
         {
-            string[] log = end.Text("message")
+            string[] log = termination
+                .Text("message")
                 .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-            return Array.Find(log, static line => line.StartsWith(Panic, StringComparison.Ordinal))?[Panic.Length..]
-                ?? log.LastOrDefault()
-                ?? FormattableString.Invariant($"it ended with code {end.Count("exitCode")}");
+            string? panicLine = Array.Find(log, static line => line.StartsWith(PanicPrefix, StringComparison.Ordinal));
+            if (panicLine is not null)
+            {
+                return panicLine[PanicPrefix.Length..];
+            }
+
+            return log.LastOrDefault()
+                ?? FormattableString.Invariant($"it ended with code {termination.Count("exitCode")}");
         }
 
-        return found.Text("status", "phase") == "Failed"
-            ? found.TextOrNull("status", "message") ?? found.Text("status", "reason")
+        return livePod.Text("status", "phase") == "Failed"
+            ? livePod.TextOrNull("status", "message") ?? livePod.Text("status", "reason")
             : null;
     }
 
-    private ConsulPetsException TooSmall(string limit) =>
+    private ConsulPetsException CreateMemoryError(string limit) =>
         new(
             ErrorId.TemporaryServerFailed,
             $"The temporary server for '{workload.Name}' needs more memory than the {limit} that the quota of "
@@ -172,7 +198,7 @@ internal sealed class TemporaryServer(ClusterConnection cluster, ObservedWorkloa
             $"{workload.Namespace}/{Name}"
         );
 
-    private ConsulPetsException Failed(string problem) =>
+    private ConsulPetsException CreateStartError(string problem) =>
         new(
             ErrorId.TemporaryServerFailed,
             $"Cannot start a temporary server for '{workload.Name}': {problem.TrimEnd('.')}.",

@@ -10,7 +10,7 @@ internal static class TemporaryServerPod
 
     public const string Container = "consul";
 
-    private const int LongestLifeSeconds = 3600;
+    private const int DeadlineSeconds = 3600;
     private const string Volume = "tmp";
     private const string Folder = "/tmp";
 
@@ -18,10 +18,11 @@ internal static class TemporaryServerPod
     // alone, and without peering, the peers. Consul rejects that setting before 1.13, and only the program knows its
     // version. The closed proxy stops other requests, such as those of a link to HCP. A webhook can change the
     // variables of the Pod, so the script sets them.
-    private const string Isolation =
+    private const string IsolationScript =
         "unset http_proxy https_proxy no_proxy NO_PROXY; "
         + "export HTTP_PROXY=http://127.0.0.1:9 HTTPS_PROXY=http://127.0.0.1:9; "
-        + """ "$0" version | grep -Eq '^Consul v?1\.([0-9]|1[0-2])\.' || set -- "$@" '-hcl=peering { enabled = false }'; """
+        + """ "$0" version | grep -Eq '^Consul v?1\.([0-9]|1[0-2])\.' ||"""
+        + """ set -- "$@" '-hcl=peering { enabled = false }'; """
         + "exec \"$0\" \"$@\"";
 
     /// <param name="workload">The set in the cluster.</param>
@@ -44,7 +45,9 @@ internal static class TemporaryServerPod
             ["name"] = Container,
             ["image"] = image,
             ["command"] = new JsonArray([
-                .. Command(ConsulSigns.ProgramOf(server), name).Concat(options).Select(static word => (JsonNode)word),
+                .. BuildCommand(ConsulSigns.ProgramOf(server), name)
+                    .Concat(options)
+                    .Select(static word => (JsonNode)word),
             ]),
             ["env"] = new JsonArray(
                 // Without the stack, the end of the log contains the reason of a crash. Kubernetes copies the end into
@@ -56,7 +59,7 @@ internal static class TemporaryServerPod
         };
         JsonObject spec = HelperPod.Spec(template, server, container, HelperPod.EmptyVolume(Volume));
         HelperPod.AddLicense(spec, template, server, license);
-        spec["activeDeadlineSeconds"] = LongestLifeSeconds;
+        spec["activeDeadlineSeconds"] = DeadlineSeconds;
 
         // A deletion then does not wait for the kubelet, and the next test can use the name at once.
         spec["terminationGracePeriodSeconds"] = 0;
@@ -65,11 +68,11 @@ internal static class TemporaryServerPod
     }
 
     // Without ACLs, the server serves everything to everybody, so it listens only inside its Pod.
-    private static string[] Command(string program, string name) =>
+    private static string[] BuildCommand(string program, string name) =>
         [
             "sh",
             "-c",
-            Isolation,
+            IsolationScript,
             program,
             "agent",
             "-server",

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using ConsulPets.Snapshots;
 
 namespace ConsulPets.Engine.Snapshots;
@@ -10,7 +11,7 @@ internal sealed class RecordFields
 {
     public const int LargestEntry = 8 * 1024 * 1024;
 
-    private const int LongestName = 4 * 1024 * 1024;
+    private const int MaxNameBytes = 4 * 1024 * 1024;
 
     private readonly Dictionary<string, string> texts = [];
 
@@ -22,10 +23,15 @@ internal sealed class RecordFields
     /// <summary>The sources of a config entry with intentions.</summary>
     public List<RecordFields> Sources { get; } = [];
 
-    public string Scope =>
-        (Or("Partition"), Or("Namespace")) is var (partition, namespaceName) and not ("default", "default")
-            ? $"{partition}/{namespaceName}"
-            : string.Empty;
+    public string Scope
+    {
+        get
+        {
+            string partition = GetScopeField("Partition");
+            string namespaceName = GetScopeField("Namespace");
+            return partition == "default" && namespaceName == "default" ? string.Empty : $"{partition}/{namespaceName}";
+        }
+    }
 
     public string this[string field] => texts.GetValueOrDefault(field, string.Empty);
 
@@ -43,17 +49,16 @@ internal sealed class RecordFields
     public static RecordFields OfEntry(byte[] bytes, bool withContent)
     {
         var record = new RecordFields();
-        record.texts["Kind"] = SnapshotEntries.Open(bytes, entry =>
-            record.ReadMap(entry, withContent, hasSources: true)
+        record.texts["Kind"] = SnapshotEntries.Open(bytes, reader =>
+            record.ReadMap(reader, withContent, hasSources: true)
         );
         if (withContent && record["Kind"] != IntentionJson.Kind)
         {
             try
             {
                 // Some empty values of a config entry have an effect, such as a subset without a filter.
-                record.Fingerprint = PackedReader.OfText(
-                    EntryJson.Compact(EntryJson.Writable(SnapshotEntries.Decode(bytes))).ToJsonString()
-                );
+                JsonObject entry = EntryJson.Writable(SnapshotEntries.Decode(bytes));
+                record.Fingerprint = PackedReader.OfText(EntryJson.Compact(entry).ToJsonString());
             }
             catch (InvalidDataException)
             {
@@ -66,7 +71,7 @@ internal sealed class RecordFields
 
     private RecordFields ReadMap(
         PackedReader reader,
-        bool withContent,
+        bool withFingerprint,
         bool isCatalog = false,
         bool hasSources = false,
         bool isIntention = false
@@ -77,12 +82,15 @@ internal sealed class RecordFields
             switch (field)
             {
                 case "Service" or "Check" when isCatalog:
-                    RecordFields part = new RecordFields().ReadMap(reader, withContent);
-                    Registered = part.texts.Count > 0 ? (field, part) : Registered;
+                    RecordFields nestedFields = new RecordFields().ReadMap(reader, withFingerprint);
+                    if (nestedFields.texts.Count > 0)
+                    {
+                        Registered = (field, nestedFields);
+                    }
                     return this;
                 case "Sources" when hasSources:
                     return reader.Items(() =>
-                        Sources.Add(new RecordFields().ReadMap(reader, withContent, isIntention: true))
+                        Sources.Add(new RecordFields().ReadMap(reader, withFingerprint, isIntention: true))
                     );
                 case "Key"
                 or "Name"
@@ -93,16 +101,17 @@ internal sealed class RecordFields
                 or "AuthMethod"
                 or "Description":
                 case "SourceName" or "DestinationName" or "Peer" or "Partition" or "Namespace":
-                    string text = texts[field] = StoredName.Decode(reader.Bytes(LongestName));
+                    string text = StoredName.Decode(reader.Bytes(MaxNameBytes));
+                    texts[field] = text;
 
                     // An older version of Consul has no field for the default scope.
-                    Fingerprint +=
-                        withContent && text != "default"
-                            ? PackedReader.OfField(PackedReader.OfText(field), PackedReader.OfText(text))
-                            : 0;
+                    if (withFingerprint && text != "default")
+                    {
+                        Fingerprint += PackedReader.OfField(PackedReader.OfText(field), PackedReader.OfText(text));
+                    }
                     return this;
 
-                // An intention that is created again gets new ones.
+                // An intention that is created again gets a new ID and creation time.
                 case "ID"
                 or "CreatedAt"
                 or "LegacyID"
@@ -120,14 +129,17 @@ internal sealed class RecordFields
                 or "LegacyUpdateTime":
                     return null;
                 default:
-                    Fingerprint += withContent
-                        ? PackedReader.OfField(PackedReader.OfText(field), reader.Fingerprint())
-                        : 0;
-                    return withContent ? this : null;
+                    if (!withFingerprint)
+                    {
+                        return null;
+                    }
+
+                    Fingerprint += PackedReader.OfField(PackedReader.OfText(field), reader.Fingerprint());
+                    return this;
             }
         });
         return this;
     }
 
-    private string Or(string field) => this[field] is [_, ..] text ? text : "default";
+    private string GetScopeField(string field) => this[field] is [_, ..] text ? text : "default";
 }

@@ -16,53 +16,63 @@ internal static class SnapshotEntries
         CancellationToken cancellationToken
     )
     {
-        var wanted = changes.Select(static change => (change.Kind, change.Name)).ToHashSet();
-        (List<SavedEntry> entries, List<JsonObject> records) = ([], []);
+        var requestedItems = changes.Select(static change => (change.Kind, change.Name)).ToHashSet();
+        List<SavedEntry> entries = [];
+        List<JsonObject> legacyIntentions = [];
         MeshAccess access = MeshAccess.Empty;
         file.Position = 0;
-        SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken, onRecord: Read);
+        SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken, onRecord: ReadRecord);
 
         // During an upgrade, a snapshot can have an intention in both forms.
         var destinations = entries
             .Where(static entry => entry.Kind == IntentionJson.Kind)
             .Select(static entry => entry.Name)
             .ToHashSet();
-        entries.AddRange(
-            from entry in IntentionJson.ToEntries(
-                records.Where(record => wanted.Contains((SnapshotItem.Intention, NameOf(record))))
-            )
-            let destination = entry.Text("Name")
-            where !destinations.Contains(destination)
-            select new SavedEntry(
-                entry,
-                IntentionJson
+        IEnumerable<JsonObject> selectedRecords = legacyIntentions.Where(record =>
+            requestedItems.Contains((SnapshotItem.Intention, GetIntentionName(record)))
+        );
+        foreach (JsonObject entry in IntentionJson.ToEntries(selectedRecords))
+        {
+            string destination = entry.Text("Name");
+            if (!destinations.Contains(destination))
+            {
+                HashSet<string> names = IntentionJson
                     .Sources(entry)
                     .Select(source => IntentionJson.NameOf("", source.Text("Name"), destination))
-                    .ToHashSet()
-            )
-        );
+                    .ToHashSet();
+                entries.Add(new SavedEntry(entry, names));
+            }
+        }
         access = access.With(
-            IntentionJson.ToEntries(records).Where(entry => !access.HasIntentions(MeshAccess.DestinationOf(entry)))
+            IntentionJson
+                .ToEntries(legacyIntentions)
+                .Where(entry => !access.HasIntentions(MeshAccess.DestinationOf(entry)))
         );
-        return (content, new(entries, access));
+        return (content, new SavedEntries(entries, access));
 
-        void Read(byte type, PackedReader reader)
+        void ReadRecord(byte type, PackedReader reader)
         {
             if (type == SnapshotRecordType.ConfigEntry)
             {
                 byte[] record = reader.Bytes(RecordFields.LargestEntry);
                 var fields = RecordFields.OfEntry(record, withContent: false);
-                HashSet<string> selected =
+                HashSet<string> selectedNames =
                 [
                     .. from item in SnapshotItems.Compared(type, fields)
-                    where item.KeyScope == scope && wanted.Contains((item.Kind, item.Name))
+                    where item.KeyScope == scope && requestedItems.Contains((item.Kind, item.Name))
                     select item.Name,
                 ];
-                entries.AddRange(selected.Count > 0 ? [new SavedEntry(Decode(record), selected)] : []);
+                if (selectedNames.Count > 0)
+                {
+                    entries.Add(new SavedEntry(Decode(record), selectedNames));
+                }
                 if (MeshAccess.Kinds.Contains(fields["Kind"]))
                 {
                     JsonObject entry = Decode(record);
-                    access = IntentionJson.ScopeOf(entry).Partition == scope.Partition ? access.With(entry) : access;
+                    if (IntentionJson.ScopeOf(entry).Partition == scope.Partition)
+                    {
+                        access = access.With(entry);
+                    }
                 }
             }
             else if (type != SnapshotRecordType.Intention)
@@ -71,11 +81,11 @@ internal static class SnapshotEntries
             }
             else if (reader.Json() is JsonObject record)
             {
-                records.Add(record);
+                legacyIntentions.Add(record);
             }
         }
 
-        static string NameOf(JsonObject record) =>
+        static string GetIntentionName(JsonObject record) =>
             IntentionJson.NameOf("", record.Text("SourceName"), record.Text("DestinationName"));
     }
 

@@ -24,18 +24,23 @@ internal static class SnapshotItems
     )
     {
         using FileStream file = SnapshotFile.Open(path);
-        (long position, long reported) = (0, Stopwatch.GetTimestamp());
+        long position = 0;
+        long lastReportTime = Stopwatch.GetTimestamp();
         onProgress(0);
-        SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken, onRecord: Read);
-        return content.Problem is not { } problem
-            ? content
-            : throw RestoreRules.Invalid($"Cannot read '{name}': {problem}.").ToException(name);
+        SnapshotContent content = await SnapshotReader.ReadAsync(file, cancellationToken, onRecord: ReadRecord);
+        if (content.Problem is { } problem)
+        {
+            throw RestoreRules.Invalid($"Cannot read '{name}': {problem}.").ToException(name);
+        }
+
+        return content;
 
         // As in "consul snapshot inspect", the first record includes the header.
-        void Read(byte type, PackedReader reader)
+        void ReadRecord(byte type, PackedReader reader)
         {
             RecordFields record = RecordFields.Read(type, reader, withContent: forComparing);
-            (long size, position) = (reader.Position - position, reader.Position);
+            long size = reader.Position - position;
+            position = reader.Position;
             if (forComparing)
             {
                 foreach (SnapshotItem item in Compared(type, record))
@@ -45,19 +50,19 @@ internal static class SnapshotItems
             }
             else
             {
-                (string kind, string group) = GroupOf(type, record);
-                add(new(kind, group, size));
+                (string kind, string group) = GetGroup(type, record);
+                add(new SnapshotItem(kind, group, size));
             }
 
-            if (Stopwatch.GetElapsedTime(reported) >= ReportInterval)
+            if (Stopwatch.GetElapsedTime(lastReportTime) >= ReportInterval)
             {
-                reported = Stopwatch.GetTimestamp();
+                lastReportTime = Stopwatch.GetTimestamp();
                 onProgress((int)(100 * file.Position / file.Length));
             }
         }
     }
 
-    private static (string Kind, string Name) GroupOf(byte type, RecordFields record) =>
+    private static (string Kind, string Name) GetGroup(byte type, RecordFields record) =>
         (type, record.Registered) switch
         {
             (SnapshotRecordType.Key, _) => (SnapshotItem.Key, record["Key"]),
@@ -79,57 +84,53 @@ internal static class SnapshotItems
 
     public static IEnumerable<SnapshotItem> Compared(byte type, RecordFields record)
     {
-        return (type, record.Registered) switch
+        switch (type)
         {
-            (SnapshotRecordType.Key, _) => [Item(SnapshotItem.Key, record["Key"], record)],
-            (SnapshotRecordType.Register, ("Service", var service)) =>
-            [
-                Item("Service", service["Service"], service) with
-                {
-                    Fingerprint = PackedReader.OfField(PackedReader.OfText(record["Node"]), service.Fingerprint),
-                },
-            ],
-            (SnapshotRecordType.ConfigEntry, _) when record["Kind"] == IntentionJson.Kind => record.Sources.Select(
-                source =>
-                    Item(
-                        SnapshotItem.Intention,
-                        IntentionJson.NameOf(source["Peer"], source["Name"], record["Name"]),
-                        record
-                    ) with
-                    {
-                        Fingerprint = record.Fingerprint + source.Fingerprint,
-                    }
-            ),
-            (SnapshotRecordType.ConfigEntry, _) =>
-            [
-                Item(SnapshotItem.ConfigEntry, $"{record["Kind"]}/{record["Name"]}".TrimEnd('/'), record) with
-                {
-                    Fingerprint = record.Sources.Aggregate(record.Fingerprint, static (sum, source) =>
-                        sum + source.Fingerprint
-                    ),
-                },
-            ],
-            (SnapshotRecordType.Intention, _) =>
-            [
-                Item(
-                    SnapshotItem.Intention,
-                    IntentionJson.NameOf("", record["SourceName"], record["DestinationName"]),
-                    record
-                ),
-            ],
-            (SnapshotRecordType.Policy, _) => [Item("Policy", record["Name"], record)],
-            (SnapshotRecordType.Role, _) => [Item("Role", record["Name"], record)],
-            (SnapshotRecordType.Token, _) =>
-            [
-                Item("Token", record["AccessorID"], record) with
-                {
-                    Description = record["Description"],
-                },
-            ],
-            _ => [],
-        };
-
-        static SnapshotItem Item(string kind, string name, RecordFields fields) =>
-            new(kind, name, 0, fields.Fingerprint, fields.Scope);
+            case SnapshotRecordType.Key:
+                return [CreateItem(SnapshotItem.Key, record["Key"], record)];
+            case SnapshotRecordType.Register when record.Registered is ("Service", var service):
+                ulong fingerprint = PackedReader.OfField(PackedReader.OfText(record["Node"]), service.Fingerprint);
+                return [CreateItem("Service", service["Service"], service) with { Fingerprint = fingerprint }];
+            case SnapshotRecordType.ConfigEntry when record["Kind"] == IntentionJson.Kind:
+                return record.Sources.Select(source => CreateIntentionItem(record, source));
+            case SnapshotRecordType.ConfigEntry:
+                return [CreateEntryItem(record)];
+            case SnapshotRecordType.Intention:
+                string name = IntentionJson.NameOf("", record["SourceName"], record["DestinationName"]);
+                return [CreateItem(SnapshotItem.Intention, name, record)];
+            case SnapshotRecordType.Policy:
+                return [CreateItem("Policy", record["Name"], record)];
+            case SnapshotRecordType.Role:
+                return [CreateItem("Role", record["Name"], record)];
+            case SnapshotRecordType.Token:
+                return [CreateItem("Token", record["AccessorID"], record) with { Description = record["Description"] }];
+            default:
+                return [];
+        }
     }
+
+    private static SnapshotItem CreateIntentionItem(RecordFields entry, RecordFields source)
+    {
+        string name = IntentionJson.NameOf(source["Peer"], source["Name"], entry["Name"]);
+        ulong fingerprint = entry.Fingerprint + source.Fingerprint;
+        return CreateItem(SnapshotItem.Intention, name, entry) with { Fingerprint = fingerprint };
+    }
+
+    private static SnapshotItem CreateEntryItem(RecordFields entry)
+    {
+        string name = $"{entry["Kind"]}/{entry["Name"]}".TrimEnd('/');
+        ulong fingerprint = entry.Fingerprint;
+        foreach (RecordFields source in entry.Sources)
+        {
+            fingerprint += source.Fingerprint;
+        }
+
+        return CreateItem(SnapshotItem.ConfigEntry, name, entry) with
+        {
+            Fingerprint = fingerprint,
+        };
+    }
+
+    private static SnapshotItem CreateItem(string kind, string name, RecordFields fields) =>
+        new(kind, name, 0, fields.Fingerprint, fields.Scope);
 }

@@ -14,13 +14,13 @@ internal sealed class SortedItems(int runBytes = 8_000_000) : IDisposable
 
     private readonly List<(FileStream File, int Count)> runs = [];
     private readonly List<SnapshotItem> items = [];
-    private long bytes;
+    private long bufferedBytes;
 
     public void Add(SnapshotItem item)
     {
         items.Add(item);
-        bytes += ItemBytes + (2 * (item.Name.Length + item.Description.Length));
-        if (bytes >= runBytes)
+        bufferedBytes += ItemBytes + (2 * (item.Name.Length + item.Description.Length));
+        if (bufferedBytes >= runBytes)
         {
             WriteRun();
         }
@@ -30,7 +30,7 @@ internal sealed class SortedItems(int runBytes = 8_000_000) : IDisposable
     public IEnumerable<SnapshotItem> Read(CancellationToken cancellationToken)
     {
         items.Sort(SnapshotItem.Compare);
-        var next = new PriorityQueue<IEnumerator<SnapshotItem>, SnapshotItem>(
+        var mergeQueue = new PriorityQueue<IEnumerator<SnapshotItem>, SnapshotItem>(
             Comparer<SnapshotItem>.Create(SnapshotItem.Compare)
         );
         foreach (IEnumerable<SnapshotItem> run in runs.Select(static run => ReadRun(run.File, run.Count)).Append(items))
@@ -38,7 +38,7 @@ internal sealed class SortedItems(int runBytes = 8_000_000) : IDisposable
             Advance(run.GetEnumerator());
         }
 
-        while (next.TryDequeue(out IEnumerator<SnapshotItem>? run, out SnapshotItem item))
+        while (mergeQueue.TryDequeue(out IEnumerator<SnapshotItem>? run, out SnapshotItem item))
         {
             cancellationToken.ThrowIfCancellationRequested();
             yield return item;
@@ -49,7 +49,7 @@ internal sealed class SortedItems(int runBytes = 8_000_000) : IDisposable
         {
             if (run.MoveNext())
             {
-                next.Enqueue(run, run.Current);
+                mergeQueue.Enqueue(run, run.Current);
             }
         }
     }
@@ -73,16 +73,16 @@ internal sealed class SortedItems(int runBytes = 8_000_000) : IDisposable
         }
 
         items.Clear();
-        bytes = 0;
+        bufferedBytes = 0;
     }
 
     private static IEnumerable<SnapshotItem> ReadRun(FileStream file, int count)
     {
         file.Position = 0;
         using var reader = new BinaryReader(file, Encoding.UTF8, leaveOpen: true);
-        for (int read = 0; read < count; read++)
+        for (int index = 0; index < count; index++)
         {
-            yield return new(
+            yield return new SnapshotItem(
                 reader.ReadString(),
                 reader.ReadString(),
                 reader.ReadInt64(),

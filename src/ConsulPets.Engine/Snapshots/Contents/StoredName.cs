@@ -22,7 +22,11 @@ internal static class StoredName
         while (!bytes.IsEmpty)
         {
             bool isValid = Rune.DecodeFromUtf8(bytes, out Rune rune, out int length) == OperationStatus.Done;
-            text.Append(rune.ToString()).Append(isValid ? null : Convert.ToHexString(bytes[..length]));
+            text.Append(rune.ToString());
+            if (!isValid)
+            {
+                text.Append(Convert.ToHexString(bytes[..length]));
+            }
             bytes = bytes[length..];
         }
 
