@@ -11,14 +11,17 @@ internal sealed class AgentTokenReader(ClusterConnection cluster)
     /// <returns>The problem; null if all servers have a token, or if that is unknown.</returns>
     public async Task<string?> ProblemAsync(ObservedWorkload workload, CancellationToken cancellationToken)
     {
-        // A new agent completes its entry within seconds.
-        return workload.Credentials.Token is null
-            ? null
-            : await cluster.TryAsync($"{workload.FullName}: cannot check the tokens of the agents", () =>
-                cluster.Observer.RepeatAsync(FindAsync, static problem => problem is not null, cancellationToken)
-            );
+        if (workload.Credentials.Token is null)
+        {
+            return null;
+        }
 
-        async Task<string?> FindAsync()
+        // A new agent completes its catalog entry within seconds.
+        return await cluster.TryAsync($"{workload.FullName}: cannot check the tokens of the agents", () =>
+            cluster.Observer.RepeatAsync(CheckOnceAsync, static problem => problem is not null, cancellationToken)
+        );
+
+        async Task<string?> CheckOnceAsync()
         {
             PetSetObservation set = await cluster.Observer.ObserveAgainAsync(workload, default, cancellationToken);
             IReadOnlyList<CatalogNode> nodes = await cluster.Agent(set).CatalogNodesAsync(cancellationToken);

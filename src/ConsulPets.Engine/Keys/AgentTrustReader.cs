@@ -12,11 +12,11 @@ namespace ConsulPets.Engine.Keys;
 internal sealed class AgentTrustReader(
     ClusterConnection cluster,
     PetSetObservation set,
-    X509Certificate2 previous,
-    X509Certificate2 next
+    X509Certificate2 previousCA,
+    X509Certificate2 nextCA
 )
 {
-    private readonly Dictionary<(string Kind, string Name), X509Certificate2Collection> stored = [];
+    private readonly Dictionary<(string Kind, string Name), X509Certificate2Collection> certificateCache = [];
 
     public async Task<IReadOnlyList<AgentTrust>> ReadAsync(CancellationToken cancellationToken)
     {
@@ -26,47 +26,65 @@ internal sealed class AgentTrustReader(
             return [];
         }
 
-        bool isVerified = await cluster.TryAsync(set.Workload.FullName, () =>
+        bool verifiesAgents = await cluster.TryAsync(set.Workload.FullName, () =>
             cluster.Agent(set).VerifiesAgentsAsync(cancellationToken)
         );
-        var found = new List<AgentTrust>();
-        foreach (
-            JsonElement pod in await cluster.Api.ListAsync(
-                KubernetesResource.Pods,
-                set.Workload.Namespace,
-                null,
-                null,
-                cancellationToken
-            )
-        )
+        var results = new List<AgentTrust>();
+        IReadOnlyList<JsonElement> pods = await cluster.Api.ListAsync(
+            KubernetesResource.Pods,
+            set.Workload.Namespace,
+            null,
+            null,
+            cancellationToken
+        );
+        foreach (JsonElement pod in pods)
         {
             ObservedMember? member = agents.FirstOrDefault(agent => agent.Address == pod.Text("status", "podIP"));
-            if (member is not null && WorkloadReader.Pod(pod) is { Running: true, Deleting: false } observed)
+            if (member is null)
             {
-                X509Certificate2[] mounted = await MountedAsync(pod, cancellationToken);
-                using X509Certificate2? presented = await PresentedAsync(observed, cancellationToken);
-                X509Certificate2[] own = presented is null
-                    ? [.. mounted.Where(one => !IsSame(one, previous) && !IsSame(one, next))]
-                    : [presented];
-                found.Add(
-                    new AgentTrust(
-                        member.Name,
-                        mounted.Any(one => IsSame(one, previous)) && !mounted.Any(one => IsSame(one, next)),
-                        isVerified
-                            && own.Any(one => CertificateAuthority.HasIssued(previous, one))
-                            && !own.Any(one => CertificateAuthority.HasIssued(next, one))
-                    )
-                );
+                continue;
             }
+
+            ObservedPod observedPod = WorkloadReader.Pod(pod);
+            if (!observedPod.Running || observedPod.Deleting)
+            {
+                continue;
+            }
+
+            X509Certificate2[] mountedCertificates = await ReadMountedCertificatesAsync(pod, cancellationToken);
+            using X509Certificate2? servedCertificate = await FindServedCertificateAsync(
+                observedPod,
+                cancellationToken
+            );
+            X509Certificate2[] agentCertificates = servedCertificate is null
+                ? ExcludeCAs(mountedCertificates)
+                : [servedCertificate];
+            bool trustsOnlyPreviousCA = ContainsOnlyPreviousCA(mountedCertificates);
+            bool needsNewCertificate = verifiesAgents && AreIssuedOnlyByPreviousCA(agentCertificates);
+            results.Add(new AgentTrust(member.Name, trustsOnlyPreviousCA, needsNewCertificate));
         }
 
-        return found;
+        return results;
     }
 
-    private static bool IsSame(X509Certificate2 one, X509Certificate2 other) =>
-        one.RawDataMemory.Span.SequenceEqual(other.RawDataMemory.Span);
+    private X509Certificate2[] ExcludeCAs(X509Certificate2[] certificates) =>
+        [.. certificates.Where(certificate => !IsSame(certificate, previousCA) && !IsSame(certificate, nextCA))];
 
-    private async Task<X509Certificate2?> PresentedAsync(ObservedPod pod, CancellationToken cancellationToken) =>
+    private bool ContainsOnlyPreviousCA(X509Certificate2[] certificates) =>
+        certificates.Any(certificate => IsSame(certificate, previousCA))
+        && !certificates.Any(certificate => IsSame(certificate, nextCA));
+
+    private bool AreIssuedOnlyByPreviousCA(X509Certificate2[] certificates) =>
+        certificates.Any(certificate => CertificateAuthority.HasIssued(previousCA, certificate))
+        && !certificates.Any(certificate => CertificateAuthority.HasIssued(nextCA, certificate));
+
+    private static bool IsSame(X509Certificate2 left, X509Certificate2 right) =>
+        left.RawDataMemory.Span.SequenceEqual(right.RawDataMemory.Span);
+
+    private async Task<X509Certificate2?> FindServedCertificateAsync(
+        ObservedPod pod,
+        CancellationToken cancellationToken
+    ) =>
         pod.TlsPort is null
             ? null
             : await cluster.TryAsync(pod.Name, () =>
@@ -74,7 +92,10 @@ internal sealed class AgentTrustReader(
             );
 
     // The rotation replaces the certificate in the Secret of the servers, from which agents can mount the gossip keys.
-    private async Task<X509Certificate2[]> MountedAsync(JsonElement pod, CancellationToken cancellationToken)
+    private async Task<X509Certificate2[]> ReadMountedCertificatesAsync(
+        JsonElement pod,
+        CancellationToken cancellationToken
+    )
     {
         var references = new TemplateReferences(
             JsonSerializer.SerializeToElement(new { spec = new { template = pod } })
@@ -84,29 +105,30 @@ internal sealed class AgentTrustReader(
             string name in references.Secrets.Where(name => name != set.Workload.Credentials.ServerCertificate?.Name)
         )
         {
-            certificates.AddRange(await StoredAsync(KubernetesResource.Secrets, name, cancellationToken));
+            certificates.AddRange(await ReadCertificatesAsync(KubernetesResource.Secrets, name, cancellationToken));
         }
 
         foreach (string name in references.ConfigMaps)
         {
-            certificates.AddRange(await StoredAsync(KubernetesResource.ConfigMaps, name, cancellationToken));
+            certificates.AddRange(await ReadCertificatesAsync(KubernetesResource.ConfigMaps, name, cancellationToken));
         }
 
         return [.. certificates];
     }
 
-    private async Task<X509Certificate2Collection> StoredAsync(
+    private async Task<X509Certificate2Collection> ReadCertificatesAsync(
         KubernetesResource resource,
         string name,
         CancellationToken cancellationToken
     )
     {
-        if (stored.TryGetValue((resource.Kind, name), out X509Certificate2Collection? certificates))
+        if (certificateCache.TryGetValue((resource.Kind, name), out X509Certificate2Collection? certificates))
         {
             return certificates;
         }
 
-        stored[(resource.Kind, name)] = certificates = [];
+        certificates = [];
+        certificateCache[(resource.Kind, name)] = certificates;
         JsonElement item = await cluster.TryAsync(name, () =>
             cluster.Api.FindAsync(resource, set.Workload.Namespace, name, cancellationToken)
         ) ?? default;

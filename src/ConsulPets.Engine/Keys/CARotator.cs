@@ -18,10 +18,10 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
     private readonly CAStore store = new(cluster.Api, workload);
     private readonly CertificateReader reader = new(cluster.Api, workload);
     private readonly ServerReloader reloader = new(cluster);
-    private readonly Dictionary<string, (string Pem, DateTimeOffset Since)> files = new(StringComparer.Ordinal);
-    private readonly Dictionary<CARotation, IReadOnlyList<AgentTrust>> agents = [];
-    private CertificateRotator? certificate;
-    private (CARotation? Stage, MeshView? View) mesh;
+    private readonly Dictionary<string, (string Pem, DateTimeOffset Since)> caFilesByPod = new(StringComparer.Ordinal);
+    private readonly Dictionary<CARotation, IReadOnlyList<AgentTrust>> agentsByStage = [];
+    private CertificateRotator? certificateRotator;
+    private (CARotation? Stage, MeshView? View) meshCache;
 
     /// <summary>Whether to stop when all servers trust both CAs.</summary>
     public bool TrustOnly { get; init; }
@@ -39,24 +39,29 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
     {
         IReadOnlyList<ObservedPod> pods = await Cluster.Observer.PodsAsync(Workload, cancellationToken);
         await store.CheckAsync(pods.Any(static pod => pod.TlsPort is not null), cancellationToken);
-        (CAObservation observation, StoredCAs stored) = await ObserveAsync(cancellationToken);
+        (CAObservation observation, StoredCAs storedCAs) = await ObserveAsync(cancellationToken);
 
         // Pods can change while the prompt is open.
-        mesh = default;
-        bool isDone = CheckSupplied(stored);
+        meshCache = default;
+        bool isDone = CheckSuppliedCA(storedCAs);
         return (observation, CAPlanner.Decide(observation, isDone, TrustOnly));
     }
 
     public override async Task<StepResult> NextAsync(CancellationToken cancellationToken)
     {
-        if (certificate is null)
+        if (certificateRotator is null)
         {
             return await base.NextAsync(cancellationToken);
         }
 
-        StepResult result = await certificate.NextAsync(cancellationToken);
-        certificate = result.IsDone ? null : certificate;
-        return result.IsDone ? StepResult.Written : result;
+        StepResult result = await certificateRotator.NextAsync(cancellationToken);
+        if (!result.IsDone)
+        {
+            return result;
+        }
+
+        certificateRotator = null;
+        return StepResult.Written;
     }
 
     // The rotation of the certificate reports its own steps.
@@ -68,24 +73,28 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         }
     }
 
-    protected override Decision<CAStep> Decide((CAObservation Observation, StoredCAs Stored) found)
+    protected override Decision<CAStep> Decide((CAObservation Observation, StoredCAs Stored) state)
     {
-        IsStarted |= found.Observation.Rotation is not null;
-        return CAPlanner.Decide(found.Observation, IsStarted, TrustOnly);
+        IsStarted |= state.Observation.Rotation is not null;
+        return CAPlanner.Decide(state.Observation, IsStarted, TrustOnly);
     }
 
     // Returns whether the set already uses the user's CA.
-    private bool CheckSupplied(StoredCAs stored)
+    private bool CheckSuppliedCA(StoredCAs storedCAs)
     {
         if (ca is null)
         {
-            return (stored.Next is null ? stored.Key : stored.NextKey) is null
-                ? throw store.KeyRequired(
+            string? key = storedCAs.Next is null ? storedCAs.Key : storedCAs.NextKey;
+            if (key is null)
+            {
+                throw store.KeyRequired(
                     store.IsOfChart
                         ? "Restore the Secret from a backup. The next 'helm upgrade' needs the Secret too."
                         : "Specify the PEM files of the new CA with -CACertificate and -CAKey."
-                )
-                : false;
+                );
+            }
+
+            return false;
         }
 
         if (store.IsOfChart)
@@ -100,26 +109,35 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
             );
         }
 
-        using CertificateAuthority supplied = CertificateAuthority.Load(ca.Certificate, ca.Key);
-        return stored.Previous is null || supplied.Certificate == (stored.Next ?? stored.Current)
-            ? stored.Previous is null && supplied.Certificate == stored.Current
-            : throw new ConsulPetsException(
-                ErrorId.SecretsDiffer,
-                $"A rotation of the CA of '{Workload.Name}' is in progress, "
-                    + "and its new CA differs from the CA in -CACertificate.",
-                "Complete that rotation first, with the same parameters as before.",
-                Workload.FullName
-            );
+        using CertificateAuthority suppliedCA = CertificateAuthority.Load(ca.Certificate, ca.Key);
+        bool isRotating = storedCAs.Previous is not null;
+        if (!isRotating)
+        {
+            return suppliedCA.Certificate == storedCAs.Current;
+        }
+
+        string newCertificate = storedCAs.Next ?? storedCAs.Current;
+        if (suppliedCA.Certificate == newCertificate)
+        {
+            return false;
+        }
+        throw new ConsulPetsException(
+            ErrorId.SecretsDiffer,
+            $"A rotation of the CA of '{Workload.Name}' is in progress, "
+                + "and its new CA differs from the CA in -CACertificate.",
+            "Complete that rotation first, with the same parameters as before.",
+            Workload.FullName
+        );
     }
 
     protected override async Task<(CAObservation Observation, StoredCAs Stored)> ObserveAsync(
         CancellationToken cancellationToken
     )
     {
-        StoredCAs stored = await store.ReadAsync(cancellationToken);
-        string nextPem = stored.Next ?? stored.Current;
-        using var next = X509Certificate2.CreateFromPem(nextPem);
-        using var previous = X509Certificate2.CreateFromPem(stored.Previous ?? stored.Current);
+        StoredCAs storedCAs = await store.ReadAsync(cancellationToken);
+        string nextPem = storedCAs.Next ?? storedCAs.Current;
+        using var nextCA = X509Certificate2.CreateFromPem(nextPem);
+        using var previousCA = X509Certificate2.CreateFromPem(storedCAs.Previous ?? storedCAs.Current);
         PetSetObservation set = await Cluster.Observer.ObserveAgainAsync(
             Workload,
             new ConsulQuestions(Wan: true),
@@ -128,128 +146,142 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
         var servers = new List<ServerTrust>();
         foreach (ObservedPod pod in set.Pods.Where(static pod => pod is { Running: true, Deleting: false }))
         {
-            servers.Add(await TrustOfAsync(set, pod, next, cancellationToken));
+            servers.Add(await ReadTrustAsync(set, pod, nextCA, cancellationToken));
         }
 
-        StoredCertificate issued = await new CertificateSecret(Cluster.Api, Workload).ReadAsync(cancellationToken);
-        using var current = X509Certificate2.CreateFromPem(issued.Pem);
-        CARotation? rotation = stored.Previous is null
-            ? null
-            : new CARotation(
-                previous.Subject,
-                next.Subject,
-                IsPromoted: stored.Next is null,
-                IsReissued: !issued.IsRotating && CertificateAuthority.HasIssued(next, current),
-                stored.Copies.All(copy => copy.Certificates.Contains(nextPem)),
-                stored.Copies.Any(copy => copy.Certificates.Contains(stored.Previous))
+        StoredCertificate storedCertificate = await new CertificateSecret(Cluster.Api, Workload).ReadAsync(
+            cancellationToken
+        );
+        using var serverCertificate = X509Certificate2.CreateFromPem(storedCertificate.Pem);
+        CARotation? rotation = null;
+        if (storedCAs.Previous is not null)
+        {
+            bool isReissued =
+                !storedCertificate.IsRotating && CertificateAuthority.HasIssued(nextCA, serverCertificate);
+            bool isNextTrusted = storedCAs.Copies.All(copy => copy.Certificates.Contains(nextPem));
+            bool isPreviousTrusted = storedCAs.Copies.Any(copy => copy.Certificates.Contains(storedCAs.Previous));
+            rotation = new CARotation(
+                previousCA.Subject,
+                nextCA.Subject,
+                IsPromoted: storedCAs.Next is null,
+                isReissued,
+                isNextTrusted,
+                isPreviousTrusted
             )
             {
-                IsPromoting = stored.Next == stored.Current,
+                IsPromoting = storedCAs.Next == storedCAs.Current,
             };
-        IReadOnlyList<string>? nodes = await CatalogNodesAsync(set, cancellationToken);
+        }
+        IReadOnlyList<string>? nodes = await ListNodeNamesAsync(set, cancellationToken);
         var observation = new CAObservation(set, rotation, servers, nodes)
         {
-            IsExpired = previous.NotAfter < Cluster.Clock.GetUtcNow(),
+            IsExpired = previousCA.NotAfter < Cluster.Clock.GetUtcNow(),
             IsSupplied = ca is not null,
         };
         if (rotation is not { IsPromoted: true })
         {
-            WithMesh = observation = observation with
-            {
-                Mesh = await MeshAsync(set, rotation, stored, cancellationToken),
-            };
+            MeshView meshView = await ReadMeshAsync(set, rotation, storedCAs, cancellationToken);
+            observation = observation with { Mesh = meshView };
+            WithMesh = observation;
         }
 
         if (TrustOnly || rotation is not { IsNextTrusted: true, IsPreviousTrusted: true } || set.Consul is null)
         {
-            return (observation, stored);
+            return (observation, storedCAs);
         }
 
         // There can be many agents, so they are read once for each stage of the rotation.
-        if (!agents.TryGetValue(rotation, out IReadOnlyList<AgentTrust>? trust))
+        if (!agentsByStage.TryGetValue(rotation, out IReadOnlyList<AgentTrust>? trust))
         {
-            agents[rotation] = trust = await new AgentTrustReader(Cluster, set, previous, next).ReadAsync(
-                cancellationToken
-            );
+            trust = await new AgentTrustReader(Cluster, set, previousCA, nextCA).ReadAsync(cancellationToken);
+            agentsByStage[rotation] = trust;
         }
 
-        return (observation with { Agents = trust }, stored);
+        return (observation with { Agents = trust }, storedCAs);
     }
 
     // There can be many Pods, so they are read once for each stage of the rotation.
-    private async Task<MeshView> MeshAsync(
+    private async Task<MeshView> ReadMeshAsync(
         PetSetObservation set,
         CARotation? rotation,
-        StoredCAs stored,
+        StoredCAs storedCAs,
         CancellationToken cancellationToken
     )
     {
-        if (mesh.View is { } known && mesh.Stage == rotation)
+        if (meshCache.View is { } cachedView && meshCache.Stage == rotation)
         {
-            return known;
+            return cachedView;
         }
 
         MeshView view = await new MeshReader(Cluster, set).ReadPodsAsync(cancellationToken);
         if (view.Pods.Count > 0 && rotation is { IsNextTrusted: true })
         {
             string name = Workload.Credentials.CACertificate!.Name;
-            MeshTrust trust = MeshPodReader.TrustOf(stored.Next!, $"{Workload.Namespace}/{name}")!;
-            DateTimeOffset? written = store.IsOfChart ? await WrittenAsync(name, cancellationToken) : null;
-            view = view with { Trust = trust with { Since = written ?? trust.Since } };
+            MeshTrust trust = MeshPodReader.TrustOf(storedCAs.Next!, $"{Workload.Namespace}/{name}")!;
+            DateTimeOffset? writeTime = store.IsOfChart ? await FindLastWriteTimeAsync(name, cancellationToken) : null;
+            view = view with { Trust = trust with { Since = writeTime ?? trust.Since } };
         }
 
-        mesh = (rotation, view);
+        meshCache = (rotation, view);
         return view;
     }
 
     // The API server records when each writer has changed its fields.
-    private async Task<DateTimeOffset?> WrittenAsync(string secret, CancellationToken cancellationToken)
+    private async Task<DateTimeOffset?> FindLastWriteTimeAsync(string secret, CancellationToken cancellationToken)
     {
-        JsonElement found = await Cluster.Api.FindAsync(
+        JsonElement liveSecret = await Cluster.Api.FindAsync(
             KubernetesResource.Secrets,
             Workload.Namespace,
             secret,
             cancellationToken
         ) ?? default;
-        return found
+        return liveSecret
             .Items("metadata", "managedFields")
-            .Where(static one => one.Find("fieldsV1", "f:data") is not null)
-            .Max(static one => one.Time("time"));
+            .Where(static entry => entry.Find("fieldsV1", "f:data") is not null)
+            .Max(static entry => entry.Time("time"));
     }
 
-    private async Task<IReadOnlyList<string>?> CatalogNodesAsync(
+    private async Task<IReadOnlyList<string>?> ListNodeNamesAsync(
         PetSetObservation set,
         CancellationToken cancellationToken
-    ) =>
-        set.Consul is { HasLeader: true }
-            ? [.. (await Cluster.Agent(set).CatalogNodesAsync(cancellationToken)).Select(static node => node.Name)]
-            : null;
+    )
+    {
+        if (set.Consul is not { HasLeader: true })
+        {
+            return null;
+        }
+
+        IReadOnlyList<CatalogNode> nodes = await Cluster.Agent(set).CatalogNodesAsync(cancellationToken);
+        return [.. nodes.Select(static node => node.Name)];
+    }
 
     // Consul does not report which CAs it trusts. It trusts those in its file, if it reloaded after the kubelet had
     // updated the file.
-    private async Task<ServerTrust> TrustOfAsync(
+    private async Task<ServerTrust> ReadTrustAsync(
         PetSetObservation set,
         ObservedPod pod,
-        X509Certificate2 next,
+        X509Certificate2 nextCA,
         CancellationToken cancellationToken
     )
     {
         try
         {
-            using X509Certificate2 own = await reader.ReadAsync(pod, cancellationToken);
+            using X509Certificate2 servedCertificate = await reader.ReadAsync(pod, cancellationToken);
             string pem = await Cluster.CommandIn(Workload, pod).ReadAsync(["cat", store.ServerFile], cancellationToken);
-            if (!files.TryGetValue(pod.Uid, out (string Pem, DateTimeOffset Since) known) || known.Pem != pem)
+            if (!caFilesByPod.TryGetValue(pod.Uid, out (string Pem, DateTimeOffset Since) caFile) || caFile.Pem != pem)
             {
-                files[pod.Uid] = known = (pem, set.Taken);
+                caFile = (pem, set.Taken);
+                caFilesByPod[pod.Uid] = caFile;
             }
 
-            var trusted = new X509Certificate2Collection();
-            trusted.ImportFromPem(pem);
+            var trustedCAs = new X509Certificate2Collection();
+            trustedCAs.ImportFromPem(pem);
+            DateTimeOffset? reloadTime = reloader.LastReload(pod);
             return new ServerTrust(
                 pod.Name,
-                [.. trusted.Select(static ca => ca.Subject)],
-                IsLoaded: reloader.LastReload(pod) >= known.Since,
-                CertificateAuthority.HasIssued(next, own)
+                [.. trustedCAs.Select(static ca => ca.Subject)],
+                IsLoaded: reloadTime is not null && reloadTime.Value >= caFile.Since,
+                CertificateAuthority.HasIssued(nextCA, servedCertificate)
             );
         }
         catch (ConsulPetsException exception)
@@ -262,62 +294,55 @@ internal sealed class CARotator(ClusterConnection cluster, ObservedWorkload work
 
     protected override async Task<StepResult> WriteAsync(
         Decision<CAStep> decision,
-        (CAObservation Observation, StoredCAs Stored) found,
+        (CAObservation Observation, StoredCAs Stored) state,
         CancellationToken cancellationToken
     )
     {
-        StoredCAs stored = found.Stored;
+        StoredCAs storedCAs = state.Stored;
+        bool isWritten;
         switch (decision.Step)
         {
             case CAStep.Save:
                 using (
-                    CertificateAuthority next = ca is null
+                    CertificateAuthority nextCA = ca is null
                         ? CertificateAuthority.Create(Workload.Name, Cluster.Clock.GetUtcNow())
                         : CertificateAuthority.Load(ca.Certificate, ca.Key)
                 )
                 {
-                    return StepResult.Of(
-                        await store.SaveAsync(stored, next.Certificate, ca is null ? next.Key : null, cancellationToken)
-                    );
+                    string? keyToStore = ca is null ? nextCA.Key : null;
+                    isWritten = await store.SaveAsync(storedCAs, nextCA.Certificate, keyToStore, cancellationToken);
+                    return StepResult.Of(isWritten);
                 }
 
             case CAStep.Reload:
                 return await reloader.ReloadAsync(
-                    found.Observation.Set,
+                    state.Observation.Set,
                     decision.Target!,
                     decision.Others!.Count,
                     cancellationToken
                 );
             case CAStep.Reissue:
-                certificate = new CertificateRotator(
+                certificateRotator = new CertificateRotator(
                     Cluster with
                     {
-                        OnWritten = issued => Cluster.OnWritten?.Invoke($"Certificate{issued}"),
+                        OnWritten = step => Cluster.OnWritten?.Invoke($"Certificate{step}"),
                     },
                     Workload,
                     ca
                 );
                 return StepResult.Written;
             case CAStep.Trust:
-                return await reloader.RefreshAsync(
-                    found.Observation.Set,
-                    await store.TrustNextAsync(stored, cancellationToken),
-                    cancellationToken
-                );
+                isWritten = await store.TrustNextAsync(storedCAs, cancellationToken);
+                return await reloader.RefreshAsync(state.Observation.Set, isWritten, cancellationToken);
             case CAStep.Promote:
-                return await reloader.RefreshAsync(
-                    found.Observation.Set,
-                    await store.PromoteAsync(stored, cancellationToken),
-                    cancellationToken
-                );
+                isWritten = await store.PromoteAsync(storedCAs, cancellationToken);
+                return await reloader.RefreshAsync(state.Observation.Set, isWritten, cancellationToken);
             case CAStep.Drop:
-                return await reloader.RefreshAsync(
-                    found.Observation.Set,
-                    await store.DropPreviousAsync(stored, cancellationToken),
-                    cancellationToken
-                );
+                isWritten = await store.DropPreviousAsync(storedCAs, cancellationToken);
+                return await reloader.RefreshAsync(state.Observation.Set, isWritten, cancellationToken);
             default:
-                return StepResult.Of(await store.CompleteAsync(stored, cancellationToken));
+                isWritten = await store.CompleteAsync(storedCAs, cancellationToken);
+                return StepResult.Of(isWritten);
         }
     }
 }

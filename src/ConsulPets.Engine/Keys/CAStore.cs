@@ -66,31 +66,32 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
     /// </exception>
     public async Task<CertificateAuthority> LoadAsync(SuppliedCA? supplied, CancellationToken cancellationToken)
     {
-        JsonElement secret = credentials.CAKey is null
-            ? default
-            : await KeySecret.FindAsync(cancellationToken) ?? default;
-        (string? key, string? certificate) = credentials.CAKey is null
-            ? (null, null)
-            : (
-                SecretData.Entry(secret, credentials.CAKey.Key),
-                SecretData.Entry(secret, SecretNames.CACertificateEntry)
-            );
-        if (certificate is null && credentials.CACertificate is { } trusted)
+        string? key = null;
+        string? certificate = null;
+        if (credentials.CAKey is not null)
         {
-            certificate = (await ReadAsync(trusted, cancellationToken)).Certificates.FirstOrDefault();
+            JsonElement secret = await KeySecret.FindAsync(cancellationToken) ?? default;
+            key = SecretData.Entry(secret, credentials.CAKey.Key);
+            certificate = SecretData.Entry(secret, SecretNames.CACertificateEntry);
+        }
+        if (certificate is null && credentials.CACertificate is { } reference)
+        {
+            certificate = (await ReadAsync(reference, cancellationToken)).Certificates.FirstOrDefault();
         }
 
         if (supplied is not null)
         {
-            CertificateAuthority loaded = CertificateAuthority.Load(supplied.Certificate, supplied.Key);
-            return certificate is not null && PemText.Split(certificate)[0] == loaded.Certificate
-                ? loaded
-                : throw new ConsulPetsException(
-                    ErrorId.SecretsDiffer,
-                    $"The servers of '{workload.Name}' trust a different CA from the one in -CACertificate.",
-                    "Specify the CA that issued their current certificate.",
-                    workload.FullName
-                );
+            CertificateAuthority loadedCA = CertificateAuthority.Load(supplied.Certificate, supplied.Key);
+            if (certificate is not null && PemText.Split(certificate)[0] == loadedCA.Certificate)
+            {
+                return loadedCA;
+            }
+            throw new ConsulPetsException(
+                ErrorId.SecretsDiffer,
+                $"The servers of '{workload.Name}' trust a different CA from the one in -CACertificate.",
+                "Specify the CA that issued their current certificate.",
+                workload.FullName
+            );
         }
 
         return certificate is not null && key is not null
@@ -115,14 +116,14 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
     /// <exception cref="ConsulPetsException">TlsNotEnabled, CANotManaged, SecretIsManaged.</exception>
     public async Task CheckAsync(bool usesTls, CancellationToken cancellationToken)
     {
-        string set = workload.FullName;
+        string setName = workload.FullName;
         if (credentials.CACertificate is null && !usesTls)
         {
             throw new ConsulPetsException(
                 ErrorId.TlsNotEnabled,
                 $"'{workload.Name}' has no CA, because its servers do not use TLS.",
                 "To turn on TLS, use Protect-ConsulPetSet with -Tls.",
-                set
+                setName
             );
         }
 
@@ -134,18 +135,14 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
                     + "Helm chart created it.",
                 "Add the new CA to the CA certificates of the servers, issue a new server certificate, "
                     + "and then remove the previous CA.",
-                set
+                setName
             );
         }
 
         foreach (CredentialReference copy in Copies.Append(credentials.CAKey))
         {
-            await ServerSecret.CheckManagerAsync(
-                api,
-                await FindAsync(copy, cancellationToken),
-                copy.Kind,
-                cancellationToken
-            );
+            JsonElement liveObject = await FindAsync(copy, cancellationToken);
+            await ServerSecret.CheckManagerAsync(api, liveObject, copy.Kind, cancellationToken);
         }
     }
 
@@ -158,16 +155,17 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
             copies.Add(await ReadAsync(copy, cancellationToken));
         }
 
-        string? current = IsOfChart
+        string? currentPem = IsOfChart
             ? copies[0].Certificates.FirstOrDefault()
             : PemText.Split(SecretData.Entry(secret, SecretNames.CACertificateEntry) ?? string.Empty).FirstOrDefault();
-        string? next = SecretData.Entry(secret, NextEntry);
-        string? previous = SecretData.Entry(secret, PreviousEntry);
+        string? nextPem = SecretData.Entry(secret, NextEntry);
+        string? previousPem = SecretData.Entry(secret, PreviousEntry);
 
         // If another client has restored the previous CA, removing it would leave none.
-        if (current is null || (next is null && current == previous))
+        if (currentPem is null || (nextPem is null && currentPem == previousPem))
         {
-            string path = $"{workload.Namespace}/{(IsOfChart ? credentials.CACertificate : credentials.CAKey)!.Name}";
+            CredentialReference source = IsOfChart ? credentials.CACertificate! : credentials.CAKey!;
+            string path = $"{workload.Namespace}/{source.Name}";
             throw new ConsulPetsException(
                 ErrorId.SecretIncomplete,
                 $"The CA certificate of '{workload.Name}' is missing in the Secret '{path}'.",
@@ -177,11 +175,11 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
         }
 
         return new StoredCAs(
-            current,
+            currentPem,
             SecretData.Entry(secret, credentials.CAKey!.Key),
-            next,
+            nextPem,
             SecretData.Entry(secret, NextKeyEntry),
-            previous,
+            previousPem,
             secret.ResourceVersion(),
             copies
         );
@@ -191,72 +189,72 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
     /// <param name="key">Null if the user keeps it.</param>
     /// <returns>False if another client changed the Secret after it was read, as for all writes.</returns>
     public Task<bool> SaveAsync(
-        StoredCAs stored,
+        StoredCAs storedCAs,
         string certificate,
         string? key,
         CancellationToken cancellationToken
     ) =>
         ChangeAsync(
-            stored,
+            storedCAs,
             new()
             {
                 [NextEntry] = certificate,
                 [NextKeyEntry] = key,
-                [PreviousEntry] = stored.Current,
+                [PreviousEntry] = storedCAs.Current,
             },
             cancellationToken
         );
 
     /// <summary>Adds the next CA to one copy that lacks it.</summary>
-    public Task<bool> TrustNextAsync(StoredCAs stored, CancellationToken cancellationToken)
+    public Task<bool> TrustNextAsync(StoredCAs storedCAs, CancellationToken cancellationToken)
     {
-        string next = stored.Next ?? stored.Current;
-        TrustedCAs copy = stored.Copies.First(copy => !copy.Certificates.Contains(next));
-        return WriteAsync(copy, [.. copy.Certificates, next], cancellationToken);
+        string nextPem = storedCAs.Next ?? storedCAs.Current;
+        TrustedCAs copy = storedCAs.Copies.First(copy => !copy.Certificates.Contains(nextPem));
+        return WriteAsync(copy, [.. copy.Certificates, nextPem], cancellationToken);
     }
 
     /// <summary>Makes the next CA the one that issues certificates. For the chart, this takes two writes.</summary>
-    public Task<bool> PromoteAsync(StoredCAs stored, CancellationToken cancellationToken)
+    public Task<bool> PromoteAsync(StoredCAs storedCAs, CancellationToken cancellationToken)
     {
-        if (IsOfChart && stored.Current != stored.Next)
+        if (IsOfChart && storedCAs.Current != storedCAs.Next)
         {
             return WriteAsync(
-                stored.Copies[0],
-                [stored.Next!, .. stored.Copies[0].Certificates.Where(other => other != stored.Next)],
+                storedCAs.Copies[0],
+                [storedCAs.Next!, .. storedCAs.Copies[0].Certificates.Where(pem => pem != storedCAs.Next)],
                 cancellationToken
             );
         }
 
         var data = new Dictionary<string, string?>
         {
-            [credentials.CAKey!.Key] = stored.NextKey,
+            [credentials.CAKey!.Key] = storedCAs.NextKey,
             [NextEntry] = null,
             [NextKeyEntry] = null,
         };
         if (!IsOfChart)
         {
-            data[SecretNames.CACertificateEntry] = stored.Next;
+            data[SecretNames.CACertificateEntry] = storedCAs.Next;
         }
 
-        return ChangeAsync(stored, data, cancellationToken);
+        return ChangeAsync(storedCAs, data, cancellationToken);
     }
 
     /// <summary>Removes the previous CA from one copy that contains it.</summary>
-    public Task<bool> DropPreviousAsync(StoredCAs stored, CancellationToken cancellationToken)
+    public Task<bool> DropPreviousAsync(StoredCAs storedCAs, CancellationToken cancellationToken)
     {
-        TrustedCAs copy = stored.Copies.First(copy => copy.Certificates.Contains(stored.Previous));
-        return WriteAsync(copy, [.. copy.Certificates.Where(other => other != stored.Previous)], cancellationToken);
+        TrustedCAs copy = storedCAs.Copies.First(copy => copy.Certificates.Contains(storedCAs.Previous));
+        return WriteAsync(copy, [.. copy.Certificates.Where(pem => pem != storedCAs.Previous)], cancellationToken);
     }
 
     /// <summary>Ends the rotation.</summary>
-    public Task<bool> CompleteAsync(StoredCAs stored, CancellationToken cancellationToken) =>
-        ChangeAsync(stored, new() { [PreviousEntry] = null }, cancellationToken);
+    public Task<bool> CompleteAsync(StoredCAs storedCAs, CancellationToken cancellationToken) =>
+        ChangeAsync(storedCAs, new() { [PreviousEntry] = null }, cancellationToken);
 
     private Task<bool> ChangeAsync(
-        StoredCAs stored,
+        StoredCAs storedCAs,
         Dictionary<string, string?> data,
         CancellationToken cancellationToken
-    ) => KeySecret.TryChangeAsync(stored.Version, data, cancellationToken);
+    ) => KeySecret.TryChangeAsync(storedCAs.Version, data, cancellationToken);
 
     private async Task<JsonElement> FindAsync(CredentialReference reference, CancellationToken cancellationToken)
     {
@@ -266,11 +264,13 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
 
     private async Task<TrustedCAs> ReadAsync(CredentialReference copy, CancellationToken cancellationToken)
     {
-        JsonElement found = await FindAsync(copy, cancellationToken);
-        string? text = IsSecret(copy) ? SecretData.Entry(found, copy.Key) : found.TextOrNull("data", copy.Key);
+        JsonElement liveObject = await FindAsync(copy, cancellationToken);
+        string? text = IsSecret(copy)
+            ? SecretData.Entry(liveObject, copy.Key)
+            : liveObject.TextOrNull("data", copy.Key);
         return new TrustedCAs(
             copy,
-            found.TextOrNull("metadata", "resourceVersion") ?? string.Empty,
+            liveObject.TextOrNull("metadata", "resourceVersion") ?? string.Empty,
             PemText.Split(text ?? string.Empty)
         );
     }
@@ -282,23 +282,25 @@ internal sealed class CAStore(KubernetesApi api, ObservedWorkload workload)
     )
     {
         string text = string.Concat(certificates);
-        return IsSecret(copy.Reference)
-            ? new ServerSecret(api, workload.Namespace, copy.Reference.Name).TryChangeAsync(
-                copy.Version,
-                new Dictionary<string, string?> { [copy.Reference.Key] = text },
-                cancellationToken
-            )
-            : api.TryMergeAsync(
-                KubernetesResource.ConfigMaps,
-                workload.Namespace,
-                copy.Reference.Name,
-                new JsonObject
-                {
-                    ["metadata"] = new JsonObject { ["resourceVersion"] = copy.Version },
-                    ["data"] = new JsonObject { [copy.Reference.Key] = text },
-                },
-                cancellationToken
-            );
+        if (IsSecret(copy.Reference))
+        {
+            var secret = new ServerSecret(api, workload.Namespace, copy.Reference.Name);
+            var data = new Dictionary<string, string?> { [copy.Reference.Key] = text };
+            return secret.TryChangeAsync(copy.Version, data, cancellationToken);
+        }
+
+        var patch = new JsonObject
+        {
+            ["metadata"] = new JsonObject { ["resourceVersion"] = copy.Version },
+            ["data"] = new JsonObject { [copy.Reference.Key] = text },
+        };
+        return api.TryMergeAsync(
+            KubernetesResource.ConfigMaps,
+            workload.Namespace,
+            copy.Reference.Name,
+            patch,
+            cancellationToken
+        );
     }
 
     private static bool IsSecret(CredentialReference reference) => reference.Kind == KubernetesResource.Secrets.Kind;

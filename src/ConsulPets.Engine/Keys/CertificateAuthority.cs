@@ -19,26 +19,32 @@ internal sealed class CertificateAuthority : IDisposable
 
     public string Certificate => certificate.ExportCertificatePem() + "\n";
 
-    public string Key =>
-        Pem(
-            certificate.GetECDsaPrivateKey()
-                ?? (AsymmetricAlgorithm?)certificate.GetRSAPrivateKey()
-                ?? throw new CryptographicException(
-                    "The key of the CA is neither an elliptic curve key nor an RSA key."
-                )
-        );
+    public string Key
+    {
+        get
+        {
+            AsymmetricAlgorithm? key = certificate.GetECDsaPrivateKey();
+            key ??= certificate.GetRSAPrivateKey();
+            if (key is null)
+            {
+                throw new CryptographicException("The key of the CA is neither an elliptic curve key nor an RSA key.");
+            }
+
+            return ExportPem(key);
+        }
+    }
 
     /// <exception cref="ConsulPetsException">CertificateNotCreated.</exception>
-    public static CertificateAuthority Create(string set, DateTimeOffset now) =>
-        Creating("the CA", () => SelfSigned(set, now));
+    public static CertificateAuthority Create(string setName, DateTimeOffset now) =>
+        WrapCryptographyErrors("the CA", () => CreateSelfSigned(setName, now));
 
-    private static CertificateAuthority SelfSigned(string set, DateTimeOffset now)
+    private static CertificateAuthority CreateSelfSigned(string setName, DateTimeOffset now)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
 
         // A rotation recognizes the CAs that a server trusts by their subjects.
         var request = new CertificateRequest(
-            FormattableString.Invariant($"CN=Consul CA of {set} {now.UtcDateTime:yyyy-MM-dd HH:mm:ss}"),
+            FormattableString.Invariant($"CN=Consul CA of {setName} {now.UtcDateTime:yyyy-MM-dd HH:mm:ss}"),
             key,
             HashAlgorithmName.SHA256
         );
@@ -65,11 +71,13 @@ internal sealed class CertificateAuthority : IDisposable
         try
         {
             var pair = X509Certificate2.CreateFromPem(certificate, key);
-            return Problem(pair) is { } problem ? throw Invalid(problem, null) : new CertificateAuthority(pair);
+            return FindProblem(pair) is { } problem
+                ? throw CreateInvalidCAError(problem, null)
+                : new CertificateAuthority(pair);
         }
         catch (Exception exception) when (exception is CryptographicException or ArgumentException)
         {
-            throw Invalid(exception.Message.TrimEnd('.'), exception);
+            throw CreateInvalidCAError(exception.Message.TrimEnd('.'), exception);
         }
     }
 
@@ -80,15 +88,15 @@ internal sealed class CertificateAuthority : IDisposable
     /// </summary>
     /// <returns>The certificate and the key as PEM.</returns>
     public (string Certificate, string Key) Issue(
-        string set,
+        string setName,
         string namespaceName,
         string datacenter,
         DateTimeOffset now
     ) =>
-        Creating(ServerCertificate, () =>
+        WrapCryptographyErrors(ServerCertificate, () =>
             Issue(
                 new X500DistinguishedName($"CN=server.{datacenter}.consul"),
-                [Names(set, namespaceName, datacenter)],
+                [BuildAlternativeNames(setName, namespaceName, datacenter)],
                 now
             )
         );
@@ -97,28 +105,37 @@ internal sealed class CertificateAuthority : IDisposable
     /// Issues a certificate with a new key for the same names as an existing one. Its names can come from Helm values.
     /// </summary>
     /// <returns>The certificate and the key as PEM.</returns>
-    public (string Certificate, string Key) Reissue(string pem, DateTimeOffset now) => Creating(ServerCertificate, () =>
+    public (string Certificate, string Key) Reissue(string pem, DateTimeOffset now) =>
+        WrapCryptographyErrors(ServerCertificate, () =>
         {
-            using var previous = X509Certificate2.CreateFromPem(pem);
-            return Issue(previous.SubjectName, previous.Extensions.OfType<X509SubjectAlternativeNameExtension>(), now);
+            using var previousCertificate = X509Certificate2.CreateFromPem(pem);
+            return Issue(
+                previousCertificate.SubjectName,
+                previousCertificate.Extensions.OfType<X509SubjectAlternativeNameExtension>(),
+                now
+            );
         });
 
     /// <summary>
     /// Returns whether a CA issued a certificate. A renewed CA can have the subject of the previous one, but has
     /// another key.
     /// </summary>
-    public static bool HasIssued(X509Certificate2 ca, X509Certificate2 issued)
+    public static bool HasIssued(X509Certificate2 ca, X509Certificate2 issuedCertificate)
     {
-        ReadOnlyMemory<byte>? key = ca
+        ReadOnlyMemory<byte>? caKeyId = ca
             .Extensions.OfType<X509SubjectKeyIdentifierExtension>()
             .FirstOrDefault()
             ?.SubjectKeyIdentifierBytes;
-        ReadOnlyMemory<byte>? issuer = issued
+        ReadOnlyMemory<byte>? issuerKeyId = issuedCertificate
             .Extensions.OfType<X509AuthorityKeyIdentifierExtension>()
             .FirstOrDefault()
             ?.KeyIdentifier;
-        return ca.SubjectName.RawData.AsSpan().SequenceEqual(issued.IssuerName.RawData)
-            && (key is null || issuer is null || key.Value.Span.SequenceEqual(issuer.Value.Span));
+        if (!ca.SubjectName.RawData.AsSpan().SequenceEqual(issuedCertificate.IssuerName.RawData))
+        {
+            return false;
+        }
+
+        return caKeyId is null || issuerKeyId is null || caKeyId.Value.Span.SequenceEqual(issuerKeyId.Value.Span);
     }
 
     private (string Certificate, string Key) Issue(
@@ -159,22 +176,28 @@ internal sealed class CertificateAuthority : IDisposable
             request.CertificateExtensions.Add(name);
         }
 
-        DateTimeOffset end = now + ServerLifetime < certificate.NotAfter ? now + ServerLifetime : certificate.NotAfter;
+        DateTimeOffset notAfter =
+            now + ServerLifetime < certificate.NotAfter ? now + ServerLifetime : certificate.NotAfter;
         byte[] serial = RandomNumberGenerator.GetBytes(16);
         serial[0] &= 0x7f; // A serial number is positive.
-        using X509Certificate2 issued = Sign(request, now - ClockSkew, end, serial);
-        return (issued.ExportCertificatePem() + "\n", Pem(key));
+        using X509Certificate2 issuedCertificate = Sign(request, now - ClockSkew, notAfter, serial);
+        return (issuedCertificate.ExportCertificatePem() + "\n", ExportPem(key));
     }
 
     public void Dispose() => certificate.Dispose();
 
     // .NET can only derive the signature algorithm if the CA and the server have the same type of key.
-    private X509Certificate2 Sign(CertificateRequest request, DateTimeOffset begin, DateTimeOffset end, byte[] serial)
+    private X509Certificate2 Sign(
+        CertificateRequest request,
+        DateTimeOffset notBefore,
+        DateTimeOffset notAfter,
+        byte[] serial
+    )
     {
-        DateTimeOffset first = begin > certificate.NotBefore ? begin : certificate.NotBefore;
+        DateTimeOffset validFrom = notBefore > certificate.NotBefore ? notBefore : certificate.NotBefore;
         if (certificate.GetRSAPrivateKey() is not { } rsa)
         {
-            return request.Create(certificate, first, end, serial);
+            return request.Create(certificate, validFrom, notAfter, serial);
         }
 
         using (rsa)
@@ -182,44 +205,51 @@ internal sealed class CertificateAuthority : IDisposable
             return request.Create(
                 certificate.SubjectName,
                 X509SignatureGenerator.CreateForRSA(rsa, RSASignaturePadding.Pkcs1),
-                first,
-                end,
+                validFrom,
+                notAfter,
                 serial
             );
         }
     }
 
-    private static string? Problem(X509Certificate2 ca)
+    private static string? FindProblem(X509Certificate2 ca)
     {
-        (DateTime begin, DateTime end, DateTime now) = (
-            ca.NotBefore.ToUniversalTime(),
-            ca.NotAfter.ToUniversalTime(),
-            DateTime.UtcNow
-        );
-        return ca
-                .Extensions.OfType<X509BasicConstraintsExtension>()
-                .All(static constraints => !constraints.CertificateAuthority)
-                ? "the certificate is not a CA certificate (CA:TRUE is missing)"
-            : !ca.Extensions.OfType<X509SubjectKeyIdentifierExtension>().Any()
-                ? "the certificate has no Subject Key Identifier"
-            : now < begin ? FormattableString.Invariant($"the certificate is not valid before {begin:u}")
-            : now > end ? FormattableString.Invariant($"the certificate expired at {end:u}")
-            : null;
+        DateTime notBefore = ca.NotBefore.ToUniversalTime();
+        DateTime notAfter = ca.NotAfter.ToUniversalTime();
+        DateTime now = DateTime.UtcNow;
+        bool isCA = ca
+            .Extensions.OfType<X509BasicConstraintsExtension>()
+            .Any(static constraints => constraints.CertificateAuthority);
+        if (!isCA)
+        {
+            return "the certificate is not a CA certificate (CA:TRUE is missing)";
+        }
+
+        if (!ca.Extensions.OfType<X509SubjectKeyIdentifierExtension>().Any())
+        {
+            return "the certificate has no Subject Key Identifier";
+        }
+
+        if (now < notBefore)
+        {
+            return FormattableString.Invariant($"the certificate is not valid before {notBefore:u}");
+        }
+
+        return now > notAfter ? FormattableString.Invariant($"the certificate expired at {notAfter:u}") : null;
     }
 
-    private static X509Extension Names(string set, string namespaceName, string datacenter)
+    private static X509Extension BuildAlternativeNames(string setName, string namespaceName, string datacenter)
     {
         var names = new SubjectAlternativeNameBuilder();
-        foreach (
-            string name in (string[])
-                [
-                    $"server.{datacenter}.consul",
-                    "localhost",
-                    .. ServiceNames(set, namespaceName),
-                    .. ServiceNames($"{set}-client", namespaceName),
-                    $"*.{set}.{namespaceName}.svc",
-                ]
-        )
+        string[] dnsNames =
+        [
+            $"server.{datacenter}.consul",
+            "localhost",
+            .. GetServiceNames(setName, namespaceName),
+            .. GetServiceNames($"{setName}-client", namespaceName),
+            $"*.{setName}.{namespaceName}.svc",
+        ];
+        foreach (string name in dnsNames)
         {
             names.AddDnsName(name);
         }
@@ -229,7 +259,7 @@ internal sealed class CertificateAuthority : IDisposable
         return names.Build();
     }
 
-    private static string[] ServiceNames(string service, string namespaceName) =>
+    private static string[] GetServiceNames(string service, string namespaceName) =>
         [
             service,
             $"{service}.{namespaceName}",
@@ -237,9 +267,9 @@ internal sealed class CertificateAuthority : IDisposable
             $"{service}.{namespaceName}.svc.cluster.local",
         ];
 
-    private static string Pem(AsymmetricAlgorithm key) => key.ExportPkcs8PrivateKeyPem() + "\n";
+    private static string ExportPem(AsymmetricAlgorithm key) => key.ExportPkcs8PrivateKeyPem() + "\n";
 
-    private static ConsulPetsException Invalid(string problem, Exception? cause) =>
+    private static ConsulPetsException CreateInvalidCAError(string problem, Exception? cause) =>
         new(
             ErrorId.CACertificateInvalid,
             $"Cannot use the CA: {problem}.",
@@ -253,7 +283,7 @@ internal sealed class CertificateAuthority : IDisposable
         );
 
     // The system's own message can be as short as "Unknown error (0x80090029)".
-    private static T Creating<T>(string subject, Func<T> create)
+    private static T WrapCryptographyErrors<T>(string subject, Func<T> create)
     {
         try
         {

@@ -12,12 +12,12 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    /// <param name="onAsked">Called if the server asks for a certificate of the client.</param>
+    /// <param name="onClientCertificateRequest">Called if the server asks for a certificate of the client.</param>
     /// <exception cref="ConsulPetsException">TlsNotEnabled, PodUnreachable, KubernetesForbidden.</exception>
     public async Task<X509Certificate2> ReadAsync(
         ObservedPod pod,
         CancellationToken cancellationToken,
-        Action? onAsked = null
+        Action? onClientCertificateRequest = null
     )
     {
         if (pod.TlsPort is not { } port)
@@ -30,7 +30,7 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
             );
         }
 
-        return await HandshakeAsync(pod, port, onAsked, cancellationToken);
+        return await HandshakeAsync(pod, port, onClientCertificateRequest, cancellationToken);
     }
 
     /// <summary>
@@ -44,43 +44,51 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
     )
     {
         var reader = new CertificateReader(cluster.Api, set.Workload);
-        ObservedCertificate[] used =
-        [
-            .. (
-                await Task.WhenAll(
-                    set.Pods.Where(static pod => pod is { Running: true, Deleting: false, TlsPort: not null })
-                        .Select(ReadAsync)
-                )
-            ).OfType<ObservedCertificate>(),
-        ];
+        IEnumerable<ObservedPod> tlsPods = set.Pods.Where(static pod =>
+            pod is { Running: true, Deleting: false, TlsPort: not null }
+        );
+        ObservedCertificate?[] responses = await Task.WhenAll(tlsPods.Select(ReadAsync));
+        ObservedCertificate[] certificates = [.. responses.OfType<ObservedCertificate>()];
+        bool expiresSoon = certificates.Any(certificate =>
+            certificate.NotAfter < set.Taken + ObservedCertificate.Notice
+        );
+        if (!expiresSoon)
+        {
+            return certificates;
+        }
+
+        StoredCertificate? storedCertificate = await cluster.TryAsync(set.Workload.FullName, () =>
+            new CertificateSecret(cluster.Api, set.Workload).ReadAsync(cancellationToken)
+        );
+        if (storedCertificate is null)
+        {
+            return certificates;
+        }
+
         return
-            used.Any(certificate => certificate.NotAfter < set.Taken + ObservedCertificate.Notice)
-            && await cluster.TryAsync(set.Workload.FullName, () =>
-                new CertificateSecret(cluster.Api, set.Workload).ReadAsync(cancellationToken)
-            )
-                is { } stored
-            ?
-            [
-                .. used.Select(certificate =>
-                    certificate with
-                    {
-                        IsRenewed = stored.NotAfter > certificate.NotAfter && stored.NotAfter > set.Taken,
-                        Manager = stored.Manager,
-                    }
-                ),
-            ]
-            : used;
+        [
+            .. certificates.Select(certificate =>
+                certificate with
+                {
+                    IsRenewed =
+                        storedCertificate.NotAfter > certificate.NotAfter && storedCertificate.NotAfter > set.Taken,
+                    Manager = storedCertificate.Manager,
+                }
+            ),
+        ];
 
         async Task<ObservedCertificate?> ReadAsync(ObservedPod pod)
         {
             try
             {
-                bool asks = false;
-                using X509Certificate2 certificate = await reader.ReadAsync(pod, cancellationToken, () => asks = true);
+                bool asksForClientCertificate = false;
+                using X509Certificate2 certificate = await reader.ReadAsync(pod, cancellationToken, () =>
+                    asksForClientCertificate = true
+                );
                 return new ObservedCertificate(pod.Name, certificate.NotAfter)
                 {
                     Issuer = certificate.Issuer,
-                    AsksForClient = asks,
+                    AsksForClient = asksForClientCertificate,
                 };
             }
             catch (ConsulPetsException exception) when (exception.Kind == ErrorKind.ConnectionError)
@@ -97,18 +105,15 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
         CancellationToken cancellationToken
     )
     {
-        string? current = await CurrentAsync(cluster, cancellationToken);
+        string? storedSerialNumber = await FindStoredSerialNumberAsync(cluster, cancellationToken);
         var certificates = new List<ConsulServerCertificate>();
-        foreach (
-            ObservedPod pod in (await cluster.Observer.PodsAsync(workload, cancellationToken)).Where(static pod =>
-                pod.Running
-            )
-        )
+        IReadOnlyList<ObservedPod> pods = await cluster.Observer.PodsAsync(workload, cancellationToken);
+        foreach (ObservedPod pod in pods.Where(static pod => pod.Running))
         {
             try
             {
                 using X509Certificate2 certificate = await ReadAsync(pod, cancellationToken);
-                certificates.Add(ToObject(certificate, pod, current, TimeProvider.System.GetUtcNow()));
+                certificates.Add(ToObject(certificate, pod, storedSerialNumber, TimeProvider.System.GetUtcNow()));
             }
             catch (ConsulPetsException exception) when (!exception.EndsCommand)
             {
@@ -120,7 +125,10 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
     }
 
     // Without permission to read the Secret, users still see the certificates.
-    private async Task<string?> CurrentAsync(ClusterConnection cluster, CancellationToken cancellationToken)
+    private async Task<string?> FindStoredSerialNumberAsync(
+        ClusterConnection cluster,
+        CancellationToken cancellationToken
+    )
     {
         try
         {
@@ -137,7 +145,7 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
     private async Task<X509Certificate2> HandshakeAsync(
         ObservedPod pod,
         int port,
-        Action? onAsked,
+        Action? onClientCertificateRequest,
         CancellationToken cancellationToken
     )
     {
@@ -152,19 +160,24 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
                 port
             ).ConnectAsync(timeoutSource.Token);
 #pragma warning disable CA5359 // See the class.
-            await using var secure = new SslStream(stream, leaveInnerStreamOpen: false, static (_, _, _, _) => true);
+            await using var tlsStream = new SslStream(stream, leaveInnerStreamOpen: false, static (_, _, _, _) => true);
 #pragma warning restore CA5359
 
             // A resumed session has the certificate of the first connection, even if the server has another one now.
             var options = new SslClientAuthenticationOptions { TargetHost = "localhost", AllowTlsResume = false };
-            options.LocalCertificateSelectionCallback = (_, _, _, server, issuers) =>
+            options.LocalCertificateSelectionCallback = (_, _, _, serverCertificate, issuers) =>
             {
                 // .NET also calls this before the server has sent anything.
-                (server is null && issuers.Length == 0 ? null : onAsked)?.Invoke();
+                if (serverCertificate is not null || issuers.Length > 0)
+                {
+                    onClientCertificateRequest?.Invoke();
+                }
                 return null!;
             };
-            await secure.AuthenticateAsClientAsync(options, timeoutSource.Token);
-            return X509Certificate2.CreateFromPem(((X509Certificate2)secure.RemoteCertificate!).ExportCertificatePem());
+            await tlsStream.AuthenticateAsClientAsync(options, timeoutSource.Token);
+            return X509Certificate2.CreateFromPem(
+                ((X509Certificate2)tlsStream.RemoteCertificate!).ExportCertificatePem()
+            );
         }
         catch (OperationCanceledException exception) when (!cancellationToken.IsCancellationRequested)
         {
@@ -181,11 +194,11 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
         }
     }
 
-    /// <param name="current">The serial number of the certificate in the Secret; null if unknown.</param>
+    /// <param name="storedSerialNumber">The serial number of the certificate in the Secret; null if unknown.</param>
     public ConsulServerCertificate ToObject(
         X509Certificate2 certificate,
         ObservedPod pod,
-        string? current,
+        string? storedSerialNumber,
         DateTimeOffset now
     )
     {
@@ -198,21 +211,28 @@ internal sealed class CertificateReader(KubernetesApi api, ObservedWorkload work
             Pet = pod.Name,
             Subject = certificate.Subject,
             Issuer = certificate.Issuer,
-            Names =
-            [
-                .. certificate
-                    .Extensions.OfType<X509SubjectAlternativeNameExtension>()
-                    .SelectMany(static names =>
-                        names
-                            .EnumerateDnsNames()
-                            .Concat(names.EnumerateIPAddresses().Select(static address => address.ToString()))
-                    ),
-            ],
+            Names = [.. GetAlternativeNames(certificate)],
             SerialNumber = certificate.SerialNumber,
             NotBefore = certificate.NotBefore,
             NotAfter = certificate.NotAfter,
             DaysLeft = (int)Math.Floor((certificate.NotAfter.ToUniversalTime() - now.UtcDateTime).TotalDays),
-            IsCurrent = current is null ? null : current == certificate.SerialNumber,
+            IsCurrent = storedSerialNumber is null ? null : storedSerialNumber == certificate.SerialNumber,
         };
+    }
+
+    private static IEnumerable<string> GetAlternativeNames(X509Certificate2 certificate)
+    {
+        foreach (var extension in certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>())
+        {
+            foreach (string name in extension.EnumerateDnsNames())
+            {
+                yield return name;
+            }
+
+            foreach (var address in extension.EnumerateIPAddresses())
+            {
+                yield return address.ToString();
+            }
+        }
     }
 }

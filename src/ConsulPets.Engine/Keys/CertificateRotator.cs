@@ -24,8 +24,8 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
     public bool OnlyReloads { get; private set; }
 
     /// <summary>
-    /// Returns whether a rotation is in progress, and checks that the certificate can be replaced, or else that it has
-    /// been.
+    /// Returns whether a rotation is in progress, and checks that the certificate can be replaced, or that another tool
+    /// has already replaced it.
     /// </summary>
     /// <exception cref="ConsulPetsException">
     /// CertificateNotManaged, SecretIsManaged, CAKeyRequired, and others.
@@ -46,8 +46,10 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
             when (exception.ErrorId is ErrorId.SecretIsManaged or ErrorId.CAKeyRequired)
         {
             OnlyReloads = true;
-            (CertificateObservation found, StoredCertificate stored) = await ObserveAsync(cancellationToken);
-            if (stored.NotAfter <= found.Set.Taken || CertificatePlanner.Reload(found).IsDone)
+            (CertificateObservation observation, StoredCertificate storedCertificate) = await ObserveAsync(
+                cancellationToken
+            );
+            if (storedCertificate.NotAfter <= observation.Set.Taken || CertificatePlanner.Reload(observation).IsDone)
             {
                 throw;
             }
@@ -72,36 +74,42 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
         CancellationToken cancellationToken
     )
     {
-        StoredCertificate stored = await secret.ReadAsync(cancellationToken);
+        StoredCertificate storedCertificate = await secret.ReadAsync(cancellationToken);
         PetSetObservation set = await Cluster.Observer.ObserveAgainAsync(Workload, default, cancellationToken);
-        var shown = new List<ServedCertificate>();
-        foreach (
-            ObservedPod pod in stored.IsRotating || OnlyReloads
-                ? set.Pods.Where(static pod => pod is { Running: true, Deleting: false })
-                : []
-        )
+        var servedCertificates = new List<ServedCertificate>();
+        if (storedCertificate.IsRotating || OnlyReloads)
         {
-            shown.Add(
-                new ServedCertificate(pod.Name, await ShownAsync(pod, cancellationToken), reloader.LastReload(pod))
-            );
+            foreach (ObservedPod pod in set.Pods.Where(static pod => pod is { Running: true, Deleting: false }))
+            {
+                string? serialNumber = await FindServedSerialNumberAsync(pod, cancellationToken);
+                servedCertificates.Add(new ServedCertificate(pod.Name, serialNumber, reloader.LastReload(pod)));
+            }
         }
 
-        return (new CertificateObservation(set, stored.SerialNumber, stored.IsRotating, shown), stored);
+        return (
+            new CertificateObservation(
+                set,
+                storedCertificate.SerialNumber,
+                storedCertificate.IsRotating,
+                servedCertificates
+            ),
+            storedCertificate
+        );
     }
 
     protected override Decision<CertificateStep> Decide(
-        (CertificateObservation Observation, StoredCertificate Stored) found
+        (CertificateObservation Observation, StoredCertificate Stored) state
     )
     {
-        IsStarted |= found.Observation.IsInProgress;
+        IsStarted |= state.Observation.IsInProgress;
         return OnlyReloads
-            ? CertificatePlanner.Reload(found.Observation)
-            : CertificatePlanner.Decide(found.Observation, IsStarted);
+            ? CertificatePlanner.Reload(state.Observation)
+            : CertificatePlanner.Decide(state.Observation, IsStarted);
     }
 
     protected override async Task<StepResult> WriteAsync(
         Decision<CertificateStep> decision,
-        (CertificateObservation Observation, StoredCertificate Stored) found,
+        (CertificateObservation Observation, StoredCertificate Stored) state,
         CancellationToken cancellationToken
     )
     {
@@ -110,29 +118,29 @@ internal sealed class CertificateRotator(ClusterConnection cluster, ObservedWork
             case CertificateStep.Issue:
                 using (CertificateAuthority issuer = await store.LoadAsync(ca, cancellationToken))
                 {
-                    (string certificate, string key) = issuer.Reissue(found.Stored.Pem, Cluster.Clock.GetUtcNow());
+                    (string certificate, string key) = issuer.Reissue(state.Stored.Pem, Cluster.Clock.GetUtcNow());
                     bool isWritten = await secret.ReplaceAsync(
                         certificate,
                         key,
-                        found.Stored.Version,
+                        state.Stored.Version,
                         cancellationToken
                     );
-                    return await reloader.RefreshAsync(found.Observation.Set, isWritten, cancellationToken);
+                    return await reloader.RefreshAsync(state.Observation.Set, isWritten, cancellationToken);
                 }
 
             case CertificateStep.Reload:
                 return await reloader.ReloadAsync(
-                    found.Observation.Set,
+                    state.Observation.Set,
                     decision.Target!,
                     decision.Others!.Count,
                     cancellationToken
                 );
             default:
-                return StepResult.Of(await secret.FinishAsync(found.Stored.Version, cancellationToken));
+                return StepResult.Of(await secret.FinishAsync(state.Stored.Version, cancellationToken));
         }
     }
 
-    private async Task<string?> ShownAsync(ObservedPod pod, CancellationToken cancellationToken)
+    private async Task<string?> FindServedSerialNumberAsync(ObservedPod pod, CancellationToken cancellationToken)
     {
         try
         {

@@ -25,7 +25,7 @@ internal sealed class CertificateSecret(KubernetesApi api, ObservedWorkload work
 {
     private const string RotationAnnotation = "consulpets.io/certificate-rotation";
 
-    private const string FirstRotationAnnotation = "consulpets.io/certificate-turning";
+    private const string LegacyRotationAnnotation = "consulpets.io/certificate-turning";
 
     private readonly CredentialReference? reference = workload.Credentials.ServerCertificate;
     private readonly ServerSecret secret = new(
@@ -37,34 +37,33 @@ internal sealed class CertificateSecret(KubernetesApi api, ObservedWorkload work
     /// <exception cref="ConsulPetsException">CertificateNotManaged, KubernetesForbidden.</exception>
     public async Task<StoredCertificate> ReadAsync(CancellationToken cancellationToken)
     {
-        JsonElement found = reference is null ? default : await secret.FindAsync(cancellationToken) ?? default;
-        if (SecretData.Entry(found, SecretNames.CertificateEntry) is not { } pem || Parse(pem) is not { } parsed)
+        JsonElement liveSecret = reference is null ? default : await secret.FindAsync(cancellationToken) ?? default;
+        string? pem = SecretData.Entry(liveSecret, SecretNames.CertificateEntry);
+        using X509Certificate2? certificate = pem is null ? null : TryParse(pem);
+        if (pem is null || certificate is null)
         {
+            string reason = reference is null
+                ? "its servers do not read a certificate from a Secret."
+                : $"the Secret '{secret.Path}' does not contain a valid certificate.";
             throw new ConsulPetsException(
                 ErrorId.CertificateNotManaged,
-                $"Cannot find the certificate of '{workload.Name}', because "
-                    + (
-                        reference is null
-                            ? "its servers do not read a certificate from a Secret."
-                            : $"the Secret '{secret.Path}' does not contain a valid certificate."
-                    ),
+                $"Cannot find the certificate of '{workload.Name}', because {reason}",
                 "If the certificate is stored elsewhere, replace it there. "
                     + "To turn on TLS, use Protect-ConsulPetSet with -Tls.",
                 workload.FullName
             );
         }
 
-        using X509Certificate2 certificate = parsed;
-        bool isRotating = found
+        bool isRotating = liveSecret
             .Annotations()
-            .Keys.Any(static name => name is RotationAnnotation or FirstRotationAnnotation);
+            .Keys.Any(static name => name is RotationAnnotation or LegacyRotationAnnotation);
         return new StoredCertificate(
             pem,
             certificate.SerialNumber,
             isRotating,
-            found.ResourceVersion(),
+            liveSecret.ResourceVersion(),
             certificate.NotAfter,
-            ManagingTool.Of(found)?.Name
+            ManagingTool.Of(liveSecret)?.Name
         );
     }
 
@@ -97,10 +96,10 @@ internal sealed class CertificateSecret(KubernetesApi api, ObservedWorkload work
             version,
             new Dictionary<string, string?>(),
             cancellationToken,
-            new JsonObject { [RotationAnnotation] = null, [FirstRotationAnnotation] = null }
+            new JsonObject { [RotationAnnotation] = null, [LegacyRotationAnnotation] = null }
         );
 
-    private static X509Certificate2? Parse(string pem)
+    private static X509Certificate2? TryParse(string pem)
     {
         try
         {

@@ -26,23 +26,14 @@ internal sealed class GossipKeyReader(ClusterConnection cluster)
 
         try
         {
-            (string? stored, bool isOutdated) = await new GossipKeySecret(cluster.Api, set.Workload).CurrentAsync(
+            (string? storedKey, bool isOutdated) = await new GossipKeySecret(cluster.Api, set.Workload).CurrentAsync(
                 cancellationToken
             );
-            return new Fact<GossipKeyUse>(
-                new GossipKeyUse(
-                    stored,
-                    await PoolsAsync(
-                        server is null
-                            ? cluster.Agent(set)
-                            : cluster.Agent(set.Workload, set.Pods.First(pod => pod.Name == server)),
-                        cancellationToken
-                    )
-                )
-                {
-                    IsKeyringOutdated = isOutdated,
-                }
-            );
+            ConsulClient agent = server is null
+                ? cluster.Agent(set)
+                : cluster.Agent(set.Workload, set.Pods.First(pod => pod.Name == server));
+            IReadOnlyList<GossipPool> pools = await PoolsAsync(agent, cancellationToken);
+            return new Fact<GossipKeyUse>(new GossipKeyUse(storedKey, pools) { IsKeyringOutdated = isOutdated });
         }
         catch (ConsulPetsException failure) when (!failure.EndsCommand)
         {

@@ -32,16 +32,14 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
     {
         GossipKeyPlanner.ProtectionRefusal(Workload)?.Throw(Workload.FullName);
         (StoredGossipKeys keys, string version) = await secret.ReadAsync(cancellationToken);
-        PetSetObservation set = await neighbors.AddAsync(
-            await Cluster.Observer.ObserveAgainAsync(Workload, default, cancellationToken),
-            cancellationToken
-        );
-        var others = new Dictionary<string, StoredGossipKeys?>();
-        foreach (ObservedWorkload other in Others(set))
+        PetSetObservation set = await Cluster.Observer.ObserveAgainAsync(Workload, default, cancellationToken);
+        set = await neighbors.AddAsync(set, cancellationToken);
+        var neighborKeys = new Dictionary<string, StoredGossipKeys?>();
+        foreach (ObservedWorkload neighbor in GetNeighborsWithOwnSecret(set))
         {
-            others[other.FullName] = await Cluster.TryAsync(
-                other.FullName,
-                () => ReadOtherAsync(new GossipKeySecret(Cluster.Api, other), cancellationToken),
+            neighborKeys[neighbor.FullName] = await Cluster.TryAsync(
+                neighbor.FullName,
+                () => ReadNeighborKeysAsync(new GossipKeySecret(Cluster.Api, neighbor), cancellationToken),
                 ErrorId.GossipNotEncrypted,
                 ErrorId.SecretIsManaged,
                 ErrorId.KubernetesForbidden
@@ -50,61 +48,73 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
 
         IReadOnlyList<GossipPool> pools = set.Consul is null
             ? []
-            : await PoolsAsync(Cluster.Agent(set), cancellationToken);
+            : await ReadPoolsWithRetryAsync(Cluster.Agent(set), cancellationToken);
         return (
-            new GossipKeyObservation(set, pools, keys) { Others = others, AgentEntry = secret.AgentEntry },
+            new GossipKeyObservation(set, pools, keys) { Others = neighborKeys, AgentEntry = secret.AgentEntry },
             version
         );
     }
 
-    protected override Decision<GossipKeyStep> Decide((GossipKeyObservation Observation, string Version) found)
+    protected override Decision<GossipKeyStep> Decide((GossipKeyObservation Observation, string Version) state)
     {
-        IsStarted |= found.Observation.Stored is { Next: not null } or { Previous: not null };
-        return GossipKeyPlanner.Decide(found.Observation, IsStarted);
+        IsStarted |= state.Observation.Stored is { Next: not null } or { Previous: not null };
+        return GossipKeyPlanner.Decide(state.Observation, IsStarted);
     }
 
     protected override async Task<StepResult> WriteAsync(
         Decision<GossipKeyStep> decision,
-        (GossipKeyObservation Observation, string Version) found,
+        (GossipKeyObservation Observation, string Version) state,
         CancellationToken cancellationToken
     )
     {
-        ((PetSetObservation set, _, StoredGossipKeys stored), string version) = found;
+        PetSetObservation set = state.Observation.Set;
+        StoredGossipKeys storedKeys = state.Observation.Stored;
+        string version = state.Version;
         ConsulClient agent = Cluster.Agent(set);
         switch (decision.Step)
         {
             case GossipKeyStep.Save:
-                return StepResult.Of(await secret.AddNextAsync(stored.Current, version, cancellationToken));
+                return StepResult.Of(await secret.AddNextAsync(storedKeys.Current, version, cancellationToken));
             case GossipKeyStep.Install:
-                await agent.InstallGossipKeyAsync(stored.Next!, cancellationToken);
+                await agent.InstallGossipKeyAsync(storedKeys.Next!, cancellationToken);
                 return StepResult.Written;
             case GossipKeyStep.Use:
-                await agent.UseGossipKeyAsync(stored.Next ?? stored.Current, cancellationToken);
+                await agent.UseGossipKeyAsync(storedKeys.Next ?? storedKeys.Current, cancellationToken);
                 return StepResult.Written;
             case GossipKeyStep.Promote:
                 return StepResult.Of(
-                    await secret.PromoteAsync(stored.Next!, stored.Current, version, cancellationToken)
+                    await secret.PromoteAsync(storedKeys.Next!, storedKeys.Current, version, cancellationToken)
                 );
             case GossipKeyStep.Correct:
                 return StepResult.Of(
-                    await secret.PromoteAsync(found.Observation.InUse!, previous: null, version, cancellationToken)
+                    await secret.PromoteAsync(state.Observation.InUse!, previous: null, version, cancellationToken)
                 );
             case GossipKeyStep.Share:
-                var other = new GossipKeySecret(Cluster.Api, Others(set).First(one => one.FullName == decision.Target));
-                (_, string otherVersion) = await other.ReadAsync(cancellationToken);
+                ObservedWorkload targetSet = GetNeighborsWithOwnSecret(set)
+                    .First(neighbor => neighbor.FullName == decision.Target);
+                var neighborSecret = new GossipKeySecret(Cluster.Api, targetSet);
+                (_, string otherVersion) = await neighborSecret.ReadAsync(cancellationToken);
                 return StepResult.Of(
-                    await other.PromoteAsync(stored.Current, previous: null, otherVersion, cancellationToken)
+                    await neighborSecret.PromoteAsync(
+                        storedKeys.Current,
+                        previous: null,
+                        otherVersion,
+                        cancellationToken
+                    )
                 );
             case GossipKeyStep.Remove:
-                await agent.RemoveGossipKeyAsync(stored.Previous!, cancellationToken);
+                await agent.RemoveGossipKeyAsync(storedKeys.Previous!, cancellationToken);
                 return StepResult.Written;
             default:
-                return StepResult.Of(await secret.DeletePreviousAsync(stored.Current, version, cancellationToken));
+                return StepResult.Of(await secret.DeletePreviousAsync(storedKeys.Current, version, cancellationToken));
         }
     }
 
     // The agent asks all members over UDP. If one packet is lost, it waits for several seconds and then fails.
-    private async Task<IReadOnlyList<GossipPool>> PoolsAsync(ConsulClient agent, CancellationToken cancellationToken) =>
+    private async Task<IReadOnlyList<GossipPool>> ReadPoolsWithRetryAsync(
+        ConsulClient agent,
+        CancellationToken cancellationToken
+    ) =>
         await Cluster.TryAsync(
             "asking again for the gossip keys",
             () => agent.GossipPoolsAsync(cancellationToken),
@@ -112,20 +122,21 @@ internal sealed class GossipKeyRotator(ClusterConnection cluster, ObservedWorklo
             ErrorId.ConsulRequestFailed
         ) ?? await agent.GossipPoolsAsync(cancellationToken);
 
-    private static async Task<StoredGossipKeys> ReadOtherAsync(
-        GossipKeySecret other,
+    private static async Task<StoredGossipKeys> ReadNeighborKeysAsync(
+        GossipKeySecret neighborSecret,
         CancellationToken cancellationToken
     )
     {
-        await other.CheckManagerAsync(cancellationToken);
-        return (await other.ReadAsync(cancellationToken)).Keys;
+        await neighborSecret.CheckManagerAsync(cancellationToken);
+        return (await neighborSecret.ReadAsync(cancellationToken)).Keys;
     }
 
     // Sets can mount the same Secret.
-    private IEnumerable<ObservedWorkload> Others(PetSetObservation set) =>
+    private IEnumerable<ObservedWorkload> GetNeighborsWithOwnSecret(PetSetObservation set) =>
         set
             .Neighbors.Select(static neighbor => neighbor.Workload)
-            .Where(other =>
-                (other.Namespace, other.Credentials.GossipKey) != (Workload.Namespace, Workload.Credentials.GossipKey)
+            .Where(otherSet =>
+                (otherSet.Namespace, otherSet.Credentials.GossipKey)
+                != (Workload.Namespace, Workload.Credentials.GossipKey)
             );
 }

@@ -14,7 +14,7 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
 {
     private const string NextEntry = "gossip-next";
     private const string PreviousEntry = "gossip-previous";
-    private const string FirstPreviousEntry = "gossip-former";
+    private const string LegacyPreviousEntry = "gossip-former";
     private const string Setting = "encrypt";
 
     private readonly ServerSecret secret = new(
@@ -32,38 +32,38 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
     /// <returns>The keys, and the resource version of the Secret.</returns>
     public async Task<(StoredGossipKeys Keys, string Version)> ReadAsync(CancellationToken cancellationToken)
     {
-        JsonElement found = await FindAsync(cancellationToken);
-        return Current(found) is not { } current
-            ? throw new ConsulPetsException(
+        JsonElement liveSecret = await FindAsync(cancellationToken);
+        string? currentKey = FindCurrentKey(liveSecret);
+        if (currentKey is null)
+        {
+            string reason =
+                entry.Length == 0
+                    ? "its servers do not read a gossip key from a Secret."
+                    : $"the Secret '{secret.Path}' does not contain a gossip key.";
+            throw new ConsulPetsException(
                 ErrorId.GossipNotEncrypted,
-                $"Cannot rotate the gossip key of '{workload.Name}', because "
-                    + (
-                        entry.Length == 0
-                            ? "its servers do not read a gossip key from a Secret."
-                            : $"the Secret '{secret.Path}' does not contain a gossip key."
-                    ),
+                $"Cannot rotate the gossip key of '{workload.Name}', because {reason}",
                 "If the key is stored elsewhere, rotate it with 'consul keyring' and change it there. "
                     + "To encrypt gossip, use Protect-ConsulPetSet.",
                 workload.FullName
-            )
-            : (
-                new StoredGossipKeys(
-                    current,
-                    SecretData.Entry(found, NextEntry),
-                    SecretData.Entry(found, PreviousEntry) ?? SecretData.Entry(found, FirstPreviousEntry)
-                )
-                {
-                    IsKeyringOutdated = IsKeyringOutdated(found),
-                },
-                found.ResourceVersion()
             );
+        }
+
+        string? nextKey = SecretData.Entry(liveSecret, NextEntry);
+        string? previousKey = SecretData.Entry(liveSecret, PreviousEntry)
+            ?? SecretData.Entry(liveSecret, LegacyPreviousEntry);
+        var keys = new StoredGossipKeys(currentKey, nextKey, previousKey)
+        {
+            IsKeyringOutdated = IsKeyringOutdated(liveSecret),
+        };
+        return (keys, liveSecret.ResourceVersion());
     }
 
     /// <summary>Returns the key that servers start with; null if there is none.</summary>
     public async Task<(string? Key, bool IsKeyringOutdated)> CurrentAsync(CancellationToken cancellationToken)
     {
-        JsonElement found = await FindAsync(cancellationToken);
-        return (Current(found), IsKeyringOutdated(found));
+        JsonElement liveSecret = await FindAsync(cancellationToken);
+        return (FindCurrentKey(liveSecret), IsKeyringOutdated(liveSecret));
     }
 
     /// <exception cref="ConsulPetsException">SecretIsManaged.</exception>
@@ -71,11 +71,11 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
 
     /// <summary>Stores a new key beside the current one.</summary>
     /// <returns>False if another client changed the Secret after it was read.</returns>
-    public Task<bool> AddNextAsync(string current, string version, CancellationToken cancellationToken)
+    public Task<bool> AddNextAsync(string currentKey, string version, CancellationToken cancellationToken)
     {
         // With both keys, a new agent can join whichever key the members use.
-        string next = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
-        return ChangeAsync(version, new() { [NextEntry] = next }, [current, next], cancellationToken);
+        string nextKey = Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
+        return ChangeAsync(version, new() { [NextEntry] = nextKey }, [currentKey, nextKey], cancellationToken);
     }
 
     /// <summary>Makes a key the current one.</summary>
@@ -90,17 +90,18 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
         CancellationToken cancellationToken
     )
     {
-        string current = key;
+        string entryValue = key;
         if (entry == SecretNames.ConfigurationEntry)
         {
-            JsonObject configuration = SecretData.Configuration(await secret.FindAsync(cancellationToken) ?? default);
+            JsonElement liveSecret = await secret.FindAsync(cancellationToken) ?? default;
+            JsonObject configuration = SecretData.Configuration(liveSecret);
             configuration[Setting] = key;
-            current = configuration.ToJsonString();
+            entryValue = configuration.ToJsonString();
         }
 
         var data = new Dictionary<string, string?>
         {
-            [entry] = current,
+            [entry] = entryValue,
             [PreviousEntry] = previous,
             [NextEntry] = null,
         };
@@ -109,26 +110,33 @@ internal sealed class GossipKeySecret(KubernetesApi api, ObservedWorkload worklo
 
     /// <summary>Deletes the previous key.</summary>
     /// <returns>False if another client changed the Secret after it was read.</returns>
-    public Task<bool> DeletePreviousAsync(string current, string version, CancellationToken cancellationToken) =>
+    public Task<bool> DeletePreviousAsync(string currentKey, string version, CancellationToken cancellationToken) =>
         ChangeAsync(
             version,
-            new() { [PreviousEntry] = null, [FirstPreviousEntry] = null },
-            [current],
+            new() { [PreviousEntry] = null, [LegacyPreviousEntry] = null },
+            [currentKey],
             cancellationToken
         );
 
     private async Task<JsonElement> FindAsync(CancellationToken cancellationToken) =>
         entry.Length == 0 ? default : await secret.FindAsync(cancellationToken) ?? default;
 
-    private string? Current(JsonElement found) =>
+    private string? FindCurrentKey(JsonElement liveSecret) =>
         entry == SecretNames.ConfigurationEntry
-            ? (string?)SecretData.Configuration(found)[Setting]
-            : SecretData.Entry(found, entry)?.Trim();
+            ? (string?)SecretData.Configuration(liveSecret)[Setting]
+            : SecretData.Entry(liveSecret, entry)?.Trim();
 
-    private bool IsKeyringOutdated(JsonElement found) =>
-        SecretData.Entry(found, SecretNames.KeyringEntry) is { } keyring
-        && Current(found) is { } key
-        && !keyring.Contains(key, StringComparison.Ordinal);
+    private bool IsKeyringOutdated(JsonElement liveSecret)
+    {
+        string? keyring = SecretData.Entry(liveSecret, SecretNames.KeyringEntry);
+        if (keyring is null)
+        {
+            return false;
+        }
+
+        string? key = FindCurrentKey(liveSecret);
+        return key is not null && !keyring.Contains(key, StringComparison.Ordinal);
+    }
 
     // Each write includes the keyring, because versions before 0.6 neither create nor update it.
     private Task<bool> ChangeAsync(

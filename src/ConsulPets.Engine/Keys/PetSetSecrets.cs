@@ -25,12 +25,12 @@ internal sealed class PetSetSecrets(KubernetesApi api)
     /// volumes of an earlier set.
     /// </summary>
     /// <param name="ca">The CA that the user specified. Null for none.</param>
-    /// <param name="startsAnew">Whether the Secrets are deleted, so that they do not have to fit.</param>
+    /// <param name="replacesSecrets">Whether the Secrets are deleted, so that they do not have to fit.</param>
     /// <exception cref="ConsulPetsException">SecretsDiffer, SecretNotManaged, and others.</exception>
     public async Task<IReadOnlyList<string>> FindAsync(
         PetSetSpecification specification,
         SuppliedCA? ca,
-        bool startsAnew,
+        bool replacesSecrets,
         CancellationToken cancellationToken
     )
     {
@@ -39,18 +39,18 @@ internal sealed class PetSetSecrets(KubernetesApi api)
             return [];
         }
 
-        var existing = new List<string>();
+        var existingNames = new List<string>();
         foreach (string name in SecretNames.Secrets(specification.Name))
         {
             if (await FindAsync(specification.Namespace, name, cancellationToken) is not null)
             {
-                existing.Add(name);
+                existingNames.Add(name);
             }
         }
 
-        if (startsAnew)
+        if (replacesSecrets)
         {
-            return existing;
+            return existingNames;
         }
 
         if (specification.Security.Tls)
@@ -61,22 +61,27 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         if (ca is not null)
         {
             CertificateAuthority.Load(ca.Certificate, ca.Key).Dispose();
-            await CheckAsync(specification, ca, cancellationToken);
+            await CheckSuppliedCAAsync(specification, ca, cancellationToken);
         }
 
-        return existing;
+        return existingNames;
     }
 
     // The set can have another CA than the user specified.
-    private async Task CheckAsync(PetSetSpecification specification, SuppliedCA ca, CancellationToken cancellationToken)
+    private async Task CheckSuppliedCAAsync(
+        PetSetSpecification specification,
+        SuppliedCA ca,
+        CancellationToken cancellationToken
+    )
     {
         string name = SecretNames.CA(specification.Name);
-        if (
-            await FindCAAsync(specification, cancellationToken) is { } existing
-            && !PemText
-                .Split(SecretData.Entry(existing, SecretNames.CACertificateEntry) ?? string.Empty)
-                .SequenceEqual(PemText.Split(ca.Certificate))
-        )
+        if (await FindCAAsync(specification, cancellationToken) is not { } caSecret)
+        {
+            return;
+        }
+
+        string storedPem = SecretData.Entry(caSecret, SecretNames.CACertificateEntry) ?? string.Empty;
+        if (!PemText.Split(storedPem).SequenceEqual(PemText.Split(ca.Certificate)))
         {
             throw new ConsulPetsException(
                 ErrorId.SecretsDiffer,
@@ -99,12 +104,24 @@ internal sealed class PetSetSecrets(KubernetesApi api)
     )
     {
         string name = SecretNames.ServerSecrets(specification.Name);
-        if (
-            await FindCAAsync(specification, cancellationToken) is null
-            && await FindAsync(specification.Namespace, name, cancellationToken) is { } servers
-            && SecretData.Entry(servers, SecretNames.CACertificateEntry) is { } trusted
-            && (ca is null || !PemText.Split(trusted).Contains(PemText.Split(ca.Certificate)[0]))
-        )
+        if (await FindCAAsync(specification, cancellationToken) is not null)
+        {
+            return;
+        }
+
+        if (await FindAsync(specification.Namespace, name, cancellationToken) is not { } serverSecret)
+        {
+            return;
+        }
+
+        string? trustedPem = SecretData.Entry(serverSecret, SecretNames.CACertificateEntry);
+        if (trustedPem is null)
+        {
+            return;
+        }
+
+        bool trustsSuppliedCA = ca is not null && PemText.Split(trustedPem).Contains(PemText.Split(ca.Certificate)[0]);
+        if (!trustsSuppliedCA)
         {
             throw new ConsulPetsException(
                 ErrorId.SecretsDiffer,
@@ -179,9 +196,9 @@ internal sealed class PetSetSecrets(KubernetesApi api)
                 JsonNode.Parse(entries[SecretNames.ConfigurationEntry]!)!.AsObject()
             );
             entries[SecretNames.ConfigurationEntry] = configuration.ToJsonString();
-            var stored = new ServerSecret(api, specification.Namespace, name);
-            await stored.CheckManagerAsync(cancellationToken);
-            if (await stored.TryChangeAsync(secret.ResourceVersion(), entries, cancellationToken))
+            var serverSecret = new ServerSecret(api, specification.Namespace, name);
+            await serverSecret.CheckManagerAsync(cancellationToken);
+            if (await serverSecret.TryChangeAsync(secret.ResourceVersion(), entries, cancellationToken))
             {
                 OnWritten?.Invoke($"{KubernetesResource.Secrets.Kind} {name}");
                 return issuer?.Certificate;
@@ -221,7 +238,7 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         if (ca is not null)
         {
             // The key can issue certificates for other systems, so it stays with the user.
-            CertificateAuthority loaded = CertificateAuthority.Load(ca.Certificate, ca.Key);
+            CertificateAuthority loadedCA = CertificateAuthority.Load(ca.Certificate, ca.Key);
             JsonElement certificate = await EnsureAsync(
                 specification,
                 name,
@@ -229,11 +246,11 @@ internal sealed class PetSetSecrets(KubernetesApi api)
                 cancellationToken
             );
             SecretEntries.Require(specification, certificate, SecretNames.CACertificateEntry);
-            return loaded;
+            return loadedCA;
         }
 
         // The volumes of a set of version 0.1 can be adopted, with its CA.
-        JsonElement first = await FindAsync(
+        JsonElement legacySecret = await FindAsync(
             specification.Namespace,
             SecretNames.FirstCA(specification.Name),
             cancellationToken
@@ -241,26 +258,36 @@ internal sealed class PetSetSecrets(KubernetesApi api)
         JsonElement secret = await EnsureAsync(
             specification,
             name,
-            () =>
-                SecretData.Entry(first, SecretNames.CACertificateEntry) is { } certificate
-                    ? new()
-                    {
-                        [SecretNames.CACertificateEntry] = certificate,
-                        [SecretNames.CAKeyEntry] = SecretData.Entry(first, SecretNames.CAKeyEntry),
-                    }
-                : Shared.CA is { } shared
-                    ? new()
-                    {
-                        [SecretNames.CACertificateEntry] = shared.Certificate,
-                        [SecretNames.CAKeyEntry] = shared.Key,
-                    }
-                : SecretEntries.NewCA(specification.Name, now),
+            () => BuildCAEntries(specification.Name, legacySecret, now),
             cancellationToken
         );
         return CertificateAuthority.Load(
             SecretEntries.Require(specification, secret, SecretNames.CACertificateEntry),
             SecretEntries.Require(specification, secret, SecretNames.CAKeyEntry)
         );
+    }
+
+    private Dictionary<string, string?> BuildCAEntries(string setName, JsonElement legacySecret, DateTimeOffset now)
+    {
+        if (SecretData.Entry(legacySecret, SecretNames.CACertificateEntry) is { } certificate)
+        {
+            return new Dictionary<string, string?>
+            {
+                [SecretNames.CACertificateEntry] = certificate,
+                [SecretNames.CAKeyEntry] = SecretData.Entry(legacySecret, SecretNames.CAKeyEntry),
+            };
+        }
+
+        if (Shared.CA is { } sharedCA)
+        {
+            return new Dictionary<string, string?>
+            {
+                [SecretNames.CACertificateEntry] = sharedCA.Certificate,
+                [SecretNames.CAKeyEntry] = sharedCA.Key,
+            };
+        }
+
+        return SecretEntries.NewCA(setName, now);
     }
 
     private async Task<JsonElement?> FindCAAsync(
@@ -279,16 +306,18 @@ internal sealed class PetSetSecrets(KubernetesApi api)
     /// </exception>
     public async Task<JsonElement?> FindAsync(string namespaceName, string name, CancellationToken cancellationToken)
     {
-        JsonElement? found = await api.FindAsync(KubernetesResource.Secrets, namespaceName, name, cancellationToken);
-        return found is not { } secret || PetSetLabels.IsOurs(secret)
-            ? found
-            : throw new ConsulPetsException(
-                ErrorId.SecretNotManaged,
-                $"The set needs a Secret with the name '{namespaceName}/{name}', "
-                    + "which exists and belongs to another application.",
-                "Specify another name for the set, or rename the Secret.",
-                name
-            );
+        JsonElement? secret = await api.FindAsync(KubernetesResource.Secrets, namespaceName, name, cancellationToken);
+        if (secret is null || PetSetLabels.IsOurs(secret.Value))
+        {
+            return secret;
+        }
+        throw new ConsulPetsException(
+            ErrorId.SecretNotManaged,
+            $"The set needs a Secret with the name '{namespaceName}/{name}', "
+                + "which exists and belongs to another application.",
+            "Specify another name for the set, or rename the Secret.",
+            name
+        );
     }
 
     // Returns the existing Secret, or creates it.
@@ -301,9 +330,9 @@ internal sealed class PetSetSecrets(KubernetesApi api)
     {
         while (true)
         {
-            if (await FindAsync(specification.Namespace, name, cancellationToken) is { } existing)
+            if (await FindAsync(specification.Namespace, name, cancellationToken) is { } existingSecret)
             {
-                return existing;
+                return existingSecret;
             }
 
             JsonObject secret = PetSetManifest.Object(

@@ -45,10 +45,12 @@ internal sealed class RecoveryToken(KubernetesApi api)
             SecretNames.ServerSecrets(workload.Name),
             cancellationToken
         );
-        return
-            SecretData.Configuration(secret ?? default)["acl"]?["tokens"] is JsonObject tokens
-            && !tokens.ContainsKey(SecretNames.RecoveryToken)
-            ? secret
-            : null;
+        JsonObject configuration = SecretData.Configuration(secret ?? default);
+        if (configuration["acl"]?["tokens"] is not JsonObject tokens)
+        {
+            return null;
+        }
+
+        return tokens.ContainsKey(SecretNames.RecoveryToken) ? null : secret;
     }
 }

@@ -10,12 +10,12 @@ namespace ConsulPets.Engine.Keys;
 /// <summary>The content of a new set's Secrets.</summary>
 internal static class SecretEntries
 {
-    public static Dictionary<string, string?> Token(string? existing) =>
-        new() { [SecretNames.TokenEntry] = existing ?? Guid.NewGuid().ToString() };
+    public static Dictionary<string, string?> Token(string? existingToken) =>
+        new() { [SecretNames.TokenEntry] = existingToken ?? Guid.NewGuid().ToString() };
 
-    public static Dictionary<string, string?> NewCA(string set, DateTimeOffset now)
+    public static Dictionary<string, string?> NewCA(string setName, DateTimeOffset now)
     {
-        using CertificateAuthority ca = CertificateAuthority.Create(set, now);
+        using CertificateAuthority ca = CertificateAuthority.Create(setName, now);
         return new() { [SecretNames.CACertificateEntry] = ca.Certificate, [SecretNames.CAKeyEntry] = ca.Key };
     }
 
@@ -52,11 +52,12 @@ internal static class SecretEntries
             // Consul 1.11 renamed "master" to initial_management, but supports both names. A secondary datacenter
             // copies all tokens from the primary instead. It uses the management token for that, because a token that
             // can replicate others can create any token.
+            string tokenSetting = NewServerConfiguration.OtherPrimary(specification) is null ? "master" : "replication";
             configuration["acl"] = new JsonObject
             {
                 ["tokens"] = new JsonObject
                 {
-                    [NewServerConfiguration.OtherPrimary(specification) is null ? "master" : "replication"] = token,
+                    [tokenSetting] = token,
                     ["agent"] = token,
                     [SecretNames.RecoveryToken] = Guid.NewGuid().ToString(),
                 },
@@ -88,22 +89,15 @@ internal static class SecretEntries
     {
         Require(specification, secret, SecretNames.ConfigurationEntry);
         PetSetSecurity security = specification.Security;
-        foreach (
-            string entry in security.Tls
-                ? (string[])[SecretNames.CACertificateEntry, SecretNames.CertificateEntry, SecretNames.KeyEntry]
-                : []
-        )
+        if (security.Tls)
         {
-            Require(specification, secret, entry);
+            Require(specification, secret, SecretNames.CACertificateEntry);
+            Require(specification, secret, SecretNames.CertificateEntry);
+            Require(specification, secret, SecretNames.KeyEntry);
         }
 
         string host = $"server.{specification.Datacenter}.consul";
-        if (
-            security.Tls
-            && !X509Certificate2
-                .CreateFromPem(Require(specification, secret, SecretNames.CertificateEntry))
-                .MatchesHostname(host)
-        )
+        if (security.Tls && !HasCertificateForHost(specification, secret, host))
         {
             throw new ConsulPetsException(
                 ErrorId.SecretsDiffer,
@@ -120,20 +114,30 @@ internal static class SecretEntries
         JsonObject configuration = SecretData.Configuration(secret);
         if (security.GossipEncryption && configuration["encrypt"] is null)
         {
-            throw Incomplete(specification, secret, "encrypt");
+            throw CreateIncompleteError(specification, secret, "encrypt");
         }
 
         if (security.Acl && configuration["acl"]?["tokens"] is null)
         {
-            throw Incomplete(specification, secret, "acl.tokens");
+            throw CreateIncompleteError(specification, secret, "acl.tokens");
         }
     }
 
     /// <summary>Returns the value of an entry that the set needs.</summary>
     public static string Require(PetSetSpecification specification, JsonElement secret, string entry) =>
-        SecretData.Entry(secret, entry) ?? throw Incomplete(specification, secret, entry);
+        SecretData.Entry(secret, entry) ?? throw CreateIncompleteError(specification, secret, entry);
 
-    private static ConsulPetsException Incomplete(PetSetSpecification specification, JsonElement secret, string entry)
+    private static bool HasCertificateForHost(PetSetSpecification specification, JsonElement secret, string host)
+    {
+        string pem = Require(specification, secret, SecretNames.CertificateEntry);
+        return X509Certificate2.CreateFromPem(pem).MatchesHostname(host);
+    }
+
+    private static ConsulPetsException CreateIncompleteError(
+        PetSetSpecification specification,
+        JsonElement secret,
+        string entry
+    )
     {
         string name = secret.Name();
         return new ConsulPetsException(

@@ -5,11 +5,11 @@ namespace ConsulPets.Engine.Keys;
 /// <summary>Makes servers reload their files.</summary>
 internal sealed class ServerReloader(ClusterConnection cluster)
 {
-    private readonly Dictionary<string, DateTimeOffset> reloaded = new(StringComparer.Ordinal);
-    private int lastOutdated;
+    private readonly Dictionary<string, DateTimeOffset> reloadTimes = new(StringComparer.Ordinal);
+    private int lastOutdatedCount;
 
     public DateTimeOffset? LastReload(ObservedPod pod) =>
-        reloaded.TryGetValue(pod.Uid, out DateTimeOffset when) ? when : null;
+        reloadTimes.TryGetValue(pod.Uid, out DateTimeOffset reloadTime) ? reloadTime : null;
 
     /// <summary>
     /// Makes the kubelet update the files after a write to a Secret. It does so within a second if an annotation of the
@@ -21,9 +21,14 @@ internal sealed class ServerReloader(ClusterConnection cluster)
         CancellationToken cancellationToken
     )
     {
+        if (!isWritten)
+        {
+            return StepResult.Of(isWritten);
+        }
+
         var annotations = new JsonObject { ["consulpets.io/refreshed"] = cluster.Clock.GetUtcNow() };
         var patch = new JsonObject { ["metadata"] = new JsonObject { ["annotations"] = annotations } };
-        foreach (ObservedPod pod in isWritten ? set.Pods : [])
+        foreach (ObservedPod pod in set.Pods)
         {
             try
             {
@@ -39,21 +44,21 @@ internal sealed class ServerReloader(ClusterConnection cluster)
         return StepResult.Of(isWritten);
     }
 
-    /// <param name="outdated">
+    /// <param name="outdatedCount">
     /// How many servers still use previous files. Repeated reloads are progress only if this number changes.
     /// </param>
     public async Task<StepResult> ReloadAsync(
         PetSetObservation set,
-        string pet,
-        int outdated,
+        string podName,
+        int outdatedCount,
         CancellationToken cancellationToken
     )
     {
-        ObservedPod pod = set.Pods.First(candidate => candidate.Name == pet);
+        ObservedPod pod = set.Pods.First(candidate => candidate.Name == podName);
         await cluster.Agent(set.Workload, pod).ReloadAsync(cancellationToken);
-        reloaded[pod.Uid] = set.Taken;
-        bool isProgress = outdated != lastOutdated;
-        lastOutdated = outdated;
-        return isProgress ? StepResult.Written : StepResult.Wait($"{pet} is reloading its files");
+        reloadTimes[pod.Uid] = set.Taken;
+        bool isProgress = outdatedCount != lastOutdatedCount;
+        lastOutdatedCount = outdatedCount;
+        return isProgress ? StepResult.Written : StepResult.Wait($"{podName} is reloading its files");
     }
 }

@@ -18,13 +18,20 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
         CancellationToken cancellationToken
     )
     {
-        return new(
-            await OneAsync(names.GossipKey, GossipKeyOf, "a gossip key from 'consul keygen' in the entry 'key'"),
-            await OneAsync(names.CA, CAOf, "the certificate and the key of a CA in the entries 'ca.crt' and 'ca.key'"),
-            await OneAsync(names.Token, TokenOf, "an ACL token in the entry 'token'")
+        string? gossipKey = await ReadValueAsync(
+            names.GossipKey,
+            FindGossipKey,
+            "a gossip key from 'consul keygen' in the entry 'key'"
         );
+        SuppliedCA? ca = await ReadValueAsync(
+            names.CA,
+            FindCA,
+            "the certificate and the key of a CA in the entries 'ca.crt' and 'ca.key'"
+        );
+        string? token = await ReadValueAsync(names.Token, FindToken, "an ACL token in the entry 'token'");
+        return new SharedSecrets(gossipKey, ca, token);
 
-        async Task<T?> OneAsync<T>(string? name, Func<JsonElement, T?> read, string content)
+        async Task<T?> ReadValueAsync<T>(string? name, Func<JsonElement, T?> read, string content)
             where T : class
         {
             if (name is null)
@@ -32,36 +39,43 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
                 return null;
             }
 
-            ServerSecret secret = name.Split('/', 2) is [var other, var rest]
-                ? new(api, other, rest)
+            ServerSecret secret = name.Split('/', 2) is [var secretNamespace, var secretName]
+                ? new(api, secretNamespace, secretName)
                 : new(api, namespaceName, name);
-            JsonElement? found = await secret.FindAsync(cancellationToken);
-            return read(found ?? default)
-                ?? throw new ConsulPetsException(
-                    ErrorId.SecretIncomplete,
-                    $"The Secret '{secret.Path}' "
-                        + $"{(found is null ? "does not exist" : "does not contain a valid value")}.",
-                    $"Specify a Secret with {content}.",
-                    secret.Path
-                );
+            JsonElement? liveSecret = await secret.FindAsync(cancellationToken);
+            if (read(liveSecret ?? default) is { } value)
+            {
+                return value;
+            }
+
+            string problem = liveSecret is null ? "does not exist" : "does not contain a valid value";
+            throw new ConsulPetsException(
+                ErrorId.SecretIncomplete,
+                $"The Secret '{secret.Path}' {problem}.",
+                $"Specify a Secret with {content}.",
+                secret.Path
+            );
         }
     }
 
     /// <summary>
     /// Throws an exception if the Secrets of a new set would keep it from joining the other datacenter.
     /// </summary>
-    /// <param name="kept">The Secrets that the set has from an earlier run.</param>
+    /// <param name="existingSecrets">The Secrets that the set has from an earlier run.</param>
     /// <param name="hasCA">Whether the user specified a CA as files.</param>
     public async Task CheckAsync(
         KubernetesApi api,
         PetSetSpecification set,
-        IReadOnlyList<string> kept,
+        IReadOnlyList<string> existingSecrets,
         bool hasCA,
         CancellationToken cancellationToken
     )
     {
-        if (kept.Count > 0 && await DifferencesAsync(api, set, cancellationToken) is [var parameter, ..])
+        IReadOnlyList<string> differences =
+            existingSecrets.Count > 0 ? await DifferencesAsync(api, set, cancellationToken) : [];
+        if (differences.Count > 0)
         {
+            string parameter = differences[0];
             throw new ConsulPetsException(
                 ErrorId.SecretsDiffer,
                 $"The Secrets of an earlier set '{set.Namespace}/{set.Name}' contain a value that differs from "
@@ -71,7 +85,7 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
             );
         }
 
-        (bool IsMissing, string Secret, string Argument)[] needs =
+        (bool IsMissing, string Secret, string Argument)[] requirements =
         [
             (
                 set.Security.GossipEncryption && GossipKey is null,
@@ -81,19 +95,21 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
             (set.Security.Tls && CA is null && !hasCA, SecretNames.CA(set.Name), "-CASecret NAME-ca"),
             (set.Security.Acl && Token is null, SecretNames.Token(set.Name), "-PrimaryTokenSecret NAME-token"),
         ];
-        string[] missing =
+        string[] missingArguments =
         [
-            .. needs.Where(need => need.IsMissing && !kept.Contains(need.Secret)).Select(static need => need.Argument),
+            .. requirements
+                .Where(requirement => requirement.IsMissing && !existingSecrets.Contains(requirement.Secret))
+                .Select(static requirement => requirement.Argument),
         ];
         string? primary = NewServerConfiguration.OtherPrimary(set);
-        if (primary is not null && missing.Length > 0)
+        if (primary is not null && missingArguments.Length > 0)
         {
             throw new ConsulPetsException(
                 ErrorId.PrimarySecretsRequired,
                 $"'{set.Name}' cannot join the primary datacenter '{primary}' with newly generated secrets, "
                     + "because it needs the secrets of the primary.",
                 "Add these parameters, and replace NAME with the name of the primary's pet set: "
-                    + $"{string.Join(' ', missing)}",
+                    + $"{string.Join(' ', missingArguments)}",
                 set.Name
             );
         }
@@ -119,37 +135,46 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
     )
     {
         var differences = new List<string>();
-        await CompareAsync("GossipKeySecret", GossipKey, SecretNames.ServerSecrets(set.Name), GossipKeyOf);
+        await CompareAsync("GossipKeySecret", GossipKey, SecretNames.ServerSecrets(set.Name), FindGossipKey);
         await CompareAsync("CASecret", CA?.Certificate, SecretNames.CA(set.Name), static secret =>
             SecretData.Entry(secret, SecretNames.CACertificateEntry)
         );
-        await CompareAsync("PrimaryTokenSecret", Token, SecretNames.Token(set.Name), TokenOf);
+        await CompareAsync("PrimaryTokenSecret", Token, SecretNames.Token(set.Name), FindToken);
         return differences;
 
         async Task CompareAsync(string parameter, string? value, string name, Func<JsonElement, string?> read)
         {
-            if (
-                value is not null
-                && await new ServerSecret(api, set.Namespace, name).FindAsync(cancellationToken) is { } own
-                && read(own) != value
-            )
+            if (value is null)
+            {
+                return;
+            }
+
+            JsonElement? secret = await new ServerSecret(api, set.Namespace, name).FindAsync(cancellationToken);
+            if (secret is not null && read(secret.Value) != value)
             {
                 differences.Add(parameter);
             }
         }
     }
 
-    private static string? GossipKeyOf(JsonElement secret) =>
-        ((string?)SecretData.Configuration(secret)["encrypt"] ?? Value(secret, "key")) is { } key
-        && Convert.TryFromBase64String(key, new byte[32], out int length)
-        && length is 16 or 24 or 32
-            ? key
-            : null;
+    private static string? FindGossipKey(JsonElement secret)
+    {
+        string? key = (string?)SecretData.Configuration(secret)["encrypt"] ?? FindValue(secret, "key");
+        if (key is null || !Convert.TryFromBase64String(key, new byte[32], out int length))
+        {
+            return null;
+        }
 
-    private static string? TokenOf(JsonElement secret) =>
-        Value(secret, SecretNames.TokenEntry) is { } token && Guid.TryParse(token, out _) ? token : null;
+        return length is 16 or 24 or 32 ? key : null;
+    }
 
-    private static SuppliedCA? CAOf(JsonElement secret)
+    private static string? FindToken(JsonElement secret)
+    {
+        string? token = FindValue(secret, SecretNames.TokenEntry);
+        return Guid.TryParse(token, out _) ? token : null;
+    }
+
+    private static SuppliedCA? FindCA(JsonElement secret)
     {
         string name = SecretData.Entry(secret, SecretNames.CAKeyEntry) is null ? "tls" : "ca";
         if (
@@ -164,6 +189,11 @@ internal sealed record SharedSecrets(string? GossipKey = null, SuppliedCA? CA = 
         return new SuppliedCA(certificate, key);
     }
 
-    private static string? Value(JsonElement secret, string entry) =>
-        SecretData.Entry(secret, secret.Map("data").Keys.ToArray() is [var only] ? only : entry)?.Trim();
+    // If a Secret has only one entry, its name does not matter.
+    private static string? FindValue(JsonElement secret, string entry)
+    {
+        string[] entryNames = [.. secret.Map("data").Keys];
+        string entryName = entryNames.Length == 1 ? entryNames[0] : entry;
+        return SecretData.Entry(secret, entryName)?.Trim();
+    }
 }
